@@ -31,7 +31,9 @@ internal sealed class BackupCatalog
     public List<BackedUpGroup> Groups { get; set; } = [];
 
     /// <summary>Why <see cref="Ended"/> is null, as a predicate that completes "a run …".</summary>
-    public string WhyUnfinished() => $"was interrupted or left topics out{(Unfinished.Count == 0 ? "" : $" ({Words.Cut(string.Join(", ", Unfinished), NamesLengthMax)})")}";
+    public string WhyUnfinished() =>
+        $"was interrupted or left topics "
+            + $"out{(Unfinished.Count == 0 ? "" : $" ({Words.Cut(string.Join(", ", Unfinished), NamesLengthMax)})")}";
 }
 
 /// <summary>One incarnation of a topic. A recreated topic of the same name gets a new entry.</summary>
@@ -87,7 +89,8 @@ internal sealed class BackedUpPartition
     /// <summary>How often the partition was recopied in full. Each full copy has a separate folder.</summary>
     public int Copies { get; init; }
 
-    /// <summary>The partition was compacted when it was copied. It must be recopied in full: an incremental copy could miss tombstones that have been removed since, and would keep their keys.</summary>
+    /// <summary>The partition was compacted when it was copied. It must be recopied in full: an incremental copy could miss tombstones that
+    /// have been removed since, and would keep their keys.</summary>
     public bool IsCompacted { get; init; }
 
     /// <summary>Oldest first.</summary>
@@ -100,7 +103,8 @@ internal sealed class BackedUpPartition
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>A deep copy, which can be changed while the catalog is being saved.</summary>
-    public BackedUpPartition Copy() => new() { End = End, Copies = Copies, IsCompacted = IsCompacted, Files = [.. Files.Select(file => file with { })] };
+    public BackedUpPartition Copy() =>
+        new() { End = End, Copies = Copies, IsCompacted = IsCompacted, Files = [.. Files.Select(file => file with { })] };
 }
 
 /// <summary>Describes the first <see cref="Bytes"/> bytes of a file of batches.</summary>

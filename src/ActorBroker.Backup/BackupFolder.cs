@@ -13,7 +13,10 @@ namespace ActorBroker.Backup;
 /// restore-CLUSTER.json                            the progress of a restore into that cluster
 /// in-use                                          the lock of the command that uses the folder
 /// </code>
-/// A <c>.log</c> file has the format of a Kafka segment: record batches (magic 2) back to back, with their original offsets and CRCs, so log dump tools can read it. Transaction markers and aborted records are left out. <c>backup.json</c> records each file's length. Data beyond that length comes from a killed backup: whole batches are kept, and the next backup truncates a partial one. The JSON files end with a checksum of their content. Any copy of the folder is a valid backup.</remarks>
+/// A <c>.log</c> file has the format of a Kafka segment: record batches (magic 2) back to back, with their original offsets and CRCs, so
+/// log dump tools can read it. Transaction markers and aborted records are left out. <c>backup.json</c> records each file's length. Data
+/// beyond that length comes from a killed backup: whole batches are kept, and the next backup truncates a partial one. The JSON files end
+/// with a checksum of their content. Any copy of the folder is a valid backup.</remarks>
 internal sealed class BackupFolder : IDisposable
 {
     private const string CatalogName = "backup.json";
@@ -48,7 +51,9 @@ internal sealed class BackupFolder : IDisposable
         }
         catch (Exception cause) when (cause is (IOException and not ObjectStoreException) or UnauthorizedAccessException)
         {
-            throw new BackupException($"folder '{path}' cannot be written ({cause.Message}): another backup or restore is using it, or its file permissions are wrong", cause);
+            throw new BackupException(
+                $"folder '{path}' cannot be written ({cause.Message}): another backup or restore is using it, or its file permissions are "
+                    + "wrong", cause);
         }
 
         try
@@ -84,7 +89,8 @@ internal sealed class BackupFolder : IDisposable
     /// <summary>Writes the catalog. The data that it describes must already be durable.</summary>
     public void Save() => CheckedJson.Write(Root / CatalogName, Catalog!, BackupJson.Default.BackupCatalog);
 
-    /// <summary>Deletes copies of partitions that the catalog does not name: a backup was killed before it had finished or replaced them.</summary>
+    /// <summary>Deletes copies of partitions that the catalog does not name: a backup was killed before it had finished or replaced
+    /// them.</summary>
     public void DropStrayCopies()
     {
         foreach (var topic in Catalog!.Topics)
@@ -92,8 +98,10 @@ internal sealed class BackupFolder : IDisposable
             foreach (var path in FolderOf(topic).Children().Where(child => child.IsFolder))
             {
                 string[] parts = path.Name.Split('@');
-                var isCopy = int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var partition) && partition < topic.Partitions.Count
-                    && int.TryParse(parts.ElementAtOrDefault(1) ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out var copies) && path == FolderOf(topic, partition, copies);
+                var isCopy = int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+                    && partition < topic.Partitions.Count
+                    && int.TryParse(parts.ElementAtOrDefault(1) ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out var copies)
+                    && path == FolderOf(topic, partition, copies);
                 if (isCopy && path != FolderOf(topic, partition)) PartitionInventory.Delete(path);
             }
         }
@@ -115,7 +123,8 @@ internal sealed class BackupFolder : IDisposable
             string[] names = [.. path.Children().Select(entry => entry.Name)];
             if (!names.Contains(CatalogName) && !names.All(IsOurs))
             {
-                throw new BackupException($"folder '{path}' holds other files, and no backup: name an empty folder, or one that does not exist");
+                throw new BackupException(
+                    $"folder '{path}' holds other files, and no backup: name an empty folder, or one that does not exist");
             }
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
@@ -131,7 +140,9 @@ internal sealed class BackupFolder : IDisposable
     {
         var catalog = CheckedJson.Read(path / CatalogName, BackupJson.Default.BackupCatalog);
         return catalog is null or { Format: <= BackupCatalog.CurrentFormat } ? catalog
-            : throw new BackupException($"the backup in '{path}' has format {catalog.Format}, and this program supports {BackupCatalog.CurrentFormat}: use a newer version");
+            : throw new BackupException(
+                $"the backup in '{path}' has format {catalog.Format}, and this program supports {BackupCatalog.CurrentFormat}: use a newer "
+                    + "version");
     }
 
     private static void Require(BackupPath path)

@@ -4,12 +4,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Backup;
 
-/// <summary>One incremental backup. A compacted partition with new records is recopied in full, because the new records do not show which older keys were deleted. The previous copy is deleted once the new one is complete and verified.</summary>
+/// <summary>One incremental backup. A compacted partition with new records is recopied in full, because the new records do not show which
+/// older keys were deleted. The previous copy is deleted once the new one is complete and verified.</summary>
 /// <param name="admin">Retries while brokers are briefly unavailable.</param>
 /// <param name="folder">Locked for writing.</param>
 /// <param name="timeout">How long to retry when a broker returns no records where there should be some.</param>
 /// <param name="fileBytesMax">A new file of batches begins at this size.</param>
-internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo io, TimeSpan timeout, long fileBytesMax = BackupRun.FileBytes)
+internal sealed class BackupRun(
+    BrokerAdmin admin, BackupFolder folder, BackupIo io, TimeSpan timeout, long fileBytesMax = BackupRun.FileBytes)
 {
     /// <summary>Small, because a file is the unit of pruning and of recopying after damage.</summary>
     public const long FileBytes = 256 * ByteSizes.MiB;
@@ -35,7 +37,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     /// <summary>Topics skipped because a partition has no leader. With any, the backup is unfinished, and nothing is pruned.</summary>
     public IReadOnlyList<string> Offline { get; private set; } = [];
 
-    /// <summary>Topics in the folder that were skipped because the user may not describe them. With any, the backup is unfinished.</summary>
+    /// <summary>Topics in the folder that were skipped because the user may not describe them. With any, the backup is
+    /// unfinished.</summary>
     public IReadOnlyList<string> Hidden { get; private set; } = [];
 
     /// <summary>Topics that the user may describe but not read. With any, the backup is not finished, and nothing is pruned.</summary>
@@ -44,17 +47,20 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     /// <summary>False if the cluster does not serve its pending delayed records.</summary>
     public bool HasDelayed { get; private set; }
 
-    /// <summary>Copies everything that was committed when the backup began, except <see cref="Offline"/> and <see cref="Hidden"/> topics.</summary>
+    /// <summary>Copies everything that was committed when the backup began, except <see cref="Offline"/> and <see cref="Hidden"/>
+    /// topics.</summary>
     /// <param name="mustPrune">Deletes from the selected topics' backup what the cluster no longer has.</param>
     /// <returns>The catalog entries of the copied topics.</returns>
-    public async Task<IReadOnlyList<BackedUpTopic>> RunAsync(NameFilter topics, NameFilter groups, bool mustPrune, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<BackedUpTopic>> RunAsync(
+        NameFilter topics, NameFilter groups, bool mustPrune, CancellationToken cancellationToken)
     {
         string[] former = mustPrune && folder.Catalog is { } earlier ? [.. earlier.Topics.Select(topic => topic.Name)] : [];
         var source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
         var catalog = folder.Catalog ??= new BackupCatalog { Cluster = source.Id };
         if (catalog.Cluster != source.Id)
         {
-            throw new BackupException($"folder '{folder.Path}' has a backup of cluster {catalog.Cluster}, and this is {source.Id}: name another folder");
+            throw new BackupException(
+                $"folder '{folder.Path}' has a backup of cluster {catalog.Cluster}, and this is {source.Id}: name another folder");
         }
 
         DropDeleted(catalog);
@@ -64,7 +70,12 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
         foreach (var warning in hidden.GroupWarnings) Report(warning);
         Hidden = [.. hidden.Topics.Where(topics.Matches).Order(StringComparer.Ordinal)];
-        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => IsPruning() && Pruning.IsPruned(entry, topics, source.Topics) };
+        var update = new CatalogUpdate(
+            catalog, io.Clock.GetUtcNow(), io.Error.WriteLine)
+        {
+            Hidden = hidden,
+            IsPruned = entry => IsPruning() && Pruning.IsPruned(entry, topics, source.Topics),
+        };
         for (var backoff = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await backoff.WaitAsync(cancellationToken);)
         {
             source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
@@ -74,7 +85,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.CurrentFormat, io.Clock.GetUtcNow(), null);
         catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
         folder.Save();
-        PartitionCopy[] parts = [.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new PartitionCopy(topic.Entry, number, topic.Source)))];
+        PartitionCopy[] parts =
+            [.. chosen.SelectMany(
+                topic => topic.Source.Partitions.Select((_, number) => new PartitionCopy(topic.Entry, number, topic.Source)))];
         var delayed = await CopyDelayedAsync(parts, cancellationToken);
         await CopyAsync(parts, cancellationToken);
         delayed.FindAll(each => !_unreadable.Contains(each.Topic.Name)).ForEach(each => each.Commit());
@@ -97,11 +110,13 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     /// stays. A first copy that was interrupted stays unfinished.</summary>
     private async Task LeaveOutUnreadableAsync(BackupCatalog catalog, NameFilter topics, CancellationToken cancellationToken)
     {
-        var leftOut = catalog.Topics.Where(topic => topic.Gone is null && catalog.Unfinished.Contains(topic.Name) && !topics.Matches(topic.Name));
+        var leftOut = catalog.Topics.Where(
+            topic => topic.Gone is null && catalog.Unfinished.Contains(topic.Name) && !topics.Matches(topic.Name));
         foreach (var topic in leftOut.ToArray())
         {
             var isNew = topic.AsOf is null;
-            if ((isNew && topic.Partitions.Exists(partition => partition.Files.Count > 0)) || !await IsUnreadableAsync(topic, cancellationToken))
+            if ((isNew && topic.Partitions.Exists(partition => partition.Files.Count > 0))
+                || !await IsUnreadableAsync(topic, cancellationToken))
             {
                 continue;
             }
@@ -118,7 +133,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     private async Task<bool> IsUnreadableAsync(BackedUpTopic topic, CancellationToken cancellationToken) =>
         await admin.FindTopicAsync(topic.Name, ct: cancellationToken).OrNullAsync() is { } found
         && found.PartitionsWithLeader().ToArray() is [var partition, ..]
-        && await new PartitionBatches(admin, new(topic.Name, partition)).ReadAsync(Offset.Zero, 1, ct: cancellationToken).IsNotAllowedAsync();
+        && await new PartitionBatches(admin, new(topic.Name, partition)).ReadAsync(Offset.Zero, 1, ct: cancellationToken)
+            .IsNotAllowedAsync();
 
     /// <summary>Drops the topics whose folder the operator has deleted. Those that still exist in the cluster are copied again.</summary>
     private void DropDeleted(BackupCatalog catalog)
@@ -126,20 +142,27 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         var withFiles = catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0));
         foreach (var topic in withFiles.Where(topic => !folder.FolderOf(topic).IsFolder).ToArray())
         {
-            Report($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
+            Report(
+                $"'{folder.FolderOf(topic)}' was deleted: "
+                    + $"{(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
             catalog.Topics.Remove(topic);
         }
     }
 
     private async Task TakeInventoryAsync(BackupCatalog catalog, CancellationToken cancellationToken)
     {
-        var parts = catalog.Topics.Where(topic => topic.Gone is null).SelectMany(topic => topic.Partitions.Select((partition, number) => (topic, number, partition)));
+        var parts = catalog.Topics.Where(topic => topic.Gone is null)
+            .SelectMany(topic => topic.Partitions.Select((partition, number) => (topic, number, partition)));
         await BoundedParallel.ForEachAsync(parts, async (part, end) =>
         {
             var path = folder.FolderOf(part.topic, part.number);
             var torn = await PartitionInventory.TakeAsync(path, part.partition, isThorough: false, Report, end);
             PartitionInventory.Truncate(path, part.partition);
-            if (torn > 0) Report($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
+            if (torn > 0)
+            {
+                Report($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
+            }
+
         }, cancellationToken);
     }
 
@@ -169,11 +192,15 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         }
 
         var records = parts.Sum(part => part.End - part.Stored.End);
-        Report($"backing up {Words.Count(parts.Select(part => part.Topic).Distinct().Count(), "topic")} with {Words.Count(parts.Length, "partition")} into '{folder.Path}': {Words.Count(records, "record")} to copy");
+        Report(
+            $"backing up {Words.Count(parts.Select(part => part.Topic).Distinct().Count(), "topic")} with "
+                + $"{Words.Count(parts.Length, "partition")} into '{folder.Path}': {Words.Count(records, "record")} to copy");
         Progress = new CopyProgress(io, records);
         try
         {
-            await BoundedParallel.ForEachAsync(parts.Where(part => part.IsFullCopy || part.End > part.Stored.End), (part, end) => part.IsFullCopy ? RecopyAsync(part, end) : CopyAsync(part, end), cancellationToken);
+            await BoundedParallel.ForEachAsync(
+                parts.Where(part => part.IsFullCopy || part.End > part.Stored.End),
+                (part, end) => part.IsFullCopy ? RecopyAsync(part, end) : CopyAsync(part, end), cancellationToken);
         }
         finally
         {
@@ -192,7 +219,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
             await PartitionInventory.TakeAsync(path, part.Stored, isThorough: true, Report, cancellationToken);
             if (io.Clock.GetElapsedTime(began).TotalMilliseconds > part.Source.TombstonesKeptMs)
             {
-                Report($"warning: {part.Name} took longer to copy than tombstones are retained: deleted keys may remain in the backup; set delete.retention.ms higher, and repeat the command after the next record");
+                Report(
+                    $"warning: {part.Name} took longer to copy than tombstones are retained: deleted keys may remain in the backup; set "
+                        + "delete.retention.ms higher, and repeat the command after the next record");
             }
 
             lock (_gate)
@@ -203,7 +232,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         }
         catch (DamagedBackupException damage)
         {
-            throw new BackupException($"the new copy of {part.Name} failed verification, so the previous copy is kept: check the disk of '{folder.Path}', and repeat the command ({damage.Message})", damage);
+            throw new BackupException(
+                $"the new copy of {part.Name} failed verification, so the previous copy is kept: check the disk of '{folder.Path}', and "
+                    + $"repeat the command ({damage.Message})", damage);
         }
         finally
         {
@@ -222,7 +253,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
             while (part.Stored.End < part.End)
             {
                 var slice = await reading;
-                if (slice.Next.Value < part.End) reading = ReadAsync(batches, part, slice.Next.Value, cancellationToken);    // overlaps with the write
+                // Overlaps with the write.
+                if (slice.Next.Value < part.End) reading = ReadAsync(batches, part, slice.Next.Value, cancellationToken);
                 var (records, bytes) = await writer.WriteAsync(slice.Pieces, part.End, cancellationToken);
                 part.Stored.End = Math.Min(part.End, slice.Next.Value);
                 Progress.Add(records, bytes);
@@ -240,7 +272,12 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         }
         catch (UnknownTopicOrPartitionException)
         {
-            if ((await admin.ListTopicsAsync(ct: cancellationToken)).Any(topic => topic.Name == part.Topic.Name && topic.Id == part.Topic.Id)) throw;
+            if ((await admin.ListTopicsAsync(ct: cancellationToken))
+                .Any(topic => topic.Name == part.Topic.Name && topic.Id == part.Topic.Id))
+            {
+                throw;
+            }
+
             Report($"{part.Name} was deleted while it was copied: the folder has what came before");
             return false;
         }
@@ -251,7 +288,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         }
     }
 
-    /// <summary>Reads batches from an offset, skipping deleted records. The slice is empty if all records up to the end were deleted.</summary>
+    /// <summary>Reads batches from an offset, skipping deleted records. The slice is empty if all records up to the end were
+    /// deleted.</summary>
     private async Task<BatchSlice> ReadAsync(PartitionBatches batches, PartitionCopy part, long from, CancellationToken cancellationToken)
     {
         for (var backoff = new Backoff(io.Clock, timeout); from < part.End;)
@@ -274,7 +312,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
 
             if (!await backoff.WaitAsync(cancellationToken))
             {
-                throw new BackupException($"{part.Name} had records up to offset {part.End} when the backup began, and has none at {from} now: look at the broker's log, and repeat the command, which resumes there");
+                throw new BackupException(
+                    $"{part.Name} had records up to offset {part.End} when the backup began, and has none at {from} now: look at the "
+                        + "broker's log, and repeat the command, which resumes there");
             }
         }
 
@@ -310,10 +350,13 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     {
         public PartitionCopy(BackedUpTopic topic, int number, SourceTopic source)
         {
-            (Topic, Number, Source, Name, (Start, End)) = (topic, number, source, new TopicPartition(topic.Name, number), source.Partitions[number]);
+            (Topic, Number, Source, Name, (Start, End)) =
+                (topic, number, source, new TopicPartition(topic.Name, number), source.Partitions[number]);
             var had = topic.Partitions[number];
             IsFullCopy = had.IsCompacted ? had.End != End : source.IsCompacted;
-            Stored = IsFullCopy ? new BackedUpPartition { End = Start, Copies = had.Copies + 1, IsCompacted = source.IsCompacted } : had.Copy();
+            Stored = IsFullCopy
+                ? new BackedUpPartition { End = Start, Copies = had.Copies + 1, IsCompacted = source.IsCompacted }
+                : had.Copy();
         }
 
         public BackedUpTopic Topic { get; }

@@ -27,7 +27,8 @@ internal sealed class BatchFileReader : IDisposable
     /// <summary>The current batch; valid until the next one is read.</summary>
     public ReadOnlyMemory<byte> Current { get; private set; }
 
-    /// <summary>Why there is no further batch: <see cref="BatchError.None"/> at the end of the file, <see cref="BatchError.Incomplete"/> where it ends within one.</summary>
+    /// <summary>Why there is no further batch: <see cref="BatchError.None"/> at the end of the file, <see cref="BatchError.Incomplete"/>
+    /// where it ends within one.</summary>
     public BatchError Error { get; private set; }
 
     /// <returns>False at the end of the file, or if the next batch is damaged.</returns>
@@ -63,7 +64,9 @@ internal sealed class BatchFileReader : IDisposable
     }
 
     /// <summary>The size of the next batch, or of a header if that is not buffered yet.</summary>
-    private int BytesNeeded() => BatchView.ReadHeader(_buffer.AsSpan(_start.._end), int.MaxValue, out var batch) == BatchError.None ? batch.SizeInBytes : BatchView.HeaderBytes;
+    private int BytesNeeded() => BatchView.ReadHeader(_buffer.AsSpan(_start.._end), int.MaxValue, out var batch) == BatchError.None
+        ? batch.SizeInBytes
+        : BatchView.HeaderBytes;
 
     private async ValueTask ReadAsync(int buffered, CancellationToken cancellationToken)
     {

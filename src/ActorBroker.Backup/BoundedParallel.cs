@@ -9,7 +9,8 @@ internal static class BoundedParallel
     public const int Size = 4;
 
     /// <summary>Processes all items. The first failure cancels the others, and is thrown once they have stopped.</summary>
-    public static async Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, Task> work, CancellationToken cancellationToken)
+    public static async Task ForEachAsync<T>(
+        IEnumerable<T> items, Func<T, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var pending = new ConcurrentQueue<T>(items);

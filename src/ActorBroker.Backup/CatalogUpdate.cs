@@ -3,7 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Backup;
 
-/// <summary>Updates a catalog from the cluster's metadata before records are copied. A deleted or recreated topic keeps its entry and its folder.</summary>
+/// <summary>Updates a catalog from the cluster's metadata before records are copied. A deleted or recreated topic keeps its entry and its
+/// folder.</summary>
 /// <param name="report">Receives notices for the user, one line each.</param>
 internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, Action<string> report)
 {
@@ -16,7 +17,8 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     /// <summary>The entry of each topic that is to be copied.</summary>
     public IReadOnlyList<(SourceTopic Source, BackedUpTopic Entry)> Topics(SourceCluster cluster)
     {
-        foreach (var lost in catalog.Topics.Where(topic => topic.Gone is null && !cluster.Names.Contains(topic.Name) && !Hidden.Topics.Contains(topic.Name)).ToArray())
+        foreach (var lost in catalog.Topics.Where(
+            topic => topic.Gone is null && !cluster.Names.Contains(topic.Name) && !Hidden.Topics.Contains(topic.Name)).ToArray())
         {
             Retire(lost, $"topic {lost.Name} is gone from the cluster");
         }
@@ -25,13 +27,17 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     }
 
     /// <summary>Whether a partition ends before its backed-up end. That can be temporary after a leader election.</summary>
-    public bool IsShorter(SourceCluster cluster) => cluster.Topics.Any(source => LiveEntry(source.Name) is { } entry && entry.Id == source.Id && Shorter(entry, source) is not null);
+    public bool IsShorter(SourceCluster cluster) =>
+        cluster.Topics.Any(source => LiveEntry(source.Name) is { } entry && entry.Id == source.Id && Shorter(entry, source) is not null);
 
     /// <summary>Stores the committed offsets for the copied topics. Those for other topics are unchanged.</summary>
-    public void Groups(IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> offsets, IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen)
+    public void Groups(
+        IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> offsets,
+        IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen)
     {
         var folders = copied.ToDictionary(topic => topic.Name, topic => topic.Folder, StringComparer.Ordinal);
-        var kept = catalog.Topics.Select(topic => topic.Folder).Except(copied.Select(topic => topic.Folder)).ToHashSet(StringComparer.Ordinal);
+        var kept = catalog.Topics.Select(topic => topic.Folder).Except(copied.Select(topic => topic.Folder))
+            .ToHashSet(StringComparer.Ordinal);
         var groups = new SortedDictionary<string, BackedUpGroup>(StringComparer.Ordinal);
         foreach (var old in catalog.Groups)
         {
@@ -43,9 +49,12 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         foreach (var (name, found) in offsets)
         {
             if (!groups.TryGetValue(name, out var group)) groups[name] = group = new BackedUpGroup(name, []);
-            foreach (var topic in found.Where(each => folders.ContainsKey(each.Key.Topic)).GroupBy(each => each.Key.Topic, StringComparer.Ordinal))
+            foreach (var topic in found.Where(each => folders.ContainsKey(each.Key.Topic))
+                .GroupBy(each => each.Key.Topic, StringComparer.Ordinal))
             {
-                group.Positions[folders[topic.Key]] = new(topic.ToDictionary(each => each.Key.Partition, each => new BackedUpOffset(each.Value.Offset.Value, each.Value.Metadata)));
+                group.Positions[folders[topic.Key]] = new(
+                    topic.ToDictionary(
+                        each => each.Key.Partition, each => new BackedUpOffset(each.Value.Offset.Value, each.Value.Metadata)));
             }
         }
 
@@ -73,7 +82,10 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         }
         else if (entry is not null && Shorter(entry, source) is { } partition)
         {
-            Retire(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, but previously ended at {entry.Partitions[partition].End}: it has lost records");
+            Retire(
+                entry,
+                $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, but previously ended at "
+                    + $"{entry.Partitions[partition].End}: it has lost records");
             entry = null;
         }
 
@@ -83,7 +95,11 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
             catalog.Topics.Add(entry);
         }
 
-        foreach (var (start, _) in source.Partitions.Skip(entry.Partitions.Count)) entry.Partitions.Add(new BackedUpPartition { End = start });
+        foreach (var (start, _) in source.Partitions.Skip(entry.Partitions.Count))
+        {
+            entry.Partitions.Add(new BackedUpPartition { End = start });
+        }
+
         (entry.ReplicationFactor, entry.Settings, entry.RetentionMs) = (source.ReplicationFactor, source.Settings, source.RetentionMs);
         (entry.RetentionBytes, entry.CleanupPolicy) = (source.RetentionBytes, source.CleanupPolicy);
         entry.Starts = [.. source.Partitions.Select(partition => partition.Start)];
@@ -95,7 +111,10 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     {
         for (var partition = 0; partition < entry.Partitions.Count; partition++)
         {
-            if (partition >= source.Partitions.Count || source.Partitions[partition].End < entry.Partitions[partition].End) return partition;
+            if (partition >= source.Partitions.Count || source.Partitions[partition].End < entry.Partitions[partition].End)
+            {
+                return partition;
+            }
         }
 
         return null;
@@ -104,8 +123,15 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     private void Retire(BackedUpTopic entry, string why)
     {
         entry.Gone = now;
-        report(IsPruned(entry) ? why : $"{why}: its earlier backup is kept as {entry.Folder}, and is restored only with --topics {entry.Folder}");
+        report(
+            IsPruned(entry)
+                ? why
+                : $"{why}: its earlier backup is kept as {entry.Folder}, and is restored only with --topics {entry.Folder}");
     }
 
-    private string NewFolder(string name) => $"{name}@{1 + catalog.Topics.Where(topic => topic.Name == name).Select(topic => int.Parse(topic.Folder.AsSpan(name.Length + 1))).DefaultIfEmpty().Max()}";
+    private string NewFolder(string name)
+    {
+        var used = catalog.Topics.Where(topic => topic.Name == name).Select(topic => int.Parse(topic.Folder.AsSpan(name.Length + 1)));
+        return $"{name}@{1 + used.DefaultIfEmpty().Max()}";
+    }
 }

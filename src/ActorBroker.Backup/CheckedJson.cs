@@ -30,7 +30,8 @@ internal static class CheckedJson
         var at = text.LastIndexOf(Checksum, StringComparison.Ordinal);
         try
         {
-            if (at >= 0 && text[(at + Checksum.Length)..].StartsWith($"{Crc32C.Of(Encoding.UTF8.GetBytes(text[..at])):x8}", StringComparison.Ordinal))
+            if (at >= 0 && text[(at + Checksum.Length)..].StartsWith(
+                $"{Crc32C.Of(Encoding.UTF8.GetBytes(text[..at])):x8}", StringComparison.Ordinal))
             {
                 return JsonSerializer.Deserialize(text, type);
             }

@@ -17,7 +17,9 @@ internal sealed class CopyProgress(BackupIo io, long recordsTotal) : IDisposable
     public TimeSpan Elapsed => io.Clock.GetElapsedTime(_started);
 
     /// <summary>The final line: records, bytes, duration and throughput.</summary>
-    public string Summary => $"{Words.Count(Records, "record")}, {Words.Size(Bytes)} in {Elapsed.TotalSeconds:0.0} s ({Words.Size(Bytes / Elapsed.TotalSeconds)}/s)";
+    public string Summary =>
+        $"{Words.Count(Records, "record")}, {Words.Size(Bytes)} in {Elapsed.TotalSeconds:0.0} s "
+            + $"({Words.Size(Bytes / Elapsed.TotalSeconds)}/s)";
 
     public void Add(long records, long bytes)
     {
@@ -27,7 +29,9 @@ internal sealed class CopyProgress(BackupIo io, long recordsTotal) : IDisposable
             var now = Elapsed;
             if (io.ProgressBar is null || now - _shown < Pause) return;
             _shown = now;
-            io.Error.Write($"\r{io.ProgressBar(Records, recordsTotal)} of {Words.Count(recordsTotal, "record")}, {Words.Size(Bytes)}, {Words.Size(Bytes / now.TotalSeconds)}/s    ");
+            io.Error.Write(
+                $"\r{io.ProgressBar(Records, recordsTotal)} of {Words.Count(recordsTotal, "record")}, {Words.Size(Bytes)}, "
+                    + $"{Words.Size(Bytes / now.TotalSeconds)}/s    ");
         }
     }
 

@@ -71,7 +71,8 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
                 }
                 else if (!await again.WaitAsync(ct))
                 {
-                    throw new BackupException($"could not read the delayed records of {log.Partition} at offset {next}: repeat the command");
+                    throw new BackupException(
+                        $"could not read the delayed records of {log.Partition} at offset {next}: repeat the command");
                 }
             }
 

@@ -4,9 +4,12 @@ namespace ActorBroker.Backup;
 internal static class FolderCheck
 {
     /// <returns>A message for each damaged partition, and the totals of what was read.</returns>
-    public static async Task<(IReadOnlyList<string> Damage, CopyProgress Read)> RunAsync(BackupFolder folder, BackupIo io, CancellationToken cancellationToken)
+    public static async Task<(IReadOnlyList<string> Damage, CopyProgress Read)> RunAsync(
+        BackupFolder folder, BackupIo io, CancellationToken cancellationToken)
     {
-        var parts = folder.Catalog!.Topics.SelectMany(topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), Partition: partition))).ToArray();
+        var parts = folder.Catalog!.Topics.SelectMany(
+            topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), Partition: partition)))
+                .ToArray();
         using var progress = new CopyProgress(io, parts.Sum(part => part.Partition.Records));
         var damage = new List<string>();
         await BoundedParallel.ForEachAsync(parts, async (part, end) =>
@@ -14,7 +17,13 @@ internal static class FolderCheck
             try
             {
                 var torn = await PartitionInventory.TakeAsync(part.Folder, part.Partition, isThorough: true, progress.Report, end);
-                if (torn > 0) progress.Report($"'{part.Folder}' ends with {Words.Size(torn)} that an interrupted backup had half written: the next one cuts them off");
+                if (torn > 0)
+                {
+                    progress.Report(
+                        $"'{part.Folder}' ends with {Words.Size(torn)} that an interrupted backup had half written: the next one cuts "
+                            + "them off");
+                }
+
                 progress.Add(part.Partition.Records, part.Partition.Bytes);
             }
             catch (DamagedBackupException wrong)

@@ -2,12 +2,14 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Backup;
 
-/// <summary>Backed-up topics and groups that the user may not describe. Listings omit them as if they were deleted, but the backup must keep them.</summary>
+/// <summary>Backed-up topics and groups that the user may not describe. Listings omit them as if they were deleted, but the backup must
+/// keep them.</summary>
 internal sealed record HiddenNames(IReadOnlySet<string> Topics, IReadOnlySet<string> Groups)
 {
     /// <summary>Describes each unlisted topic and group by name, to distinguish unauthorized from deleted.</summary>
     /// <param name="groups">The groups to check. The others are kept in any case.</param>
-    public static async Task<HiddenNames> FindAsync(BrokerAdmin admin, BackupCatalog catalog, SourceCluster source, NameFilter groups, CancellationToken cancellationToken)
+    public static async Task<HiddenNames> FindAsync(
+        BrokerAdmin admin, BackupCatalog catalog, SourceCluster source, NameFilter groups, CancellationToken cancellationToken)
     {
         HashSet<string> hiddenTopics = [], hiddenGroups = [];
         foreach (var topic in catalog.Topics.Where(topic => topic.Gone is null && !source.Names.Contains(topic.Name)))

@@ -11,13 +11,16 @@ internal sealed class NameFilter(string option, string? list)
 
     public bool IsNone => _patterns is [];
 
-    public bool Matches(string name) => _patterns is null || Array.Exists(_patterns, pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+    public bool Matches(string name) =>
+        _patterns is null || Array.Exists(_patterns, pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
     /// <summary>Whether the list contains this exact name, not just a matching pattern.</summary>
     public bool ContainsExactly(string name) => _patterns?.Contains(name, StringComparer.Ordinal) == true;
 
     /// <summary>Whether a pattern that does not begin with <c>*</c> matches the name.</summary>
-    public bool MatchesExplicitly(string name) => Array.Exists(_patterns ?? [], pattern => pattern[0] != '*' && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+    public bool MatchesExplicitly(string name) =>
+        Array.Exists(
+            _patterns ?? [], pattern => pattern[0] != '*' && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
     /// <summary>Selects the matching items. Every pattern must match at least one name.</summary>
     /// <param name="what">Describes the items in the error message, such as "topic of the cluster".</param>

@@ -2,7 +2,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Backup;
 
-/// <summary>Translates source offsets into ranks. A rank is the number of backed-up records before the offset. An offset without a record maps to the next record, and one beyond the backup's end maps to that end.</summary>
+/// <summary>Translates source offsets into ranks. A rank is the number of backed-up records before the offset. An offset without a record
+/// maps to the next record, and one beyond the backup's end maps to that end.</summary>
 internal static class OffsetRanks
 {
     /// <summary>Reads only the files that contain one of the offsets, each once.</summary>
@@ -37,7 +38,11 @@ internal static class OffsetRanks
         CancellationToken cancellationToken)
     {
         using var batches = new StoredBatches(folder, new BackedUpPartition { Files = { file } });
-        while (pending.Count > 0 && await batches.NextAsync(cancellationToken)) RankBatch(batches.Current.Span, pending, ranks, rank + batches.Rank);
+        while (pending.Count > 0 && await batches.NextAsync(cancellationToken))
+        {
+            RankBatch(batches.Current.Span, pending, ranks, rank + batches.Rank);
+        }
+
         await batches.FinishFileAsync(cancellationToken);    // a batch's own checksum does not cover its offset
     }
 
@@ -45,7 +50,10 @@ internal static class OffsetRanks
     {
         Check.That(BatchView.ReadHeader(bytes, int.MaxValue, out var batch) == BatchError.None);
         Settle(pending, batch.BaseOffset.Value, ranks, rank);
-        while (pending.TryPeek(out var offset) && offset < batch.NextOffset.Value) ranks[pending.Dequeue()] = rank + CountBefore(batch, offset);
+        while (pending.TryPeek(out var offset) && offset < batch.NextOffset.Value)
+        {
+            ranks[pending.Dequeue()] = rank + CountBefore(batch, offset);
+        }
     }
 
     private static long CountBefore(BatchView batch, long offset)

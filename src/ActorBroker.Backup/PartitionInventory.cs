@@ -20,7 +20,11 @@ internal static class PartitionInventory
     public static async Task<long> TakeAsync(
         BackupPath folder, BackedUpPartition partition, bool isThorough, Action<string> report, CancellationToken cancellationToken)
     {
-        foreach (var path in Files(folder).Where(path => StartOf(path) is null)) report($"'{path}' is not part of the backup, and is left as it is");
+        foreach (var path in Files(folder).Where(path => StartOf(path) is null))
+        {
+            report($"'{path}' is not part of the backup, and is left as it is");
+        }
+
         var known = partition.Files.ToDictionary(file => file.From);
         var first = partition.Files is [var oldest, ..] ? oldest.From : 0;
         var isNewest = known.Count == 0;

@@ -26,7 +26,9 @@ internal sealed record PartitionRestore(BackupPath Folder, BackedUpPartition Sto
         using var batches = new StoredBatches(Folder, Stored);
         if (!await batches.SkipAsync(Target.Records, cancellationToken))
         {
-            throw new BackupException($"{Target.Batches.Partition} has {Words.Count(Target.Records, "record")}, which is not a batch boundary in the backup: delete the topic, and repeat the command");
+            throw new BackupException(
+                $"{Target.Batches.Partition} has {Words.Count(Target.Records, "record")}, which is not a batch boundary in the backup: "
+                    + "delete the topic, and repeat the command");
         }
 
         List<BatchLease> sent = [];

@@ -16,7 +16,8 @@ internal sealed class PartitionWriter(BackupPath folder, BackedUpPartition parti
     /// <summary>Writes the batches that begin before an offset.</summary>
     /// <param name="pieces">Whole batches, back to back in each piece.</param>
     /// <returns>The number of records and bytes written.</returns>
-    public async ValueTask<(long Records, long Bytes)> WriteAsync(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long end, CancellationToken cancellationToken)
+    public async ValueTask<(long Records, long Bytes)> WriteAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> pieces, long end, CancellationToken cancellationToken)
     {
         long records = 0, bytes = 0;
         foreach (var piece in pieces)
@@ -87,7 +88,8 @@ internal sealed class PartitionWriter(BackupPath folder, BackedUpPartition parti
         return length;
     }
 
-    /// <summary>Accounts for batches only after they are written, so that the catalog never exceeds the file when the disk is full.</summary>
+    /// <summary>Accounts for batches only after they are written, so that the catalog never exceeds the file when the disk is
+    /// full.</summary>
     private static void Note(BackedUpFile file, ReadOnlySpan<byte> batches)
     {
         for (var at = 0; at < batches.Length;)

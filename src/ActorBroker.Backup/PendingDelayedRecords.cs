@@ -10,12 +10,16 @@ internal sealed record PendingDelayedRecords(IReadOnlyDictionary<string, long>? 
 {
     public static async Task<PendingDelayedRecords> CountAsync(BrokerAdmin admin, CancellationToken ct)
     {
-        var leaders = (await admin.ListTopicsAsync(ct: ct)).SelectMany(topic => topic.Partitions, (_, partition) => partition.Leader).Distinct();
+        var leaders = (await admin.ListTopicsAsync(ct: ct)).SelectMany(topic => topic.Partitions, (_, partition) => partition.Leader)
+            .Distinct();
         try
         {
-            var nodes = await Task.WhenAll(leaders.Where(node => node != NodeId.None).Select(node => admin.DescribeMetricsAsync(node, ct: ct)));
+            var nodes = await Task.WhenAll(
+                leaders.Where(node => node != NodeId.None).Select(node => admin.DescribeMetricsAsync(node, ct: ct)));
             return new(nodes.Contains(null) ? null : nodes.SelectMany(node => node!.Topics)
-                .SelectMany(topic => topic.Replicas.Where(replica => replica is { IsLeader: true, Waiting: > 0 }), (topic, replica) => (topic.Name, replica.Waiting))
+                .SelectMany(
+                    topic => topic.Replicas.Where(replica => replica is { IsLeader: true, Waiting: > 0 }),
+                    (topic, replica) => (topic.Name, replica.Waiting))
                 .GroupBy(each => each.Name, each => each.Waiting).ToDictionary(topic => topic.Key, topic => topic.Sum()));
         }
         catch (BrokerException failure)

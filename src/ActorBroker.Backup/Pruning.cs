@@ -3,10 +3,12 @@ namespace ActorBroker.Backup;
 /// <summary>Deletes from a backup what the cluster no longer has, so that the backup does not grow without limit.</summary>
 internal static class Pruning
 {
-    /// <summary>Deletes files that lie entirely before the log start, and deleted topics. The backup of an existing topic that lost records is kept.</summary>
+    /// <summary>Deletes files that lie entirely before the log start, and deleted topics. The backup of an existing topic that lost records
+    /// is kept.</summary>
     /// <param name="topics">The topics to prune.</param>
     /// <param name="copied">The topics of the last backup, with their state in the cluster.</param>
-    public static void Prune(BackupFolder folder, NameFilter topics, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> report)
+    public static void Prune(
+        BackupFolder folder, NameFilter topics, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> report)
     {
         var catalog = folder.Catalog!;
         List<BackupPath> files = [];
@@ -34,7 +36,11 @@ internal static class Pruning
         folder.Save();    // first: a catalog that refers to deleted files counts as damaged
         files.ForEach(file => file.Delete());
         Array.ForEach(gone, topic => folder.FolderOf(topic).Delete());
-        if (files.Count > 0) report($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster no longer has");
+        if (files.Count > 0)
+        {
+            report($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster no longer has");
+        }
+
         foreach (var topic in gone) report($"deleted from the backup: topic {topic.Folder}, which the cluster no longer has");
     }
 
@@ -47,7 +53,12 @@ internal static class Pruning
     public static int CountBefore(BackedUpPartition partition, long start)
     {
         var count = 0;
-        while (count < partition.Files.Count && (count + 1 < partition.Files.Count ? partition.Files[count + 1].From : partition.End) <= start) count++;
+        while (count < partition.Files.Count
+            && (count + 1 < partition.Files.Count ? partition.Files[count + 1].From : partition.End) <= start)
+        {
+            count++;
+        }
+
         return count;
     }
 }

@@ -3,9 +3,11 @@ namespace ActorBroker.Backup;
 /// <summary>The options of a restore.</summary>
 /// <param name="Prefix">Prepended to the topic names.</param>
 /// <param name="Settings">Overrides for all topics. An empty value selects the cluster's default.</param>
-internal sealed record RestoreOptions(NameFilter Topics, NameFilter Groups, string Prefix, IReadOnlyList<KeyValuePair<string, string>> Settings)
+internal sealed record RestoreOptions(
+    NameFilter Topics, NameFilter Groups, string Prefix, IReadOnlyList<KeyValuePair<string, string>> Settings)
 {
-    /// <summary>With a prefix, the topics are restored for inspection, so committed offsets are restored only for groups that the user names.</summary>
+    /// <summary>With a prefix, the topics are restored for inspection, so committed offsets are restored only for groups that the user
+    /// names.</summary>
     public bool HasGroups => Prefix.Length == 0 || !Groups.IsAll;
 
     /// <summary>Offsets restart at 0, as they do in a cluster without linked topics.</summary>
@@ -16,19 +18,29 @@ internal sealed record RestoreOptions(NameFilter Topics, NameFilter Groups, stri
 
     public string NameOf(BackedUpTopic topic) => Prefix + topic.Name;
 
-    /// <summary>Whether the topic is restored only on explicit request. Connectors would start and reach the original's databases and addresses, even in a trial restore. Under a prefix, connector settings and schemas would be exposed to any user who may read all topics.</summary>
+    /// <summary>Whether the topic is restored only on explicit request. Connectors would start and reach the original's databases and
+    /// addresses, even in a trial restore. Under a prefix, connector settings and schemas would be exposed to any user who may read all
+    /// topics.</summary>
     public bool IsExcludedByDefault(BackedUpTopic topic) =>
-        (ConnectorTopicNames.IsOfConnectors(topic.Name) || (topic.Name == InternalNames.Schemas && Prefix.Length > 0)) && !Topics.MatchesExplicitly(topic.Label);
+        (ConnectorTopicNames.IsOfConnectors(topic.Name) || (topic.Name == InternalNames.Schemas && Prefix.Length > 0))
+            && !Topics.MatchesExplicitly(topic.Label);
 
     /// <exception cref="BackupException">A named group is not in the backup.</exception>
-    public IReadOnlyList<BackedUpGroup> GroupsOf(BackupCatalog catalog) => HasGroups ? Groups.SelectFrom(catalog.Groups, group => group.Name, "group of the backup") : [];
+    public IReadOnlyList<BackedUpGroup> GroupsOf(BackupCatalog catalog) =>
+        HasGroups ? Groups.SelectFrom(catalog.Groups, group => group.Name, "group of the backup") : [];
 
     /// <summary>The selected topics. One that was already deleted at the last backup must be selected by its exact label.</summary>
     /// <exception cref="BackupException">A named topic is not in the backup, or two selected topics have the same name.</exception>
     public IReadOnlyList<BackedUpTopic> TopicsOf(BackupCatalog catalog)
     {
-        var chosen = Topics.SelectFrom(catalog.Topics.Where(topic => topic.Gone is null || Topics.ContainsExactly(topic.Label)), topic => topic.Label, "topic of the backup");
+        var chosen = Topics.SelectFrom(
+            catalog.Topics.Where(topic => topic.Gone is null || Topics.ContainsExactly(topic.Label)), topic => topic.Label,
+            "topic of the backup");
         var twice = chosen.GroupBy(topic => topic.Name, StringComparer.Ordinal).FirstOrDefault(name => name.Count() > 1);
-        return twice is null ? chosen : throw new BackupException($"--topics names {string.Join(" and ", twice.Select(topic => topic.Label))}, which are successive topics of the same name: restore one of them, or one after the other with different --prefix");
+        return twice is null
+            ? chosen
+            : throw new BackupException(
+                $"--topics names {string.Join(" and ", twice.Select(topic => topic.Label))}, which are successive topics of the same name: "
+                    + "restore one of them, or one after the other with different --prefix");
     }
 }

@@ -53,7 +53,8 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     }
 
     /// <summary>Restores records and committed offsets.</summary>
-    private async Task<int> RestoreAsync(IReadOnlyList<RestoreTopic> topics, IReadOnlyList<BackedUpGroup> groups, CancellationToken cancellationToken)
+    private async Task<int> RestoreAsync(
+        IReadOnlyList<RestoreTopic> topics, IReadOnlyList<BackedUpGroup> groups, CancellationToken cancellationToken)
     {
         if (topics.Count == 0) return 0;
         await CheckAsync([.. topics.Where(topic => topic.Existing is null)], cancellationToken);
@@ -67,14 +68,17 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         catch (BackupException failure) when (topics.Any(topic => _state.Topics.Contains(topic.State)))
         {
             var begun = topics.Select(topic => topic.State).Where(_state.Topics.Contains).Select(topic => topic.Name);
-            throw new BackupException($"{failure.Message}. Unfinished in the cluster: {Names([.. begun])}: repeat the command when that is fixed, or delete them", failure);
+            throw new BackupException(
+                $"{failure.Message}. Unfinished in the cluster: {Names([.. begun])}: repeat the command when that is fixed, or delete them",
+                failure);
         }
 
         var count = await new RestoredOffsets(admin, groups).SetAsync(topics, cancellationToken);
         foreach (var topic in topics) topic.State.IsWritten = true;
         Save();    // before retention is set: the next run would treat deleted records as missing
         foreach (var topic in topics.Where(topic => topic.State.KeepsOffsets)) await topic.OpenAsync(admin, cancellationToken);
-        await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // after the save: the next run would mistake the marks for restored records
+        // After the save: the next run would mistake the marks for restored records.
+        await RestoredMarks.WriteAsync(admin, topics, cancellationToken);
         return count;
     }
 
@@ -84,22 +88,29 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         if (chosen.Any(choice.IsExcludedByDefault))
         {
             Report(choice.Prefix.Length > 0
-                ? "connectors and schemas are not restored under a prefix, where their ACLs do not protect them, unless --topics names their topics"
-                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{InternalNames.ConnectPrefix}*'");
+                ? "connectors and schemas are not restored under a prefix, where their ACLs do not protect them, unless --topics names "
+                    + "their topics"
+                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics "
+                    + $"'{InternalNames.ConnectPrefix}*'");
         }
 
-        return [.. chosen.Where(topic => !choice.IsExcludedByDefault(topic)).OrderBy(topic => ConnectorTopicNames.StartsConnectors(topic.Name))];
+        return [.. chosen.Where(topic => !choice.IsExcludedByDefault(topic))
+            .OrderBy(topic => ConnectorTopicNames.StartsConnectors(topic.Name))];
     }
 
     /// <summary>A cluster with an audit log creates that topic at the first authentication, and recreates it when it is deleted.</summary>
-    private async Task<IReadOnlyList<BackedUpTopic>> WithoutAuditLogAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<BackedUpTopic>> WithoutAuditLogAsync(
+        IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
     {
         var nodes = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).OrNullAsync();
         var name = nodes?.Values.SelectMany(settings => settings).FirstOrDefault(setting => setting.Name == "audit.topic")?.Value;
-        var logs = chosen.Where(topic => name is [_, ..] && (choice.NameOf(topic) == name || choice.NameOf(topic) == InternalNames.Audit)).ToArray();
+        var logs = chosen.Where(topic => name is [_, ..] && (choice.NameOf(topic) == name || choice.NameOf(topic) == InternalNames.Audit))
+            .ToArray();
         foreach (var log in logs)
         {
-            Report($"{log.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {log.Label} --prefix old- puts it beside that");
+            Report(
+                $"{log.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {log.Label} --prefix old- puts "
+                    + "it beside that");
         }
 
         return [.. chosen.Except(logs)];
@@ -113,9 +124,11 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
 
     /// <summary>The topics that are still to be restored or finished.</summary>
     /// <exception cref="BackupException">A topic of the same name exists, and no restore created it.</exception>
-    private async Task<IReadOnlyList<RestoreTopic>> OpenAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<RestoreTopic>> OpenAsync(
+        IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
     {
-        var present = (await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
+        var present = (await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken))
+            .ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         List<RestoreTopic> topics = [];
         List<string> taken = [], done = [];
         foreach (var entry in chosen)
@@ -133,19 +146,31 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
                 continue;
             }
 
-            var replicas = existing?.Partitions[0].Replicas.Length ?? await ReplicasAsync(name, entry.ReplicationFactor, cluster, cancellationToken);
+            var replicas = existing?.Partitions[0].Replicas.Length
+                ?? await ReplicasAsync(name, entry.ReplicationFactor, cluster, cancellationToken);
             if (begun is { IsDone: true }) done.Add(name);
-            else topics.Add(new RestoreTopic(entry, begun ?? new RestoredTopic { Name = name, Folder = entry.Folder }, existing, new RestoredSettings(entry, choice.Settings, replicas), replicas));
+            else
+            {
+                topics.Add(
+                    new RestoreTopic(
+                        entry, begun ?? new RestoredTopic { Name = name, Folder = entry.Folder }, existing,
+                        new RestoredSettings(entry, choice.Settings, replicas), replicas));
+            }
         }
 
         if (taken.Count > 0)
         {
-            throw new BackupException($"the cluster has {Words.Count(taken.Count, "topic")} of such a name already: {Names(taken)}: nothing was written; delete {(taken.Count == 1 ? "it" : "them")}, choose others with --topics, or give the restored ones new names with --prefix");
+            throw new BackupException(
+                $"the cluster has {Words.Count(taken.Count, "topic")} of such a name already: {Names(taken)}: nothing was written; delete "
+                    + $"{(taken.Count == 1 ? "it" : "them")}, choose others with --topics, or give the restored ones new names with "
+                    + "--prefix");
         }
 
         if (topics.Find(topic => !topic.State.IsWritten && !topic.State.TryResumeWith(topic.Entry)) is { } cut)
         {
-            throw new BackupException($"the backup of {cut.Entry.Name} has lost its oldest records, or was copied again, since its restore began: delete topic {cut.State.Name}, and repeat the command");
+            throw new BackupException(
+                $"the backup of {cut.Entry.Name} has lost its oldest records, or was copied again, since its restore began: delete topic "
+                    + $"{cut.State.Name}, and repeat the command");
         }
 
         RequireDeadLetterTopics(topics, [.. present.Keys, .. topics.Select(topic => topic.State.Name)]);
@@ -153,20 +178,25 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         return topics;
     }
 
-    /// <summary>Checks early that each retry topic has its dead-letter topic. The cluster would object only at the end, when the settings are applied.</summary>
+    /// <summary>Checks early that each retry topic has its dead-letter topic. The cluster would object only at the end, when the settings
+    /// are applied.</summary>
     private static void RequireDeadLetterTopics(IEnumerable<RestoreTopic> topics, HashSet<string> names)
     {
         foreach (var topic in topics.Where(topic => topic.Settings.Final.ContainsKey(DeliverySettingNames.RetryDelays)))
         {
-            if (RetryTopics.GroupOf(topic.State.Name) is { } group && RetryTopics.DeadLettersOf(group) is var deadLetters && !names.Contains(deadLetters))
+            if (RetryTopics.GroupOf(topic.State.Name) is { } group && RetryTopics.DeadLettersOf(group) is var deadLetters
+                && !names.Contains(deadLetters))
             {
-                throw new BackupException($"nothing was written: {topic.State.Name} is a retry topic, and needs {deadLetters}: restore that, too, or create it first");
+                throw new BackupException(
+                    $"nothing was written: {topic.State.Name} is a retry topic, and needs {deadLetters}: restore that, too, or create it "
+                        + "first");
             }
         }
     }
 
     /// <summary>Finds data that an interrupted backup wrote beyond the catalog, without changing the folder.</summary>
-    private Task TakeInventoryAsync(IReadOnlyList<BackedUpTopic> chosen, CancellationToken cancellationToken) => BoundedParallel.ForEachAsync(
+    private Task TakeInventoryAsync(IReadOnlyList<BackedUpTopic> chosen, CancellationToken cancellationToken) =>
+        BoundedParallel.ForEachAsync(
         chosen.SelectMany(topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), partition))),
         (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: false, Report, end),
         cancellationToken);
@@ -175,19 +205,25 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     private async Task CheckAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         if (topics.Count > 0) Report("verifying the backup before restoring it");
-        var parts = topics.SelectMany(topic => topic.Entry.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic.Entry, number), partition)));
+        var parts = topics.SelectMany(
+            topic => topic.Entry.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic.Entry, number), partition)));
         try
         {
-            await BoundedParallel.ForEachAsync(parts, (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: true, _ => { }, end), cancellationToken);
+            await BoundedParallel.ForEachAsync(
+                parts, (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: true, _ => { }, end),
+                cancellationToken);
             foreach (var topic in topics) await DelayedBatches.CheckAsync(folder, topic.Entry, cancellationToken);
         }
         catch (DamagedBackupException failure)
         {
-            throw new BackupException($"nothing was written: {failure.Message}. --topics restores the others; `actorbroker backup --check` finds all damage", failure);
+            throw new BackupException(
+                $"nothing was written: {failure.Message}. --topics restores the others; `actorbroker backup --check` finds all damage",
+                failure);
         }
     }
 
-    /// <summary>The original replication factor, or the highest that the cluster accepts. Only the cluster knows whether offline nodes count.</summary>
+    /// <summary>The original replication factor, or the highest that the cluster accepts. Only the cluster knows whether offline nodes
+    /// count.</summary>
     private async Task<int> ReplicasAsync(string topic, int before, ClusterDescription cluster, CancellationToken cancellationToken)
     {
         var replicas = Math.Min(before, cluster.Nodes.Length);
@@ -210,17 +246,30 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     private async Task ReportPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         var catalog = folder.Catalog!;
-        if (catalog.Ended is null) Report($"warning: a backup into this folder {catalog.WhyUnfinished()}: those topics may be stale, partial or missing despite the time shown below, and committed offsets may be stale; `actorbroker backup` would complete it");
+        if (catalog.Ended is null)
+        {
+            Report(
+                $"warning: a backup into this folder {catalog.WhyUnfinished()}: those topics may be stale, partial or missing despite the "
+                    + "time shown below, and committed offsets may be stale; `actorbroker backup` would complete it");
+        }
+
         var partitions = topics.SelectMany(topic => topic.Entry.Partitions).ToArray();
         DateTimeOffset[] copied = [.. topics.Select(topic => topic.Entry.AsOf ?? catalog.Begun).DefaultIfEmpty(catalog.Begun)];
         var times = new[] { copied.Min(), copied.Max() }.Select(time => $"{time:yyyy-MM-dd HH:mm}").Distinct();
-        Report($"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of {string.Join(" to ", times)} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, {Words.Size(partitions.Sum(partition => partition.Bytes))}");
-        foreach (var fewer in topics.Where(topic => topic.Existing is null && topic.Replicas < topic.Entry.ReplicationFactor).GroupBy(topic => (topic.Entry.ReplicationFactor, topic.Replicas)))
+        Report(
+            $"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of "
+                + $"{string.Join(" to ", times)} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, "
+                + $"{Words.Size(partitions.Sum(partition => partition.Bytes))}");
+        foreach (var fewer in topics.Where(topic => topic.Existing is null && topic.Replicas < topic.Entry.ReplicationFactor)
+            .GroupBy(topic => (topic.Entry.ReplicationFactor, topic.Replicas)))
         {
-            Report($"{Words.Count(fewer.Count(), "topic")} had {fewer.Key.ReplicationFactor} replicas, and will have {fewer.Key.Replicas}: the cluster has no more nodes; `actorbroker topics alter` changes that later");
+            Report(
+                $"{Words.Count(fewer.Count(), "topic")} had {fewer.Key.ReplicationFactor} replicas, and will have {fewer.Key.Replicas}: "
+                    + "the cluster has no more nodes; `actorbroker topics alter` changes that later");
         }
 
-        foreach (var same in topics.SelectMany(topic => topic.State.Added, (topic, added) => (topic.State.Name, added)).GroupBy(each => each.added))
+        foreach (var same in topics.SelectMany(topic => topic.State.Added, (topic, added) => (topic.State.Name, added))
+            .GroupBy(each => each.added))
         {
             Report($"setting {same.Key.Key}={same.Key.Value}, so that this cluster's default deletes no restored record, on "
                 + $"{Names([.. same.Select(each => each.Name)])}: `actorbroker topics alter` changes that later");
@@ -236,7 +285,12 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
             }
         }
 
-        if (old.Count > 0) Report($"warning: the cluster will soon delete records that are older than retention.ms allows, in {Names(old)}: --config retention.ms=-1 keeps them");
+        if (old.Count > 0)
+        {
+            Report(
+                $"warning: the cluster will soon delete records that are older than retention.ms allows, in {Names(old)}: --config "
+                    + "retention.ms=-1 keeps them");
+        }
     }
 
     private bool IsSet(RestoreTopic topic, string name) =>
@@ -247,10 +301,14 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     {
         var (state, entry) = (topic.State, topic.Entry);
         var effective = await admin.PreviewAsync(New(topic, topic.Settings.Checkable), cancellationToken);
-        state.Added = await new RestoredRetention(folder, entry, io.Clock).ChooseAsync(effective, name => IsSet(topic, name), cancellationToken);
+        state.Added = await new RestoredRetention(folder, entry, io.Clock)
+            .ChooseAsync(effective, name => IsSet(topic, name), cancellationToken);
         state.KeepsOffsets = !choice.Renumbers && effective.ContainsKey(LinkNames.Source);
         if (!state.KeepsOffsets && !choice.Renumbers) Report($"the offsets of {state.Name} restart at 0: this cluster cannot keep them");
-        if (!state.KeepsOffsets && entry.Delayed.Count > 0) Report($"warning: the pending delayed records of {state.Name} are NOT restored");
+        if (!state.KeepsOffsets && entry.Delayed.Count > 0)
+        {
+            Report($"warning: the pending delayed records of {state.Name} are NOT restored");
+        }
     }
 
     private static NewTopic New(RestoreTopic topic, Dictionary<string, string> settings) =>
@@ -262,7 +320,8 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         _state.Topics.AddRange(missing.Select(topic => topic.State));
         Save();    // first: the next run refuses an existing topic that is not in the state
         foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.FirstSettings), ct: cancellationToken);
-        foreach (var topic in topics.Where(topic => topic.Existing?.Partitions.Length < topic.Entry.Partitions.Count))    // a later backup added partitions
+        // A later backup added partitions.
+        foreach (var topic in topics.Where(topic => topic.Existing?.Partitions.Length < topic.Entry.Partitions.Count))
         {
             await admin.AddPartitionsAsync(topic.State.Name, topic.Entry.Partitions.Count, ct: cancellationToken);
         }
@@ -272,7 +331,9 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         {
             var (name, count) = (topic.State.Name, topic.Entry.Partitions.Count);
             var listed = created.GetValueOrDefault(name);
-            var current = listed?.Partitions.Length >= count ? listed : await TargetTopics.AwaitAsync(admin, name, count, cancellationToken);
+            var current = listed?.Partitions.Length >= count
+                ? listed
+                : await TargetTopics.AwaitAsync(admin, name, count, cancellationToken);
             topic.State.Id ??= current.Id;
         }
 
@@ -284,21 +345,25 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         foreach (var topic in topics)
         {
             topic.Parts = [.. topic.Entry.Partitions.Select((partition, number) => new PartitionRestore(
-                folder.FolderOf(topic.Entry, number), partition, new TargetPartition(admin, new TopicPartition(topic.State.Name, number), _state.Producer), _state.Producer)
+                folder.FolderOf(topic.Entry, number), partition,
+                new TargetPartition(admin, new TopicPartition(topic.State.Name, number), _state.Producer), _state.Producer)
             {
                 SameOffsets = topic.State.KeepsOffsets ? new SameOffsetsRestore(admin, folder, topic, number) : null,
             })];
         }
 
         PartitionRestore[] parts = [.. topics.SelectMany(topic => topic.Parts)];
-        await BoundedParallel.ForEachAsync(topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.ResumeAsync(end), cancellationToken);
+        await BoundedParallel.ForEachAsync(
+            topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.ResumeAsync(end),
+            cancellationToken);
         var present = parts.Sum(part => part.Resumed);
         if (present > 0) Report($"resuming after {Words.Count(present, "record")} that an earlier run restored");
         Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - present);
         using var progress = Progress;
         foreach (var phase in topics.GroupBy(topic => ConnectorTopicNames.StartsConnectors(topic.State.Name)).OrderBy(phase => phase.Key))
         {
-            await BoundedParallel.ForEachAsync(phase.SelectMany(topic => topic.Parts), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
+            await BoundedParallel.ForEachAsync(
+                phase.SelectMany(topic => topic.Parts), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
         }
 
         // Only the transaction markers of delayed records bring the old cluster's producer ids along.

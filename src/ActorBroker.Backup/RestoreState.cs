@@ -3,7 +3,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Backup;
 
-/// <summary>The content of <c>restore-CLUSTER.json</c>, which lets a restore resume. A partition's progress is read from the partition itself: see <see cref="TargetPartition"/>.</summary>
+/// <summary>The content of <c>restore-CLUSTER.json</c>, which lets a restore resume. A partition's progress is read from the partition
+/// itself: see <see cref="TargetPartition"/>.</summary>
 internal sealed class RestoreState
 {
     /// <summary>The id of the target cluster.</summary>
@@ -38,7 +39,8 @@ internal sealed class RestoredTopic
     /// <summary>Each partition's first backed-up offset, from which ranks are counted; −1 if it had no records.</summary>
     public List<long> Starts { get; set; } = [];
 
-    /// <summary>Which copy of each partition is restored. Another copy has other records: see <see cref="BackedUpPartition.Copies"/>.</summary>
+    /// <summary>Which copy of each partition is restored. Another copy has other records: see
+    /// <see cref="BackedUpPartition.Copies"/>.</summary>
     public List<int> Copies { get; set; } = [];
 
     /// <summary>It is written by <see cref="SameOffsetsRestore"/>; otherwise its offsets restart at 0.</summary>
@@ -63,7 +65,10 @@ internal sealed class RestoredTopic
         for (var number = 0; number < Math.Min(Starts.Count, entry.Partitions.Count); number++)
         {
             var partition = entry.Partitions[number];
-            if (Starts[number] >= 0 && (StartOf(partition), partition.Copies) != (Starts[number], Copies.ElementAtOrDefault(number))) return false;
+            if (Starts[number] >= 0 && (StartOf(partition), partition.Copies) != (Starts[number], Copies.ElementAtOrDefault(number)))
+            {
+                return false;
+            }
         }
 
         var delayed = entry.Delayed.Values.Sum(file => (long)file.Checksum);

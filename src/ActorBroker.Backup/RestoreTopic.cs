@@ -5,7 +5,8 @@ namespace ActorBroker.Backup;
 /// <summary>A topic that a <see cref="RestoreRun"/> is restoring.</summary>
 /// <param name="Existing">The topic as an earlier run created it, or null if it must be created.</param>
 /// <param name="Replicas">The replication factor: the original one, limited to the number of nodes.</param>
-internal sealed record RestoreTopic(BackedUpTopic Entry, RestoredTopic State, TopicDescription? Existing, RestoredSettings Settings, int Replicas)
+internal sealed record RestoreTopic(
+    BackedUpTopic Entry, RestoredTopic State, TopicDescription? Existing, RestoredSettings Settings, int Replicas)
 {
     /// <summary>Indexed by partition; set once the topic exists.</summary>
     public IReadOnlyList<PartitionRestore> Parts { get; set; } = [];

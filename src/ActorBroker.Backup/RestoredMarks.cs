@@ -4,7 +4,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Backup;
 
-/// <summary>Keeps replayed dead letters marked as replayed in restored topics. The marks refer to the old topic id and offsets, so they are rewritten.</summary>
+/// <summary>Keeps replayed dead letters marked as replayed in restored topics. The marks refer to the old topic id and offsets, so they are
+/// rewritten.</summary>
 internal static class RestoredMarks
 {
     /// <param name="topics">The topics whose records have just been restored.</param>
@@ -15,15 +16,24 @@ internal static class RestoredMarks
         {
             var deadLetters = await TargetTopics.DescribeAsync(admin, topic.State.Name, ct);
             var runs = (await ReplayMarks.ReadAsync(admin, deadLetters with { Id = topic.Entry.Id }, ct)).Runs
-                .Where(run => run.First.Partition == run.Last.Partition && run.First.Partition < topic.Parts.Count && run.Last.Offset.Value < long.MaxValue)
-                .Select(run => (run.First.Partition, Part: topic.Parts[run.First.Partition], From: run.First.Offset.Value, End: run.Last.Offset.Value + 1)).ToArray();
-            var offsets = await RestoredOffsets.TranslateAsync(runs.SelectMany(run => new[] { (run.Part, run.From), (run.Part, run.End) }), ct);
+                .Where(
+                    run => run.First.Partition == run.Last.Partition && run.First.Partition < topic.Parts.Count
+                        && run.Last.Offset.Value < long.MaxValue)
+                .Select(
+                    run => (run.First.Partition, Part: topic.Parts[run.First.Partition], From: run.First.Offset.Value,
+                        End: run.Last.Offset.Value + 1)).ToArray();
+            var offsets = await RestoredOffsets.TranslateAsync(
+                runs.SelectMany(run => new[] { (run.Part, run.From), (run.Part, run.End) }), ct);
             var appender = new RecordAppender(admin, await admin.NewProducerAsync(ct: ct));
             var nowMs = admin.Options.Clock.GetUtcNow().ToUnixTimeMilliseconds();
             foreach (var run in runs)
             {
                 var (from, end) = (offsets[(run.Part, run.From)], offsets[(run.Part, run.End)]);
-                if (from < end) ReplayMarks.Write(appender, deadLetters, new(run.Partition, new Offset(from)), new(run.Partition, new Offset(end - 1)), nowMs);
+                if (from < end)
+                {
+                    ReplayMarks.Write(
+                        appender, deadLetters, new(run.Partition, new Offset(from)), new(run.Partition, new Offset(end - 1)), nowMs);
+                }
             }
 
             await appender.FlushAsync(ct);

@@ -12,9 +12,11 @@ internal sealed class RestoredOffsets(BrokerAdmin admin, IReadOnlyList<BackedUpG
     {
         var groups = chosen
             .Select(group => (group.Name, Positions: topics.Where(topic => group.Positions.ContainsKey(topic.Entry.Folder)).SelectMany(
-                topic => group.Positions[topic.Entry.Folder].Where(at => at.Key < topic.Parts.Count), (topic, at) => (Part: topic.Parts[at.Key], Old: at.Value)).ToArray()))
+                topic => group.Positions[topic.Entry.Folder].Where(at => at.Key < topic.Parts.Count),
+                (topic, at) => (Part: topic.Parts[at.Key], Old: at.Value)).ToArray()))
             .Where(group => group.Positions.Length > 0).ToArray();
-        var offsets = await TranslateAsync(groups.SelectMany(group => group.Positions).Select(each => (each.Part, each.Old.Offset)), cancellationToken);
+        var offsets = await TranslateAsync(
+            groups.SelectMany(group => group.Positions).Select(each => (each.Part, each.Old.Offset)), cancellationToken);
         List<string> busy = [];
         foreach (var (name, committed) in groups)
         {
@@ -22,20 +24,27 @@ internal sealed class RestoredOffsets(BrokerAdmin admin, IReadOnlyList<BackedUpG
             {
                 await admin.AlterGroupOffsetsAsync(name, committed.ToDictionary(
                     each => each.Part.Target.Batches.Partition,
-                    each => CommittedOffset.InCopy(new Offset(offsets[(each.Part, each.Old.Offset)]), each.Old.Metadata)), ct: cancellationToken);
+                    each => CommittedOffset.InCopy(new Offset(offsets[(each.Part, each.Old.Offset)]), each.Old.Metadata)),
+                        ct: cancellationToken);
             }
-            catch (GroupException refused) when (refused.Error is SessionError.UnknownMember or SessionError.NonEmptyGroup or SessionError.RebalanceInProgress or SessionError.IllegalGeneration)
+            catch (GroupException refused)
+                when (refused.Error is SessionError.UnknownMember or SessionError.NonEmptyGroup or SessionError.RebalanceInProgress
+                    or SessionError.IllegalGeneration)
             {
                 busy.Add(name);
             }
         }
 
         return busy.Count == 0 ? groups.Length
-            : throw new BackupException($"all records are restored, but not the committed offsets of {string.Join(", ", busy)}: the group{(busy.Count == 1 ? " has" : "s have")} members; stop them, and repeat the command, or leave them out with --groups");
+            : throw new BackupException(
+                $"all records are restored, but not the committed offsets of {string.Join(", ", busy)}: the "
+                    + $"group{(busy.Count == 1 ? " has" : "s have")} members; stop them, and repeat the command, or leave them out with "
+                    + "--groups");
     }
 
     /// <summary>Maps source offsets to offsets in the restored partitions.</summary>
-    public static async Task<Dictionary<(PartitionRestore, long), long>> TranslateAsync(IEnumerable<(PartitionRestore Part, long Offset)> committed, CancellationToken cancellationToken)
+    public static async Task<Dictionary<(PartitionRestore, long), long>> TranslateAsync(
+        IEnumerable<(PartitionRestore Part, long Offset)> committed, CancellationToken cancellationToken)
     {
         var offsets = new Dictionary<(PartitionRestore, long), long>();
         foreach (var partition in committed.GroupBy(each => each.Part, each => each.Offset))

@@ -3,7 +3,8 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Backup;
 
-/// <summary>The settings of a restored topic. During the restore it accepts every batch of the backup and deletes nothing; afterwards it gets its final settings.</summary>
+/// <summary>The settings of a restored topic. During the restore it accepts every batch of the backup and deletes nothing; afterwards it
+/// gets its final settings.</summary>
 internal sealed class RestoredSettings
 {
     private const string InSyncMin = "min.insync.replicas";
@@ -18,7 +19,8 @@ internal sealed class RestoredSettings
     /// <summary>Settings that would reject, change or delete old records, and are therefore applied last.</summary>
     private static readonly string[] Later =
     [
-        "cleanup.policy", "message.timestamp.type", "message.timestamp.before.max.ms", "message.timestamp.difference.max.ms", "retention.ms", "retention.bytes",
+        "cleanup.policy", "message.timestamp.type", "message.timestamp.before.max.ms", "message.timestamp.difference.max.ms",
+        "retention.ms", "retention.bytes",
     ];
 
     /// <param name="changes">The user's overrides. An empty value selects the cluster's default.</param>
@@ -33,23 +35,28 @@ internal sealed class RestoredSettings
             else Final[name] = value;
         }
 
-        if (Final.TryGetValue(InSyncMin, out var least) && int.TryParse(least, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > replicas)
+        if (Final.TryGetValue(InSyncMin, out var least)
+            && int.TryParse(least, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > replicas)
         {
             Final[InSyncMin] = $"{replicas}";
         }
 
-        var largest = topic.Partitions.SelectMany(partition => partition.Files).Select(file => file.LargestBatch).Append(BatchBytesMaxMin).Max();
+        var largest = topic.Partitions.SelectMany(partition => partition.Files).Select(file => file.LargestBatch).Append(BatchBytesMaxMin)
+            .Max();
         WhileWritten = Final.Where(setting => !Later.Contains(setting.Key) && !DeliverySettingNames.MakesWait(setting.Key))
             .ToDictionary(StringComparer.Ordinal);
         WhileWritten["retention.ms"] = WhileWritten["retention.bytes"] = "-1";
-        WhileWritten[BatchBytesMax] = $"{Math.Max(largest, int.TryParse(Final.GetValueOrDefault(BatchBytesMax), NumberStyles.None, CultureInfo.InvariantCulture, out var max) ? max : 0)}";
+        var hasLimit = int.TryParse(Final.GetValueOrDefault(BatchBytesMax), NumberStyles.None, CultureInfo.InvariantCulture, out var limit);
+        WhileWritten[BatchBytesMax] = $"{Math.Max(largest, hasLimit ? limit : 0)}";
     }
 
     /// <summary>The final settings.</summary>
     public Dictionary<string, string> Final { get; }
 
-    /// <summary>The settings that the cluster can validate before any topic exists. A retry topic's would need its dead-letter topic.</summary>
-    public Dictionary<string, string> Checkable => Final.Where(setting => !DeliverySettingNames.MakesWait(setting.Key)).ToDictionary(StringComparer.Ordinal);
+    /// <summary>The settings that the cluster can validate before any topic exists. A retry topic's would need its dead-letter
+    /// topic.</summary>
+    public Dictionary<string, string> Checkable =>
+        Final.Where(setting => !DeliverySettingNames.MakesWait(setting.Key)).ToDictionary(StringComparer.Ordinal);
 
     public Dictionary<string, string> WhileWritten { get; }
 
@@ -58,5 +65,7 @@ internal sealed class RestoredSettings
 
     /// <summary>The final retention in ms, as far as it is known; −1 for no limit.</summary>
     public long RetentionMsOf(BackedUpTopic topic) =>
-        long.TryParse(Final.GetValueOrDefault("retention.ms"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var own) ? own : topic.RetentionMs;
+        long.TryParse(Final.GetValueOrDefault("retention.ms"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var own)
+            ? own
+            : topic.RetentionMs;
 }

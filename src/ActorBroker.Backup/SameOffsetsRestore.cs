@@ -103,7 +103,9 @@ internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder,
         while (CopySlice.Of(batches, End, emptyUntil) is var slice && slice.End > End)
         {
             var end = await _target.WriteAsync(slice, 0, ct);
-            End = end >= End ? end : throw new BackupException($"{topic.State.Name}-{number} has lost restored records: repeat the command");
+            End = end >= End
+                ? end
+                : throw new BackupException($"{topic.State.Name}-{number} has lost restored records: repeat the command");
         }
     }
 }

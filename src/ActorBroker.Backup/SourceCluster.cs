@@ -6,21 +6,25 @@ namespace ActorBroker.Backup;
 /// <summary>The state of the source cluster when a backup begins.</summary>
 /// <param name="Names">The names of all topics, including those that are not copied.</param>
 /// <param name="Topics">The topics to copy.</param>
-/// <param name="Groups">The committed offsets of the groups to copy. They are read before the end offsets, so that no group is ahead of the records.</param>
+/// <param name="Groups">The committed offsets of the groups to copy. They are read before the end offsets, so that no group is ahead of the
+/// records.</param>
 internal sealed record SourceCluster(
-    string Id, IReadOnlySet<string> Names, IReadOnlyList<SourceTopic> Topics, IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> Groups)
+    string Id, IReadOnlySet<string> Names, IReadOnlyList<SourceTopic> Topics,
+    IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> Groups)
 {
     private const string RetentionMs = "retention.ms";
     private const string DeleteRetentionMs = "delete.retention.ms";
 
     private static readonly TimeSpan MetadataPropagationMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>Selected topics that are missing from <see cref="Topics"/> because a partition had no leader for a whole request timeout.</summary>
+    /// <summary>Selected topics that are missing from <see cref="Topics"/> because a partition had no leader for a whole request
+    /// timeout.</summary>
     public IReadOnlyList<string> Offline { get; private init; } = [];
 
     /// <param name="former">Topics that may be named although they no longer exist.</param>
     /// <exception cref="BackupException">A filter matches nothing, or the user may not read the settings of a topic.</exception>
-    public static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
+    public static async Task<SourceCluster> ReadAsync(
+        BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
     {
         string[] offline = [];
         for (var backoff = new Backoff(clock, MetadataPropagationMax); ;)
@@ -36,38 +40,50 @@ internal sealed record SourceCluster(
             catch (BrokerTimeoutException) when (offline.Length == 0)    // still back up the available topics
             {
                 var all = await admin.ListTopicsAsync(ct: cancellationToken);
-                offline = [.. all.Where(topic => topics.Matches(topic.Name) && topic.PartitionsWithLeader().Count() < topic.Partitions.Length).Select(topic => topic.Name)];
+                offline =
+                    [.. all.Where(topic => topics.Matches(topic.Name) && topic.PartitionsWithLeader().Count() < topic.Partitions.Length)
+                        .Select(topic => topic.Name)];
                 if (offline.Length == 0) throw;
             }
         }
     }
 
-    private static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, string[] offline, NameFilter groups, CancellationToken cancellationToken)
+    private static async Task<SourceCluster> ReadAsync(
+        BrokerAdmin admin, NameFilter topics, string[] former, string[] offline, NameFilter groups, CancellationToken cancellationToken)
     {
         var id = (await admin.DescribeClusterAsync(ct: cancellationToken)).ClusterId;
         var all = await admin.ListTopicsAsync(ct: cancellationToken);
-        var chosen = topics.SelectFrom(all, topic => topic.Name, "topic of the cluster that this user may describe", former).ExceptBy(offline, topic => topic.Name).ToArray();
+        var chosen = topics.SelectFrom(all, topic => topic.Name, "topic of the cluster that this user may describe", former)
+            .ExceptBy(offline, topic => topic.Name).ToArray();
         var committed = new Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>>(StringComparer.Ordinal);
-        foreach (var group in groups.SelectFrom(groups.IsNone ? [] : await admin.ListGroupsAsync(ct: cancellationToken), group => group.GroupId, "group of the cluster"))
+        foreach (var group in groups.SelectFrom(
+            groups.IsNone ? [] : await admin.ListGroupsAsync(ct: cancellationToken), group => group.GroupId, "group of the cluster"))
         {
             committed[group.GroupId] = await admin.GroupOffsetsAsync(group.GroupId, ct: cancellationToken);
         }
 
         string[] names = [.. chosen.Select(topic => topic.Name)];
-        var settings = names.Length == 0 ? new Dictionary<string, IReadOnlyList<ConfigEntry>>() : await admin.DescribeConfigsAsync(names, ct: cancellationToken);
+        var settings = names.Length == 0
+            ? new Dictionary<string, IReadOnlyList<ConfigEntry>>()
+            : await admin.DescribeConfigsAsync(names, ct: cancellationToken);
         foreach (var name in names.Where(name => !settings.ContainsKey(name)))
         {
             if (await admin.DescribeConfigsAsync(name, ct: cancellationToken).IsNotAllowedAsync())
             {
-                throw new BackupException($"not allowed to read the settings of topic {name}, without which it cannot be restored as it is: "
+                throw new BackupException(
+                    $"not allowed to read the settings of topic {name}, without which it cannot be restored as it is: "
                     + $"`actorbroker acls allow USER describe-configs --topic {name}`, or choose others with --topics");
             }
         }
 
-        TopicPartition[] partitions = [.. chosen.SelectMany(topic => topic.Numbers().Select(number => new TopicPartition(topic.Name, number)))];
-        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
+        TopicPartition[] partitions =
+            [.. chosen.SelectMany(topic => topic.Numbers().Select(number => new TopicPartition(topic.Name, number)))];
+        var ends = await admin.OffsetsAsync(
+            partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: cancellationToken);
-        return new SourceCluster(id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal), [.. chosen.Select(topic => ToSource(topic, settings, starts, ends))], committed)
+        return new SourceCluster(
+            id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal),
+            [.. chosen.Select(topic => ToSource(topic, settings, starts, ends))], committed)
         {
             Offline = offline,
         };
@@ -83,7 +99,9 @@ internal sealed record SourceCluster(
         return new SourceTopic(topic.Name, topic.Id, topic.ReplicationFactor(), [.. topic.Numbers().Select(number => (
             starts[new TopicPartition(topic.Name, number)].Offset.Value, ends[new TopicPartition(topic.Name, number)].Offset.Value))])
         {
-            Settings = new(known.Where(setting => setting is { IsDefault: false, Value: not null }).ToDictionary(setting => setting.Name, setting => setting.Value!), StringComparer.Ordinal),
+            Settings = new(
+                known.Where(setting => setting is { IsDefault: false, Value: not null })
+                    .ToDictionary(setting => setting.Name, setting => setting.Value!), StringComparer.Ordinal),
             IsCompacted = ValueOf("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true,
             TombstonesKeptMs = long.TryParse(ValueOf(DeleteRetentionMs), out var kept) ? kept : long.MaxValue,
             RetentionMs = long.TryParse(ValueOf(RetentionMs), out var retention) ? retention : -1,

@@ -35,7 +35,8 @@ internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partiti
     }
 
     /// <returns>False after the last batch.</returns>
-    /// <exception cref="DamagedBackupException">The batch's CRC is wrong, or, at a file's last batch, the file's checksum, which also covers the offsets.</exception>
+    /// <exception cref="DamagedBackupException">The batch's CRC is wrong, or, at a file's last batch, the file's checksum, which also
+    /// covers the offsets.</exception>
     public async ValueTask<bool> NextAsync(CancellationToken cancellationToken)
     {
         (Rank, _count) = (RankAfter, 0);
@@ -70,9 +71,13 @@ internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partiti
         (_count, NewestMs) = (batch.RecordCount, batch.MaxTimestamp);
         var file = partition.Files[_next - 1];
         _seen!.Add(batch);
-        if (_seen.Bytes >= file.Bytes && (_seen.Bytes, _seen.Checksum) != (file.Bytes, file.Checksum)) throw Damaged(0, "its checksum is wrong");
+        if (_seen.Bytes >= file.Bytes && (_seen.Bytes, _seen.Checksum) != (file.Bytes, file.Checksum))
+        {
+            throw Damaged(0, "its checksum is wrong");
+        }
     }
 
     private DamagedBackupException Damaged(long at, string why) => new(
-        $"'{PathOf(_next - 1)}' is damaged at byte {at} ({why}): take it from a copy of the folder, or restore the other topics with --topics; `actorbroker backup --check` finds all damage");
+        $"'{PathOf(_next - 1)}' is damaged at byte {at} ({why}): take it from a copy of the folder, or restore the other topics with "
+            + "--topics; `actorbroker backup --check` finds all damage");
 }

@@ -4,7 +4,9 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Backup;
 
-/// <summary>A partition being restored. It records its own progress: each batch's sequence number is the number of records before it. A repeated restore therefore resumes after the last batch, and the broker deduplicates batches that are still in flight from the earlier run. A state file could not account for those.</summary>
+/// <summary>A partition being restored. It records its own progress: each batch's sequence number is the number of records before it. A
+/// repeated restore therefore resumes after the last batch, and the broker deduplicates batches that are still in flight from the earlier
+/// run. A state file could not account for those.</summary>
 /// <remarks>Offsets differ from sequence numbers by the control records that replicas write, as each new leader does.</remarks>
 internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, ProducerIdentity producer)
 {
@@ -33,7 +35,10 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
             return;
         }
 
-        if (start > Offset.Zero) throw new BackupException($"{name} has lost the records that were restored: delete the topic, and repeat the command");
+        if (start > Offset.Zero)
+        {
+            throw new BackupException($"{name} has lost the records that were restored: delete the topic, and repeat the command");
+        }
     }
 
     /// <summary>The offset of the record with this rank.</summary>
@@ -76,10 +81,16 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
             Check.That(BatchView.ReadHeader(batches, int.MaxValue, out var batch) == BatchError.None);
             if (batch.ProducerId != producer.Id)
             {
-                throw new BackupException($"{name} has records at offset {batch.BaseOffset} that this restore has not written: delete the topic, or leave it out with --topics");
+                throw new BackupException(
+                    $"{name} has records at offset {batch.BaseOffset} that this restore has not written: delete the topic, or leave it out "
+                        + "with --topics");
             }
 
-            if (!last || batch.SizeInBytes == batches.Length) return new Found(batch.NextOffset, (batch.BaseOffset.Value - batch.BaseSequence) & int.MaxValue);
+            if (!last || batch.SizeInBytes == batches.Length)
+            {
+                return new Found(batch.NextOffset, (batch.BaseOffset.Value - batch.BaseSequence) & int.MaxValue);
+            }
+
             batches = batches[batch.SizeInBytes..];
         }
     }

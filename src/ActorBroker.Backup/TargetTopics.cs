@@ -14,7 +14,9 @@ internal static class TargetTopics
         }
         catch (UnknownTopicOrPartitionException missing)
         {
-            throw new BackupException($"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`", missing);
+            throw new BackupException(
+                $"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`",
+                missing);
         }
     }
 

@@ -11,7 +11,8 @@ namespace ActorBroker.Cli;
 /// <param name="Error">Errors, warnings and the summary of a run.</param>
 /// <param name="IsInteractive">Whether <paramref name="Error"/> is a terminal, which enables progress output.</param>
 /// <param name="IsTyped">Whether <paramref name="Input"/> is a terminal.</param>
-internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool IsInteractive, TimeProvider Clock, bool IsTyped = false) : IDisposable
+internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool IsInteractive, TimeProvider Clock, bool IsTyped = false)
+    : IDisposable
 {
     /// <summary>Null unless <see cref="Output"/> is a terminal that supports escape sequences.</summary>
     public Screen? Screen { get; init; }
@@ -55,7 +56,8 @@ internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool
         Output.Dispose();
     }
 
-    /// <summary>The console's stream ignores a broken pipe, so <c>consume --follow | head</c> would never end. A file stream reports it, but does not advance the file offset that a script's next command continues from, so it is used for pipes only.</summary>
+    /// <summary>The console's stream ignores a broken pipe, so <c>consume --follow | head</c> would never end. A file stream reports it,
+    /// but does not advance the file offset that a script's next command continues from, so it is used for pipes only.</summary>
     private static Stream OutputOfProcess()
     {
         if (OperatingSystem.IsWindows() || !Console.IsOutputRedirected) return Console.OpenStandardOutput();

@@ -54,7 +54,13 @@ internal static class CommandLine
             var isWrong = mistyped is not null || (parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction);
             if (isWrong) throw new UsageException(DescribeUsageError(parsed, mistyped));
             using var text = new StreamWriter(io.Output, leaveOpen: true);
-            var invocation = new InvocationConfiguration { Output = text, Error = io.Error, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = CleanUpMax };
+            var invocation = new InvocationConfiguration
+            {
+                Output = text,
+                Error = io.Error,
+                EnableDefaultExceptionHandler = false,
+                ProcessTerminationTimeout = CleanUpMax,
+            };
             return await parsed.InvokeAsync(invocation, cancellationToken);
         }
         catch (IOException closed) when (closed.HResult == BrokenPipe)
@@ -64,7 +70,10 @@ internal static class CommandLine
         catch (Exception failure) when (failure is CliException or BackupException or BrokerException or SettingsException
             or OperationCanceledException or IOException or UnauthorizedAccessException)
         {
-            await io.Error.WriteLineAsync(failure is OperationCanceledException ? "interrupted" : $"{io.ErrorPalette.Paint("error:", Tone.Bad)} {ErrorText.Of(failure)}");
+            await io.Error.WriteLineAsync(
+                failure is OperationCanceledException
+                    ? "interrupted"
+                    : $"{io.ErrorPalette.Paint("error:", Tone.Bad)} {ErrorText.Of(failure)}");
             return failure is UsageException or InvalidBackupPathException ? WrongUsage : Failed;
         }
     }
@@ -108,8 +117,21 @@ internal static class CommandLine
                 TransactionsHangingCommand.Create(io),
             },
             WhyCommand.Create(io),
-            new Command("quotas", "Manage client quotas.") { QuotasListCommand.Create(io), QuotasSetCommand.Create(io), QuotasRemoveCommand.Create(io) },
-            new Command("users", "Manage SASL users and their passwords.") { UsersListCommand.Create(io), UsersSetCommand.Create(io), UsersRemoveCommand.Create(io), UsersHashCommand.Create(io) },
+            new Command(
+                "quotas", "Manage client quotas.")
+                {
+                    QuotasListCommand.Create(io),
+                    QuotasSetCommand.Create(io),
+                    QuotasRemoveCommand.Create(io),
+                },
+            new Command(
+                "users", "Manage SASL users and their passwords.")
+                {
+                    UsersListCommand.Create(io),
+                    UsersSetCommand.Create(io),
+                    UsersRemoveCommand.Create(io),
+                    UsersHashCommand.Create(io),
+                },
             new Command("acls", "Manage access control lists (ACLs).")
             {
                 AclsListCommand.Create(io), AclsChangeCommand.Allow(io), AclsChangeCommand.Deny(io), AclsChangeCommand.Remove(io),
@@ -156,7 +178,8 @@ internal static class CommandLine
         TopicsDeleteCommand.Create(io),
     };
 
-    /// <summary>The parser accepts an unknown option as a name argument, which would then be created, deleted or granted permissions.</summary>
+    /// <summary>The parser accepts an unknown option as a name argument, which would then be created, deleted or granted
+    /// permissions.</summary>
     private static string? MistypedOption(ParseResult parsed, IReadOnlyList<string> args)
     {
         var names = parsed.CommandResult.Children
@@ -180,5 +203,6 @@ internal static class CommandLine
         return $"{what}; see `{PathOf(parsed.CommandResult)} --help`";
     }
 
-    private static string PathOf(CommandResult result) => result.Parent is CommandResult parent ? $"{PathOf(parent)} {result.Command.Name}" : Name;
+    private static string PathOf(CommandResult result) =>
+        result.Parent is CommandResult parent ? $"{PathOf(parent)} {result.Command.Name}" : Name;
 }

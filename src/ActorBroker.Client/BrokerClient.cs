@@ -51,7 +51,8 @@ public sealed class BrokerClient : IExtension
     internal int NextProducerNumber() => Interlocked.Increment(ref _lastProducer);
 
     /// <summary>Returns the client of <paramref name="system"/>, creating it on first use.</summary>
-    /// <exception cref="ConfigurationException">A setting below <c>actorbroker.client</c> cannot be used; the message names key and value.</exception>
+    /// <exception cref="ConfigurationException">A setting below <c>actorbroker.client</c> cannot be used; the message names key and
+    /// value.</exception>
     public static BrokerClient Get(ActorSystem system) => BrokerClientProvider.Instance.Apply(system);
 
     /// <summary>Creates a producer. Dispose it to flush its buffered records.</summary>
@@ -65,7 +66,8 @@ public sealed class BrokerClient : IExtension
 
     /// <summary>Creates a consumer, which the caller must subscribe or assign, and dispose.</summary>
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
-    /// <exception cref="ConfigurationException">A setting below <c>actorbroker.client.consumer</c> cannot be used; the message names key and value.</exception>
+    /// <exception cref="ConfigurationException">A setting below <c>actorbroker.client.consumer</c> cannot be used; the message names key
+    /// and value.</exception>
     public Consumer<TKey, TValue> CreateConsumer<TKey, TValue>(ConsumerOptions<TKey, TValue>? options = null)
     {
         options ??= new ConsumerOptions<TKey, TValue>();
@@ -85,7 +87,8 @@ public sealed class BrokerClient : IExtension
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
     /// <exception cref="BrokerException">Consuming, or writing to the retry topic, failed permanently.</exception>
     public Task ProcessAsync<TKey, TValue>(
-        ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler, CancellationToken ct = default) =>
+        ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler,
+        CancellationToken ct = default) =>
         ProcessingJob.RunAsync(this, options, handler, ct);
 
     /// <summary>The content of reference.conf.</summary>

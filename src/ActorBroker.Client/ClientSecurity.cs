@@ -35,7 +35,9 @@ public sealed record ClientSecurity
     /// <summary>Provides the token for each <c>OAUTHBEARER</c> authentication.</summary>
     public Func<CancellationToken, Task<string>>? Token { get; init; }
 
-    /// <summary>Reads settings by their librdkafka names: <c>security.protocol</c>, <c>sasl.mechanism</c>, <c>sasl.username</c>, <c>sasl.password</c>, <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. Others are ignored.</summary>
+    /// <summary>Reads settings by their librdkafka names: <c>security.protocol</c>, <c>sasl.mechanism</c>, <c>sasl.username</c>,
+    /// <c>sasl.password</c>, <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. Others are
+    /// ignored.</summary>
     /// <exception cref="ArgumentException">The settings are inconsistent.</exception>
     public static ClientSecurity Of(IReadOnlyDictionary<string, string> settings) => Of(settings, token: null);
 

@@ -6,7 +6,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Client;
 
-/// <summary>The <c>actorbroker.client</c> settings, read once when the client is created. reference.conf documents them and has the defaults.</summary>
+/// <summary>The <c>actorbroker.client</c> settings, read once when the client is created. reference.conf documents them and has the
+/// defaults.</summary>
 /// <param name="ContactPoints"><c>host:port</c>, or a node's Akka address; at least one.</param>
 /// <param name="MetadataBackoff">Backoff between metadata refreshes, and between retries of a request.</param>
 public sealed record ClientSettings(
@@ -65,7 +66,8 @@ public sealed record ClientSettings(
         var given = ClientSetup.Of(system).Security;
         try
         {
-            var security = given?.Checked() ?? ClientSecurity.Of(SecurityNames.ToDictionary(name => name.Full, name => at.Text(name.Short)));
+            var security = given?.Checked()
+                ?? ClientSecurity.Of(SecurityNames.ToDictionary(name => name.Full, name => at.Text(name.Short)));
             if (security.UsesTls)
             {
                 _ = TlsSocket.OptionsFor("", security);    // fail now if the certificate files are unreadable
@@ -85,7 +87,8 @@ public sealed record ClientSettings(
         var points = at.List("contact-points");
         if (points.Count == 0)
         {
-            throw new SettingsException(Key, $"{Key} is empty: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
+            throw new SettingsException(
+                Key, $"{Key} is empty: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
         }
 
         return [.. points.Select(point => BrokerAddress.Parse(point)?.ToString() ?? AkkaAddress(point)).Distinct(StringComparer.Ordinal)];

@@ -10,5 +10,6 @@ namespace ActorBroker.Client;
 public sealed record CommittedOffset(Offset Offset, LeaderEpoch Epoch, string Metadata)
 {
     /// <summary>Creates the committed offset for a copy of the partition, dropping this library's offset-specific metadata.</summary>
-    public static CommittedOffset InCopy(Offset offset, string metadata) => new(offset, LeaderEpoch.None, ProgressNote.IsNote(metadata) ? "" : metadata);
+    public static CommittedOffset InCopy(Offset offset, string metadata) =>
+        new(offset, LeaderEpoch.None, ProgressNote.IsNote(metadata) ? "" : metadata);
 }

@@ -26,7 +26,8 @@ public sealed record ConsumeResult<TKey, TValue>(
     public int Partition => TopicPartition.Partition;
 
     /// <summary>Null if the record has no timestamp, or one beyond the year 9999.</summary>
-    public DateTimeOffset? Timestamp => TimestampMs >= 0 && TimestampMs <= TimestampMsMax ? DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs) : null;
+    public DateTimeOffset? Timestamp =>
+        TimestampMs >= 0 && TimestampMs <= TimestampMsMax ? DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs) : null;
 
     /// <summary>Number of retries so far: 0 on first delivery.</summary>
     public int Retries => Receipt?.Retries ?? 0;

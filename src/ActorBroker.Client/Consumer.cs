@@ -54,7 +54,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         {
             if (one.Start.Kind == StartKind.Committed && !_settings.HasGroup)
             {
-                throw new ArgumentException($"{one.Partition} is set to start at a committed offset, but there is no GroupId.", nameof(partitions));
+                throw new ArgumentException(
+                    $"{one.Partition} is set to start at a committed offset, but there is no GroupId.", nameof(partitions));
             }
         }
 
@@ -113,11 +114,14 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             _engine,
             ActorRefs.NoSender,
             _ => new SubscribeCommand(all),
-            error => error is ClientClosedException ? CloseCommand.Instance : new GroupFailed(error as GroupException ?? new(SessionError.Unknown, error.Message)));
+            error => error is ClientClosedException
+                ? CloseCommand.Instance
+                : new GroupFailed(error as GroupException ?? new(SessionError.Unknown, error.Message)));
     }
 
     /// <summary>Seeks in a partition. Records delivered before the task completes may be from the old position.</summary>
-    /// <exception cref="InvalidOperationException">The partition is not assigned, or is being revoked: its position is not committed then.</exception>
+    /// <exception cref="InvalidOperationException">The partition is not assigned, or is being revoked: its position is not committed
+    /// then.</exception>
     public Task SeekAsync(TopicPartition partition, Start start)
     {
         var done = NewDone();
@@ -179,18 +183,21 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         })).ConfigureAwait(false);
     }
 
-    /// <summary>The offset of the next record to process; null if the partition is not assigned or its start offset is not resolved yet.</summary>
+    /// <summary>The offset of the next record to process; null if the partition is not assigned or its start offset is not resolved
+    /// yet.</summary>
     public Offset? Position(TopicPartition partition) => _shared.Assigned.GetValueOrDefault(partition)?.Position;
 
     /// <summary>Offsets between the position and the last known end; null if unknown, as when the broker is unreachable.</summary>
     public long? Lag(TopicPartition partition) => _shared.Assigned.GetValueOrDefault(partition)?.Lag;
 
     /// <summary>Returns the end offsets of partitions, which need not be assigned.</summary>
-    public Task<IReadOnlyDictionary<TopicPartition, Offset>> EndOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
+    public Task<IReadOnlyDictionary<TopicPartition, Offset>> EndOffsetsAsync(
+        IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
         OffsetsAsync(partitions, OffsetSpec.Latest, ct);
 
     /// <summary>Returns the log start offsets of partitions.</summary>
-    public Task<IReadOnlyDictionary<TopicPartition, Offset>> BeginningOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
+    public Task<IReadOnlyDictionary<TopicPartition, Offset>> BeginningOffsetsAsync(
+        IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
         OffsetsAsync(partitions, OffsetSpec.Earliest, ct);
 
     /// <summary>Finds the first record at or after each time, omitting partitions without one.</summary>
@@ -200,7 +207,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         var found = new Dictionary<TopicPartition, FoundOffset>();
         foreach (var same in times.GroupBy(pair => pair.Value, pair => pair.Key))
         {
-            foreach (var (partition, offset) in await _client.Admin.OffsetsAsync([.. same], OffsetSpec.AtTimestamp(same.Key), ct: ct).ConfigureAwait(false))
+            foreach (var (partition, offset) in await _client.Admin.OffsetsAsync(
+                [.. same], OffsetSpec.AtTimestamp(same.Key), ct: ct).ConfigureAwait(false))
             {
                 if (offset.Offset != Offset.None)
                 {
@@ -214,14 +222,16 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 
     /// <exception cref="InvalidOperationException">Another enumeration is active, or the consumer is neither subscribed nor
     /// assigned.</exception>
-    public IAsyncEnumerator<ConsumeResult<TKey, TValue>> GetAsyncEnumerator(CancellationToken cancellationToken = default) => Enumerate(cancellationToken);
+    public IAsyncEnumerator<ConsumeResult<TKey, TValue>> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+        Enumerate(cancellationToken);
 
     /// <summary>Commits offsets with their metadata, for callers that forward failed records themselves.</summary>
     internal Task CommitAsync(IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets)
     {
         var done = NewDone();
         var metadata = offsets.ToDictionary(pair => pair.Key, pair => pair.Value.Metadata);
-        return Await(new CommitCommand([.. offsets.Select(pair => (pair.Key, pair.Value.Offset))], done) { Metadata = metadata }, done.Task);
+        return Await(
+            new CommitCommand([.. offsets.Select(pair => (pair.Key, pair.Value.Offset))], done) { Metadata = metadata }, done.Task);
     }
 
     /// <summary>Returns the offsets after all delivered records, and the group identity, for a transactional commit.</summary>
@@ -235,7 +245,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         var positions = _shared.Assigned.Values.Where(partition => !partition.IsGone && partition.HasUnsentOffsets)
             .Select(partition => (Of: partition, Position: partition.Send())).Where(each => each.Position is not null).ToArray();
         var wasLost = _shared.HasLost || (_mode == (int)Mode.Subscribed && member == GroupIdentity.None);
-        return new GroupProgress(_settings.GroupId, _settings.InstanceId, member, [.. positions.Select(each => (each.Of.Partition, each.Position!.Value))])
+        return new GroupProgress(
+            _settings.GroupId, _settings.InstanceId, member, [.. positions.Select(each => (each.Of.Partition, each.Position!.Value))])
         {
             IsLost = () => wasLost || Array.Exists(positions, each => each.Of.IsGone),
         };
@@ -262,23 +273,27 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     {
         BeginEnumeration();
         var cursor = new RecordCursor<TKey, TValue>(_keys, _values, _forwarder?.Topic);
-        return new ConsumerEnumerator<TKey, TValue>(_engine, _shared, cursor, _settings.Delivery, _forwarder, EndEnumeration, cancellationToken);
+        return new ConsumerEnumerator<TKey, TValue>(
+            _engine, _shared, cursor, _settings.Delivery, _forwarder, EndEnumeration, cancellationToken);
     }
 
     /// <summary>An enumeration without receipts, for callers that forward failed records themselves.</summary>
     internal ConsumerEnumerator<TKey, TValue> EnumeratePlain()
     {
         BeginEnumeration();
-        return new ConsumerEnumerator<TKey, TValue>(_engine, _shared, new(_keys, _values), _settings.Delivery, null, EndEnumeration, CancellationToken.None);
+        return new ConsumerEnumerator<TKey, TValue>(
+            _engine, _shared, new(_keys, _values), _settings.Delivery, null, EndEnumeration, CancellationToken.None);
     }
 
     /// <summary>An enumeration of record batches, whose offsets are committed in transactions.</summary>
-    /// <exception cref="InvalidOperationException">The consumer has no group or partitions, commits automatically, or is being enumerated.</exception>
+    /// <exception cref="InvalidOperationException">The consumer has no group or partitions, commits automatically, or is being
+    /// enumerated.</exception>
     internal BatchEnumerator<TKey, TValue> EnumerateBatches(CancellationToken ct)
     {
         RequireManualCommits();
         BeginEnumeration();
-        return new BatchEnumerator<TKey, TValue>(_engine, _shared, _settings, new RecordCursor<TKey, TValue>(_keys, _values), EndEnumeration, ct);
+        return new BatchEnumerator<TKey, TValue>(
+            _engine, _shared, _settings, new RecordCursor<TKey, TValue>(_keys, _values), EndEnumeration, ct);
     }
 
     /// <summary>Ends the enumeration, commits if commits are automatic, and leaves the group.</summary>
@@ -304,7 +319,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             {
                 if (offsets is null) partition.CountYielded();
             }
-            else if (partition.LastReceipt is { } last && offsets?.Any(each => each.Partition == partition.Partition && each.Next > last.Record.Offset) != false)
+            else if (partition.LastReceipt is { } last
+                && offsets?.Any(each => each.Partition == partition.Partition && each.Next > last.Record.Offset) != false)
             {
                 await _forwarder.SettleAsync(last, CancellationToken.None).ConfigureAwait(false);
                 if (offsets is null) partition.MoveTo(last.Record.Offset + 1);
@@ -328,12 +344,15 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         RequireGroup();
         if (_settings.AutoCommits)
         {
-            throw new InvalidOperationException("This consumer commits its offsets automatically, regardless of a transaction's outcome: set CommitMode.Manual in its options.");
+            throw new InvalidOperationException(
+                "This consumer commits its offsets automatically, regardless of a transaction's outcome: set CommitMode.Manual in its "
+                    + "options.");
         }
 
         if (_forwarder is not null)
         {
-            throw new InvalidOperationException("This consumer has retries, which are not transactional: send records for retry with the transaction's producer.");
+            throw new InvalidOperationException(
+                "This consumer has retries, which are not transactional: send records for retry with the transaction's producer.");
         }
     }
 
@@ -354,7 +373,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 
     private void Enter(Mode mode)
     {
-        if (Interlocked.CompareExchange(ref _mode, (int)mode, (int)Mode.None) is var before && before != (int)Mode.None && before != (int)mode)
+        if (Interlocked.CompareExchange(ref _mode, (int)mode, (int)Mode.None) is var before && before != (int)Mode.None
+            && before != (int)mode)
         {
             throw new InvalidOperationException("This consumer is subscribed: its group assigns the partitions.");
         }
@@ -380,9 +400,11 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         await done.ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyDictionary<TopicPartition, Offset>> OffsetsAsync(IEnumerable<TopicPartition> partitions, OffsetSpec spec, CancellationToken ct)
+    private async Task<IReadOnlyDictionary<TopicPartition, Offset>> OffsetsAsync(
+        IEnumerable<TopicPartition> partitions, OffsetSpec spec, CancellationToken ct)
     {
-        var found = await _client.Admin.OffsetsAsync([.. partitions], spec with { IsolationLevel = _settings.IsolationLevel }, ct: ct).ConfigureAwait(false);
+        var found = await _client.Admin.OffsetsAsync(
+            [.. partitions], spec with { IsolationLevel = _settings.IsolationLevel }, ct: ct).ConfigureAwait(false);
         return found.ToDictionary(pair => pair.Key, pair => pair.Value.Offset);
     }
 

@@ -43,7 +43,8 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     public void Send(in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(outcome);
-        _sender.Send(record, _sender.Shared.Transactions is { } transactions ? new TransactionalOutcome(transactions, outcome) : outcome, ct);
+        _sender.Send(
+            record, _sender.Shared.Transactions is { } transactions ? new TransactionalOutcome(transactions, outcome) : outcome, ct);
     }
 
     /// <summary>Sends all buffered records now, and completes when each has succeeded or failed.</summary>
@@ -70,12 +71,16 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <exception cref="BrokerException">A write failed permanently. The batch is aborted and the next call repeats it, as after an
     /// exception from <paramref name="transform"/>.</exception>
     public Task TransformAsync<TInKey, TInValue>(
-        Consumer<TInKey, TInValue> consumer, Func<ConsumeResult<TInKey, TInValue>, IEnumerable<ProducerRecord<TKey, TValue>>> transform, CancellationToken ct = default) =>
+        Consumer<TInKey, TInValue> consumer, Func<ConsumeResult<TInKey, TInValue>, IEnumerable<ProducerRecord<TKey, TValue>>> transform,
+        CancellationToken ct = default) =>
         TransformAsync(consumer, (records, _) => Task.FromResult(records.SelectMany(record => transform(record)
-            ?? throw new InvalidOperationException($"The function has returned null for {record.TopicPartition} at offset {record.Offset}. For no records, it returns []."))), ct);
+            ?? throw new InvalidOperationException(
+                $"The function has returned null for {record.TopicPartition} at offset {record.Offset}. For no records, it returns []."))),
+                    ct);
 
     /// <param name="transform">Maps a batch, which may span partitions and is ordered within each.</param>
-    /// <inheritdoc cref="TransformAsync{TInKey, TInValue}(Consumer{TInKey, TInValue}, Func{ConsumeResult{TInKey, TInValue}, IEnumerable{ProducerRecord{TKey, TValue}}}, CancellationToken)"/>
+    /// <inheritdoc cref="TransformAsync{TInKey, TInValue}(Consumer{TInKey, TInValue}, Func{ConsumeResult{TInKey, TInValue},
+    ///     IEnumerable{ProducerRecord{TKey, TValue}}}, CancellationToken)"/>
     public async Task TransformAsync<TInKey, TInValue>(
         Consumer<TInKey, TInValue> consumer,
         Func<IReadOnlyList<ConsumeResult<TInKey, TInValue>>, CancellationToken, Task<IEnumerable<ProducerRecord<TKey, TValue>>>> transform,
@@ -84,7 +89,8 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(consumer);
         ArgumentNullException.ThrowIfNull(transform);
         await using var batches = consumer.EnumerateBatches(ct);
-        await new TransformLoop<TInKey, TInValue, TKey, TValue>(_sender.Shared, batches, this, transform, ct).RunAsync().ConfigureAwait(false);
+        await new TransformLoop<TInKey, TInValue, TKey, TValue>(_sender.Shared, batches, this, transform, ct)
+            .RunAsync().ConfigureAwait(false);
     }
 
     /// <summary>Flushes for up to close-timeout, fails the remaining records with <see cref="ClientClosedException"/>, and aborts any open

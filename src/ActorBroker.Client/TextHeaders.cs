@@ -16,12 +16,16 @@ internal static class TextHeaders
     public static RecordHeader Of(string name, long number) => Of(name, number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Whether the header is the application's, rather than a delay, retry or dead-letter header.</summary>
-    public static bool IsApplicationHeader(RecordHeader header) => header.Key is not (DeliveryHeaders.At or DeliveryHeaders.After or DeliveryHeaders.Cancel)
-        && !header.Key.StartsWith(RetryHeaders.Prefix, StringComparison.Ordinal) && !header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal);
+    public static bool IsApplicationHeader(RecordHeader header) =>
+        header.Key is not (DeliveryHeaders.At or DeliveryHeaders.After or DeliveryHeaders.Cancel)
+        && !header.Key.StartsWith(RetryHeaders.Prefix, StringComparison.Ordinal)
+        && !header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal);
 
     /// <returns>Null: the text is no duration.</returns>
     public static TimeSpan? Duration(string? text) =>
-        DeliveryTimes.TryParseDuration(text, out var ms) && ms < TimeSpan.MaxValue.TotalMilliseconds - 1 ? TimeSpan.FromMilliseconds(ms) : null;
+        DeliveryTimes.TryParseDuration(text, out var ms) && ms < TimeSpan.MaxValue.TotalMilliseconds - 1
+            ? TimeSpan.FromMilliseconds(ms)
+            : null;
 
     public static string TextOf(Exception exception) => Shortened(exception.ToString(), ExceptionLengthMax);
 

@@ -28,20 +28,22 @@ public sealed record ConnectOptions
 
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
-    internal ImmutableDictionary<string, Func<ConnectorContext, Connector>> Kinds { get; private init; } = new Dictionary<string, Func<ConnectorContext, Connector>>
-    {
-        ["postgres"] = context => new Postgres.PostgresSource(context),
-        ["sql"] = context => new Sql.SqlSink(context),
-        ["lake"] = context => new Lake.LakeSink(context),
-        ["files"] = context => new Files.FileSource(context),
-        ["http-poll"] = context => new Http.PollSource(context),
-        ["http"] = context => new Http.WebhookSink(context),
-        ["elasticsearch"] = context => new Search.SearchSink(context),
-        ["opensearch"] = context => new Search.SearchSink(context),
-        ["link"] = context => new Mirror.LinkSource(context),
-        ["mirror"] = context => new Mirror.MirrorSource(context),
-    }.ToImmutableDictionary();
+    internal ImmutableDictionary<string, Func<ConnectorContext, Connector>> Kinds { get; private init; } =
+        new Dictionary<string, Func<ConnectorContext, Connector>>
+        {
+            ["postgres"] = context => new Postgres.PostgresSource(context),
+            ["sql"] = context => new Sql.SqlSink(context),
+            ["lake"] = context => new Lake.LakeSink(context),
+            ["files"] = context => new Files.FileSource(context),
+            ["http-poll"] = context => new Http.PollSource(context),
+            ["http"] = context => new Http.WebhookSink(context),
+            ["elasticsearch"] = context => new Search.SearchSink(context),
+            ["opensearch"] = context => new Search.SearchSink(context),
+            ["link"] = context => new Mirror.LinkSource(context),
+            ["mirror"] = context => new Mirror.MirrorSource(context),
+        }.ToImmutableDictionary();
 
     /// <summary>Registers a custom connector kind.</summary>
-    public ConnectOptions WithKind(string kind, Func<ConnectorContext, Connector> create) => this with { Kinds = Kinds.SetItem(kind, create) };
+    public ConnectOptions WithKind(string kind, Func<ConnectorContext, Connector> create) =>
+        this with { Kinds = Kinds.SetItem(kind, create) };
 }

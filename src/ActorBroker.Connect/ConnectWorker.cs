@@ -5,7 +5,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect;
 
-/// <summary>Runs this worker's share of a group's connectors, using the actor system's <see cref="BrokerClient"/>. Waits while the cluster is unreachable.</summary>
+/// <summary>Runs this worker's share of a group's connectors, using the actor system's <see cref="BrokerClient"/>. Waits while the cluster
+/// is unreachable.</summary>
 public sealed class ConnectWorker : IAsyncDisposable
 {
     /// <summary>Name of the meter with the connectors' lag and health.</summary>

@@ -20,13 +20,15 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     }
 
     /// <param name="meaning">Description for the error if the setting is missing.</param>
-    public string Text(string name, string meaning) => OptionalText(name) ?? throw new ConnectorException($"the setting {name} is missing: {meaning}");
+    public string Text(string name, string meaning) =>
+        OptionalText(name) ?? throw new ConnectorException($"the setting {name} is missing: {meaning}");
 
     /// <summary>Reads a comma-separated list.</summary>
     /// <param name="meaning">Description for the error if the setting is missing; null makes it optional.</param>
     public IReadOnlyList<string> List(string name, string? meaning = null)
     {
-        string[] items = [.. (OptionalText(name) ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct()];
+        string[] items =
+            [.. (OptionalText(name) ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct()];
         return items.Length > 0 || meaning is null ? items : throw new ConnectorException($"the setting {name} is missing: {meaning}");
     }
 
@@ -34,21 +36,27 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     public IReadOnlyDictionary<string, string> Section(string name)
     {
         _known.Add($"{name}.*");
-        return given.Keys.Where(key => key.StartsWith($"{name}.", StringComparison.Ordinal)).ToDictionary(key => key[(name.Length + 1)..], key => Text(key, "it has no value"));
+        return given.Keys.Where(key => key.StartsWith($"{name}.", StringComparison.Ordinal))
+            .ToDictionary(key => key[(name.Length + 1)..], key => Text(key, "it has no value"));
     }
 
     /// <param name="choices">The allowed values. The first is the default.</param>
     public string Choice(string name, params string[] choices) =>
-        (OptionalText(name) ?? choices[0]) is var text && choices.Contains(text) ? text : throw Wrong(name, $"is none of {string.Join(", ", choices)}");
+        (OptionalText(name) ?? choices[0]) is var text && choices.Contains(text)
+            ? text
+            : throw Wrong(name, $"is none of {string.Join(", ", choices)}");
 
-    public bool Flag(string name, bool byDefault = false) => OptionalText(name) is null ? byDefault : Choice(name, "on", "off", "true", "false") is "on" or "true";
+    public bool Flag(string name, bool byDefault = false) =>
+        OptionalText(name) is null ? byDefault : Choice(name, "on", "off", "true", "false") is "on" or "true";
 
     public int Count(string name, int byDefault, int min, int max) =>
         Bounded(name, byDefault, min, max, "a number", value => int.Parse(value.GetString(), CultureInfo.InvariantCulture));
 
-    public long Bytes(string name, long byDefault, long min, long max) => Bounded(name, byDefault, min, max, "a size, like 64MiB,", value => value.GetByteSize() ?? -1);
+    public long Bytes(string name, long byDefault, long min, long max) =>
+        Bounded(name, byDefault, min, max, "a size, like 64MiB,", value => value.GetByteSize() ?? -1);
 
-    public TimeSpan Duration(string name, TimeSpan byDefault, TimeSpan min, TimeSpan max) => Bounded(name, byDefault, min, max, "a time, like 30s,", value => value.GetTimeSpan(false));
+    public TimeSpan Duration(string name, TimeSpan byDefault, TimeSpan min, TimeSpan max) =>
+        Bounded(name, byDefault, min, max, "a time, like 30s,", value => value.GetTimeSpan(false));
 
     /// <summary>Resolves a path, which must be inside <see cref="ConnectOptions.Folders"/> after following links.</summary>
     public string AllowedPath(string path) => ResolveWithin(options.Folders, path, "actorbroker.connect.folders");
@@ -64,15 +72,19 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         return secret;
     }
 
-    /// <summary>Creates the error for an invalid setting. The message includes the raw value, so do not use it for settings that may contain a password.</summary>
+    /// <summary>Creates the error for an invalid setting. The message includes the raw value, so do not use it for settings that may
+    /// contain a password.</summary>
     public ConnectorException Wrong(string name, string what) => new($"the setting {name} = {given.GetValueOrDefault(name)} {what}");
 
     /// <summary>Returns the raw value of an existing setting, with its secret references unresolved.</summary>
     internal string Unresolved(string name) => given[name];
 
-    internal string Resolve(string text) => SecretName().Replace(text, found => Conceal(ReadSecret(found.Groups[1].Value, found.Groups[2].Value)));
+    internal string Resolve(string text) =>
+        SecretName().Replace(text, found => Conceal(ReadSecret(found.Groups[1].Value, found.Groups[2].Value)));
 
-    internal string WithoutSecrets(string text) => _secrets.OrderByDescending(secret => secret.Length).Aggregate(text, (rest, secret) => rest.Replace(secret, "***", StringComparison.Ordinal));
+    internal string WithoutSecrets(string text) =>
+        _secrets.OrderByDescending(secret => secret.Length)
+            .Aggregate(text, (rest, secret) => rest.Replace(secret, "***", StringComparison.Ordinal));
 
     internal void RefuseUnknown()
     {
@@ -86,14 +98,18 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     {
         string[] roots = [.. folders.Select(folder => WithTrailingSeparator(Path.GetFullPath(folder)))];
         var full = roots.Length > 0 ? Path.GetFullPath(path, roots[0]) : path;
-        return roots.Any(root => WithTrailingSeparator(RealPath(full)).StartsWith(WithTrailingSeparator(RealPath(root)), StringComparison.Ordinal))
+        return roots.Any(
+            root => WithTrailingSeparator(RealPath(full)).StartsWith(WithTrailingSeparator(RealPath(root)), StringComparison.Ordinal))
             ? full
-            : throw new ConnectorException($"{path} is outside of what connectors may use, [{string.Join(", ", roots)}]: see the worker's {setting}");
+            : throw new ConnectorException(
+                $"{path} is outside of what connectors may use, [{string.Join(", ", roots)}]: see the worker's {setting}");
 
-        static string WithTrailingSeparator(string folder) => Path.EndsInDirectorySeparator(folder) ? folder : folder + Path.DirectorySeparatorChar;
+        static string WithTrailingSeparator(string folder) =>
+            Path.EndsInDirectorySeparator(folder) ? folder : folder + Path.DirectorySeparatorChar;
     }
 
-    /// <summary>Resolves symbolic links one component at a time, as the OS does: <c>..</c> after a link is the parent of its target.</summary>
+    /// <summary>Resolves symbolic links one component at a time, as the OS does: <c>..</c> after a link is the parent of its
+    /// target.</summary>
     private static string RealPath(string path, int links = 0)
     {
         const int LinksMax = 40;
@@ -111,9 +127,13 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
 
     private string ReadSecret(string provider, string name) => provider switch
     {
-        "file" => SecretPath(name) is var file && File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : throw new ConnectorException($"the worker has no file {file}"),
-        _ when !name.StartsWith(VariablePrefix, StringComparison.Ordinal) => throw new ConnectorException($"{{env:{name}}}: connectors get only variables whose names begin with {VariablePrefix}"),
-        _ => Environment.GetEnvironmentVariable(name) ?? throw new ConnectorException($"the worker was started without the variable {name}"),
+        "file" => SecretPath(name) is var file && File.Exists(file)
+            ? File.ReadAllText(file).TrimEnd('\r', '\n')
+            : throw new ConnectorException($"the worker has no file {file}"),
+        _ when !name.StartsWith(VariablePrefix, StringComparison.Ordinal) =>
+            throw new ConnectorException($"{{env:{name}}}: connectors get only variables whose names begin with {VariablePrefix}"),
+        _ =>
+            Environment.GetEnvironmentVariable(name) ?? throw new ConnectorException($"the worker was started without the variable {name}"),
     };
 
     private T Bounded<T>(string name, T byDefault, T min, T max, string what, Func<HoconValue, T> read)

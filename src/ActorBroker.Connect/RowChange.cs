@@ -18,10 +18,12 @@ public enum RowAction
 }
 
 /// <summary>A record as a table operation. The record may be a Debezium change event, any other JSON object, or a tombstone.</summary>
-/// <param name="Key">The record's key if it is a JSON object. Otherwise the field <c>_key</c>, which holds the key as text, or the record's partition and offset if it has no key.</param>
+/// <param name="Key">The record's key if it is a JSON object. Otherwise the field <c>_key</c>, which holds the key as text, or the record's
+/// partition and offset if it has no key.</param>
 /// <param name="Fields">Empty unless it is an upsert.</param>
 /// <param name="Unchanged">Fields that are omitted because their values did not change.</param>
-public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction Action, JsonObject Key, JsonObject Fields, IReadOnlyList<string> Unchanged)
+public sealed record RowChange(
+    ConsumeResult<byte[], byte[]> Record, RowAction Action, JsonObject Key, JsonObject Fields, IReadOnlyList<string> Unchanged)
 {
     /// <summary>The field of a row that lists <see cref="Unchanged"/>.</summary>
     internal const string UnchangedField = "_unchanged";

@@ -12,8 +12,14 @@ internal sealed class RowTopic(ConnectorSettings settings)
     /// <returns>Why the record was rejected; null if it was added.</returns>
     public string? Add(SourceBatch batch, byte[] value, JsonObject? row)
     {
-        if (_key.FirstOrDefault(name => row?[name] is null) is { } missing) return $"it has no field {missing}, which the setting key names";
-        var key = _key.Count == 0 ? null : JsonText.BytesOf(new JsonObject(_key.Select(name => KeyValuePair.Create(name, row![name]?.DeepClone()))));
+        if (_key.FirstOrDefault(name => row?[name] is null) is { } missing)
+        {
+            return $"it has no field {missing}, which the setting key names";
+        }
+
+        var key = _key.Count == 0
+            ? null
+            : JsonText.BytesOf(new JsonObject(_key.Select(name => KeyValuePair.Create(name, row![name]?.DeepClone()))));
         batch.Add(new(_topic, key, value));
         return null;
     }

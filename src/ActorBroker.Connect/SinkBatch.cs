@@ -46,7 +46,9 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
     /// <summary>Makes a record that the target can never accept a dead letter.</summary>
     /// <exception cref="ConnectorException">Dead letters are disabled.</exception>
     public void Reject(ConsumeResult<byte[], byte[]> record, string reason) =>
-        _rejected[(record.TopicPartition, record.Offset)] = StopsAtRejection ? throw new ConnectorException($"{record.TopicPartition}@{record.Offset}: {reason}") : reason;
+        _rejected[(record.TopicPartition, record.Offset)] = StopsAtRejection
+            ? throw new ConnectorException($"{record.TopicPartition}@{record.Offset}: {reason}")
+            : reason;
 
     /// <summary>Parses the records as row changes, and rejects those that are not. Records with a schema are decoded to JSON.</summary>
     /// <exception cref="ConnectorException">The schema registry is unavailable, or lacks a record's schema.</exception>

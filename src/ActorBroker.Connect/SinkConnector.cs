@@ -27,4 +27,5 @@ public abstract class SinkConnector : Connector
 /// <param name="BytesMax">A soft limit, which the last record may exceed.</param>
 /// <param name="Linger">How long the first record waits for others.</param>
 /// <param name="IsRepeatable">Redelivers a batch with the same boundaries, at the cost of an extra transaction.</param>
-public sealed record SinkBatching(int RecordsMax = 5000, int BytesMax = 8 * ByteSizes.MiB, TimeSpan Linger = default, bool IsRepeatable = false);
+public sealed record SinkBatching(
+    int RecordsMax = 5000, int BytesMax = 8 * ByteSizes.MiB, TimeSpan Linger = default, bool IsRepeatable = false);

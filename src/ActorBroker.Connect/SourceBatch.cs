@@ -50,5 +50,6 @@ public sealed class SourceBatch
 
     /// <summary>An upper bound on a record's size in a single-record batch.</summary>
     internal static long BytesOf(byte[]? key, byte[]? value, IReadOnlyList<Log.RecordHeader>? headers) =>
-        100L + (key?.Length ?? 0) + (value?.Length ?? 0) + (headers?.Sum(header => 10L + (3 * header.Key.Length) + (header.Value?.Length ?? 0)) ?? 0);
+        100L + (key?.Length ?? 0) + (value?.Length ?? 0)
+            + (headers?.Sum(header => 10L + (3 * header.Key.Length) + (header.Value?.Length ?? 0)) ?? 0);
 }

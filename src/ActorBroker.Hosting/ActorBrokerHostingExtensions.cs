@@ -12,8 +12,10 @@ namespace ActorBroker.Hosting;
 /// <summary>A broker node, and clients of brokers, in an application that hosts its actor system with Akka.Hosting.</summary>
 public static class ActorBrokerHostingExtensions
 {
-    /// <summary>Disables Akka's SIGTERM hook, which would stop the system and its clients while the host's services still run. The host stops it instead.</summary>
-    private static readonly Config EndedByHost = ConfigurationFactory.ParseString("akka.coordinated-shutdown.run-by-clr-shutdown-hook = off");
+    /// <summary>Disables Akka's SIGTERM hook, which would stop the system and its clients while the host's services still run. The host
+    /// stops it instead.</summary>
+    private static readonly Config EndedByHost = ConfigurationFactory.ParseString(
+        "akka.coordinated-shutdown.run-by-clr-shutdown-hook = off");
 
     /// <summary>The embedded node starts with the host, so a long log recovery must not be mistaken for a wrong address.</summary>
     private static readonly Config WaitsForNode = ConfigurationFactory.ParseString($"{ClientSettings.Path}.first-contact-timeout = 24d");
@@ -30,14 +32,17 @@ public static class ActorBrokerHostingExtensions
         return builder
             .AddSetup(node)
             .AddSetup(new ClientSetup(new HostedNodeNetwork(node)))
-            .AddHocon(ContactPoints([HostedNodeNetwork.ContactPoint]).WithFallback(WaitsForNode).WithFallback(EndedByHost), HoconAddMode.Append)
+            .AddHocon(
+                ContactPoints([HostedNodeNetwork.ContactPoint]).WithFallback(WaitsForNode).WithFallback(EndedByHost), HoconAddMode.Append)
             .StartActors(node.StartAsync)
             .WithHealthCheck("actorbroker.node", new NodeHealthCheck(node), tags: HealthTags.Ready);
     }
 
     /// <summary>Creates the <see cref="BrokerClient"/> at startup, and flushes its producers at shutdown.</summary>
-    /// <remarks>Adds the health check <c>actorbroker.client</c>, which is unhealthy while no broker responds. For dependency injection, see <see cref="AddActorBrokerClient"/>.</remarks>
-    /// <param name="contactPoints">Bootstrap servers, as <c>host:port</c>. If empty, uses the configured ones, or else the node of <see cref="WithActorBroker"/>.</param>
+    /// <remarks>Adds the health check <c>actorbroker.client</c>, which is unhealthy while no broker responds. For dependency injection, see
+    /// <see cref="AddActorBrokerClient"/>.</remarks>
+    /// <param name="contactPoints">Bootstrap servers, as <c>host:port</c>. If empty, uses the configured ones, or else the node of
+    /// <see cref="WithActorBroker"/>.</param>
     public static AkkaConfigurationBuilder WithActorBrokerClient(this AkkaConfigurationBuilder builder, params string[] contactPoints)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -52,7 +57,8 @@ public static class ActorBrokerHostingExtensions
             .StartActors((system, _) =>
             {
                 var client = BrokerClient.Get(system);
-                CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "actorbroker-producers", async () =>
+                CoordinatedShutdown.Get(system)
+                    .AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "actorbroker-producers", async () =>
                 {
                     await client.CloseProducersAsync().ConfigureAwait(false);
                     return Done.Instance;
@@ -79,11 +85,13 @@ public static class ActorBrokerHostingExtensions
         var node = system.Settings.Setup.Get<HostedNode>();
         return node.HasValue
             ? node.Value.Serving
-            : throw new InvalidOperationException($"No broker node is hosted beside actor system {system.Name}: call {nameof(WithActorBroker)} where it is configured.");
+            : throw new InvalidOperationException(
+                $"No broker node is hosted beside actor system {system.Name}: call {nameof(WithActorBroker)} where it is configured.");
     }
 
     private static Config ContactPoints(IEnumerable<string> points) =>
         ConfigurationFactory.ParseString($"{ClientSettings.Path}.contact-points = [{string.Join(", ", points.Select(Quote))}]");
 
-    private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+    private static string Quote(string text) =>
+        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 }

@@ -19,7 +19,8 @@ internal sealed class NodeHealthCheck(HostedNode node) : IAkkaHealthCheck
         if (!serving.IsCompletedSuccessfully || serving.Result.Ended.IsCompleted)
         {
             var reason = serving.Exception?.InnerException?.Message ?? (serving.IsCompleted ? "it has ended" : "it is starting");
-            return Task.FromResult(new HealthCheckResult(context.Registration.FailureStatus, $"The broker node serves no clients: {reason}."));
+            return Task.FromResult(
+                new HealthCheckResult(context.Registration.FailureStatus, $"The broker node serves no clients: {reason}."));
         }
 
         var health = serving.Result.Health();
@@ -40,7 +41,8 @@ internal sealed class ClientHealthCheck : IAkkaHealthCheck
     {
         try
         {
-            var cluster = await BrokerClient.Get(context.ActorSystem).Admin.DescribeClusterAsync(RequestTimeout, cancellationToken).ConfigureAwait(false);
+            var cluster = await BrokerClient.Get(context.ActorSystem).Admin.DescribeClusterAsync(
+                RequestTimeout, cancellationToken).ConfigureAwait(false);
             return HealthCheckResult.Healthy($"{cluster.Nodes.Length} brokers of cluster {cluster.ClusterId} are known.");
         }
         catch (BrokerException cause)

@@ -8,7 +8,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>An embedded broker node, stored in the setup of the application's actor system. It is restarted if it fails or is expelled from the cluster.</summary>
+/// <summary>An embedded broker node, stored in the setup of the application's actor system. It is restarted if it fails or is expelled from
+/// the cluster.</summary>
 internal sealed class HostedNode(BrokerNodeOptions options) : Setup
 {
     private TaskCompletionSource<BrokerNode> _serving = Begin();
@@ -16,7 +17,8 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
     /// <summary>Completed when the node serves clients; failed when it cannot be started.</summary>
     public Task<BrokerNode> Serving => Volatile.Read(ref _serving).Task;
 
-    /// <summary>Completes when the node serves clients. The node then runs until <paramref name="system"/> terminates, and the shutdown waits for it.</summary>
+    /// <summary>Completes when the node serves clients. The node then runs until <paramref name="system"/> terminates, and the shutdown
+    /// waits for it.</summary>
     /// <exception cref="NodeStartException">It cannot be started; the message says why.</exception>
     public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {

@@ -2,7 +2,8 @@ using ActorBroker.Client.Wire;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>TCP with a placeholder address for the embedded node, because services are created before its port is known. Connecting to the placeholder waits until the node is ready.</summary>
+/// <summary>TCP with a placeholder address for the embedded node, because services are created before its port is known. Connecting to the
+/// placeholder waits until the node is ready.</summary>
 internal sealed class HostedNodeNetwork(HostedNode node) : IBrokerNetwork
 {
     public const string ContactPoint = "node-of-this-host:9092";

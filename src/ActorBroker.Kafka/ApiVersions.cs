@@ -6,7 +6,9 @@ namespace ActorBroker.Kafka;
 /// <summary>The supported versions of each API, and their header versions.</summary>
 public static class ApiVersions
 {
-    /// <summary>The client APIs that a node serves and advertises. Do not raise the minimum versions, because clients detect features by them: librdkafka up to 2.11 disables compression unless Produce starts at 0, and consumer groups unless FindCoordinator does.</summary>
+    /// <summary>The client APIs that a node serves and advertises. Do not raise the minimum versions, because clients detect features by
+    /// them: librdkafka up to 2.11 disables compression unless Produce starts at 0, and consumer groups unless FindCoordinator
+    /// does.</summary>
     public static readonly FrozenDictionary<ApiKey, (short Min, short Max)> Served = new Dictionary<ApiKey, (short, short)>
     {
         [ApiKey.Produce] = (0, 12),
@@ -73,14 +75,17 @@ public static class ApiVersions
     }.ToFrozenDictionary();
 
     /// <summary>The versions that can be encoded and decoded; null for an unknown API.</summary>
-    public static (short Min, short Max)? Known(ApiKey key) => MessageTable.Versions(key) is { } versions ? (versions.Min, versions.Max) : null;
+    public static (short Min, short Max)? Known(ApiKey key) =>
+        MessageTable.Versions(key) is { } versions ? (versions.Min, versions.Max) : null;
 
     /// <summary>True for versions with compact types and tagged fields (KIP-482).</summary>
-    public static bool IsFlexible(ApiKey key, short version) => MessageTable.Versions(key) is { } versions && version >= versions.FirstFlexible;
+    public static bool IsFlexible(ApiKey key, short version) =>
+        MessageTable.Versions(key) is { } versions && version >= versions.FirstFlexible;
 
     public static short RequestHeaderVersion(ApiKey key, short version) => IsFlexible(key, version) ? (short)2 : (short)1;
 
-    /// <summary>ApiVersions responses always use header version 0, because the client does not yet know the broker's versions (KIP-511).</summary>
+    /// <summary>ApiVersions responses always use header version 0, because the client does not yet know the broker's versions
+    /// (KIP-511).</summary>
     public static short ResponseHeaderVersion(ApiKey key, short version) =>
         key != ApiKey.ApiVersions && IsFlexible(key, version) ? (short)1 : (short)0;
 }

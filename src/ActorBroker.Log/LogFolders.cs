@@ -5,7 +5,8 @@ namespace ActorBroker.Log;
 /// <summary>The folders of logs that are not open.</summary>
 public static class LogFolders
 {
-    /// <summary>Deletes a closed log. The directory is renamed first, so a crash cannot leave a partial log; <see cref="DeleteLeftovers"/> removes the renamed remains.</summary>
+    /// <summary>Deletes a closed log. The directory is renamed first, so a crash cannot leave a partial log; <see cref="DeleteLeftovers"/>
+    /// removes the renamed remains.</summary>
     public static void Delete(ILogFiles files, string folder)
     {
         if (!files.FolderExists(folder)) return;

@@ -1,7 +1,9 @@
 namespace ActorBroker.Log;
 
-/// <summary>The start, high watermark, flushed and end offsets of a log. All ends are exclusive. Every change verifies their order.</summary>
-/// <remarks>Owner: the partition's actor. Only <see cref="Committed"/> and <see cref="ForgetCommitted"/> are called from outside the log.</remarks>
+/// <summary>The start, high watermark, flushed and end offsets of a log. All ends are exclusive. Every change verifies their
+/// order.</summary>
+/// <remarks>Owner: the partition's actor. Only <see cref="Committed"/> and <see cref="ForgetCommitted"/> are called from outside the
+/// log.</remarks>
 public sealed class LogOffsets
 {
     internal LogOffsets(Offset start, Offset flushed, Offset end)
@@ -13,7 +15,8 @@ public sealed class LogOffsets
     /// <summary>The log start offset. Retention and DeleteRecords advance it.</summary>
     public Offset Start { get; private set; }
 
-    /// <summary>Records below this offset are committed. Not stored: it equals <see cref="Start"/> after opening, until the owner sets it.</summary>
+    /// <summary>Records below this offset are committed. Not stored: it equals <see cref="Start"/> after opening, until the owner sets
+    /// it.</summary>
     public Offset HighWatermark { get; private set; }
 
     /// <summary>Records below this offset are durable. May be below <see cref="Start"/>.</summary>

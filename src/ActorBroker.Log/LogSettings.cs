@@ -2,7 +2,8 @@ using static ActorBroker.ByteSizes;
 
 namespace ActorBroker.Log;
 
-/// <summary>The settings of one log, from its topic's configuration. Validated on construction; replaceable while the log is open.</summary>
+/// <summary>The settings of one log, from its topic's configuration. Validated on construction; replaceable while the log is
+/// open.</summary>
 /// <param name="SegmentBytes">A segment that would grow beyond this is rolled; also the largest batch that fits the log. From
 /// <see cref="SegmentBytesMin"/> on; a file position must fit 31 bits.</param>
 /// <param name="SegmentAge">A segment whose first record is older than this is rolled by the next append.</param>
@@ -70,7 +71,8 @@ public sealed record LogSettings(int SegmentBytes, TimeSpan SegmentAge, int Inde
         init => field = AtLeast(value, 0, nameof(RecoveryPointBytes));
     } = 4 * MiB;
 
-    /// <summary>The maximum number of tracked producers, at about 300 bytes each. Above it, the least recently active are evicted.</summary>
+    /// <summary>The maximum number of tracked producers, at about 300 bytes each. Above it, the least recently active are
+    /// evicted.</summary>
     public int ProducersMax
     {
         get;

@@ -32,7 +32,8 @@ public sealed class PartitionLog : IDisposable
     {
         (_files, Folder, Settings, _clock) = (files, folder, settings, clock);
         (_segments, Offsets, _epochs, _producers) = (opened.Segments, opened.Offsets, opened.Epochs, opened.Producers);
-        (_snapshots, _checkpoints, Recovery, _hasCleanMarker) = (opened.Snapshots, opened.Checkpoints, opened.Report, opened.HasCleanMarker);
+        (_snapshots, _checkpoints, Recovery, _hasCleanMarker) =
+            (opened.Snapshots, opened.Checkpoints, opened.Report, opened.HasCleanMarker);
         _flushes = new FlushProgress(files, folder, _segments, Offsets, _epochs, _checkpoints, _producers.Aborted, _snapshots);
         _reader = new LogReader(_segments);
         _search = new TimestampSearch(_segments);
@@ -88,7 +89,9 @@ public sealed class PartitionLog : IDisposable
         _segments.First.SizeInBytes == 0 ? null : (Retention.NewestMs(_segments, 0, Time()), _segments.First.SizeInBytes);
 
     /// <summary>Idempotent and transactional producers that are remembered.</summary>
-    public IEnumerable<KnownProducer> Producers => _producers.All.Select(each => new KnownProducer(each.ProducerId, each.Epoch, each.LastSequence, each.LastWriteMs, each.TransactionStart));
+    public IEnumerable<KnownProducer> Producers =>
+        _producers.All.Select(
+            each => new KnownProducer(each.ProducerId, each.Epoch, each.LastSequence, each.LastWriteMs, each.TransactionStart));
 
     /// <summary>First offset of the oldest open transaction; <see cref="Offset.None"/> when none is open.</summary>
     public Offset FirstOpenTransaction => _producers.FirstOpenTransaction;
@@ -103,7 +106,8 @@ public sealed class PartitionLog : IDisposable
     /// Whether writing new batches or their side files failed, for example on a full disk. Existing data is intact and readable; any other
     /// operation requires reopening the log.
     /// </summary>
-    /// <remarks>False after any other failure: a failed flush may have lost data that is still in the page cache, and an interrupted change leaves files that this instance does not know.</remarks>
+    /// <remarks>False after any other failure: a failed flush may have lost data that is still in the page cache, and an interrupted change
+    /// leaves files that this instance does not know.</remarks>
     public bool HasFailedToAppend => _canBeRead && !_isClosed;
 
     /// <summary>Opens the log in a folder, which is created when missing; recovers it when it was not closed properly.</summary>
@@ -124,7 +128,8 @@ public sealed class PartitionLog : IDisposable
     /// <param name="batch">One whole batch that <see cref="BatchCheck"/> passed. Base offset and epoch are overwritten in place. The
     /// caller keeps the buffer alive and untouched until <see cref="WriteStaged"/> returns.</param>
     /// <param name="epoch">The leader's; not below the last one written.</param>
-    /// <param name="isAfterUnwritten">An earlier batch of this producer may not have been written, so the batch is out of order if the producer is unknown.</param>
+    /// <param name="isAfterUnwritten">An earlier batch of this producer may not have been written, so the batch is out of order if the
+    /// producer is unknown.</param>
     /// <param name="before">A control batch for delayed records, staged directly before the batch if that is accepted.</param>
     /// <returns>The offsets, or why nothing will be written; a producer's duplicate gets the original offsets.</returns>
     /// <remarks>Allocates nothing, except for a producer id that is new.</remarks>
@@ -133,17 +138,26 @@ public sealed class PartitionLog : IDisposable
         EnsureUsable();
         Check.That(epoch >= _stagedEpoch && epoch != LeaderEpoch.None);
         var view = BatchView.Trust(batch.Span);
-        if (batch.Length > Settings.SegmentBytes || before?.Length > Settings.SegmentBytes) return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
+        if (batch.Length > Settings.SegmentBytes || before?.Length > Settings.SegmentBytes)
+        {
+            return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
+        }
+
         var time = Time();
         var verdict = _producers.Validate(view, isAfterUnwritten, time.DeletionMs, Settings.ProducerExpiry, out var original);
-        if (verdict == AppendVerdict.Duplicate) return new AppendResult(verdict, original.BaseOffset, original.LastOffset, original.Timestamp);
+        if (verdict == AppendVerdict.Duplicate)
+        {
+            return new AppendResult(verdict, original.BaseOffset, original.LastOffset, original.Timestamp);
+        }
+
         if (verdict != AppendVerdict.Appended) return AppendResult.Refused(verdict);
         if (before is not null) Stage(before, epoch);
         BatchView.Stamp(batch.Span, _stagedEnd, epoch);
         return Take(batch, view, time);
     }
 
-    /// <summary>Like <see cref="Stage"/>, for a batch from the leader's log. Keeps its offsets and epoch, and checks neither sequence numbers nor size: the segment size may have been lowered since the leader wrote it.</summary>
+    /// <summary>Like <see cref="Stage"/>, for a batch from the leader's log. Keeps its offsets and epoch, and checks neither sequence
+    /// numbers nor size: the segment size may have been lowered since the leader wrote it.</summary>
     /// <param name="batch">One whole batch, its CRC checked, that begins where this log ends.</param>
     public AppendResult StageReplicated(ReadOnlyMemory<byte> batch)
     {
@@ -277,7 +291,8 @@ public sealed class PartitionLog : IDisposable
         return end.EndOffset == Offset.None ? end : end with { EndOffset = Offset.Max(end.EndOffset, Offsets.Start) };
     }
 
-    /// <summary>The start offset of each epoch, in ascending order. The first may start just below the log start offset, because the epoch of the last deleted record is kept.</summary>
+    /// <summary>The start offset of each epoch, in ascending order. The first may start just below the log start offset, because the epoch
+    /// of the last deleted record is kept.</summary>
     public IEnumerable<(LeaderEpoch Epoch, Offset Start)> Epochs
     {
         get
@@ -435,7 +450,8 @@ public sealed class PartitionLog : IDisposable
         var keys = new KeyMap((int)Math.Clamp(plan.To - plan.From, 1, keysMax));
         var aborted = new AbortedRecords(AbortedBetween(Offsets.Start, Offsets.End));
         var filter = new RecordFilter(keys, Offsets.Start, plan.TombstonesEnd, aborted, _producers.LastOffsets());
-        return _cleaning = new LogCleaning(_files, _segments, Settings, new CleaningFiles(_files, Folder), NowMs, keys, filter, aborted, FirstBatch, plan.From, plan.To);
+        return _cleaning = new LogCleaning(
+            _files, _segments, Settings, new CleaningFiles(_files, Folder), NowMs, keys, filter, aborted, FirstBatch, plan.From, plan.To);
     }
 
     /// <summary>Applies a finished compaction step, replacing its input segments with its output.</summary>
@@ -569,7 +585,8 @@ public sealed class PartitionLog : IDisposable
         _snapshots.WriteDurably(_producers, Offsets.End);
         SealedSegments.Write(_files, Folder, _segments);
         var active = _segments.Active;
-        _checkpoints.WriteCleanClose(new CleanClose(Offsets.End, active.BaseOffset, active.SizeInBytes, active.Index.SizeInBytes, active.Times.SizeInBytes));
+        _checkpoints.WriteCleanClose(
+            new CleanClose(Offsets.End, active.BaseOffset, active.SizeInBytes, active.Index.SizeInBytes, active.Times.SizeInBytes));
     }
 
     /// <summary>Created lazily, because most logs are never compacted.</summary>
@@ -598,7 +615,8 @@ public sealed class PartitionLog : IDisposable
         return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, Time());
     }
 
-    /// <summary>Saves the epochs first: a replica that loses its last record's epoch would vote for candidates that lack committed records.</summary>
+    /// <summary>Saves the epochs first: a replica that loses its last record's epoch would vote for candidates that lack committed
+    /// records.</summary>
     private void WriteStart(Offset start)
     {
         if (_epochs.HasUnsavedEpoch && !Settings.DefersCheckpoints) _epochs.Save();
@@ -635,7 +653,8 @@ public sealed class PartitionLog : IDisposable
         _reader.Forget();
     }
 
-    /// <summary>Snapshots the producers to bound recovery. The snapshot is at the log end, not at the new segment's base offset, because the table already includes all staged batches.</summary>
+    /// <summary>Snapshots the producers to bound recovery. The snapshot is at the log end, not at the new segment's base offset, because
+    /// the table already includes all staged batches.</summary>
     private void OnRolled()
     {
         Check.That(_stagedEnd == Offsets.End);
@@ -688,7 +707,8 @@ public sealed class PartitionLog : IDisposable
 
     private Exception Failed(Exception failure)
     {
-        _failure ??= failure as LogIOException ?? new LogIOException($"{Folder}: a change stopped halfway: {failure.Message}", Folder, failure);
+        _failure ??= failure as LogIOException
+            ?? new LogIOException($"{Folder}: a change stopped halfway: {failure.Message}", Folder, failure);
         return failure;
     }
 
@@ -697,7 +717,8 @@ public sealed class PartitionLog : IDisposable
         ObjectDisposedException.ThrowIf(_isClosed, this);
         if (_failure is { } failure)
         {
-            throw new LogIOException($"{Folder}: refuses further work until it is reopened, because of: {failure.Message}", Folder, failure);
+            throw new LogIOException(
+                $"{Folder}: refuses further work until it is reopened, because of: {failure.Message}", Folder, failure);
         }
     }
 

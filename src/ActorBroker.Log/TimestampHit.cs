@@ -6,7 +6,8 @@ namespace ActorBroker.Log;
 /// <param name="Epoch">Leader epoch of its batch.</param>
 public readonly record struct TimestampHit(Offset Offset, long Timestamp, LeaderEpoch Epoch)
 {
-    /// <summary>Set if the batch's records cannot be decoded. The hit is then the first candidate offset and the header's max timestamp.</summary>
+    /// <summary>Set if the batch's records cannot be decoded. The hit is then the first candidate offset and the header's max
+    /// timestamp.</summary>
     public UnreadableBatch? Unreadable { get; init; }
 
     /// <summary>The first record in [start, end) with a timestamp of at least <paramref name="enough"/>, or else the newest.</summary>

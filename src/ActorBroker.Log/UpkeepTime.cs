@@ -1,6 +1,7 @@
 namespace ActorBroker.Log;
 
-/// <summary>A <see cref="TimeProvider"/> that distinguishes the time for new timestamps from the time by which data may be deleted.</summary>
+/// <summary>A <see cref="TimeProvider"/> that distinguishes the time for new timestamps from the time by which data may be
+/// deleted.</summary>
 public interface IUpkeepClock
 {
     /// <summary>Reads both times at once. Any thread; allocates nothing.</summary>
@@ -9,8 +10,10 @@ public interface IUpkeepClock
 
 /// <summary>The times that retention, compaction and expiry use, in milliseconds since 1970.</summary>
 /// <param name="NowMs">The best estimate of the time of day. New timestamps get it.</param>
-/// <param name="DeletionMs">A time that has certainly passed, at most <paramref name="NowMs"/>. Every deletion measures age with it.</param>
-/// <param name="FileTimeMinMs">The machine's clock was behind until then, so a file with an earlier modification time may be this young.</param>
+/// <param name="DeletionMs">A time that has certainly passed, at most <paramref name="NowMs"/>. Every deletion measures age
+/// with it.</param>
+/// <param name="FileTimeMinMs">The machine's clock was behind until then, so a file with an earlier modification time may be this
+/// young.</param>
 public readonly record struct UpkeepTime(long NowMs, long DeletionMs, long FileTimeMinMs)
 {
     /// <summary>A timestamp that is further ahead is wrong. It is the default of <c>message.timestamp.after.max.ms</c>.</summary>

@@ -39,7 +39,8 @@ public enum ResourceKind : sbyte
 /// <param name="Name">The resource name, or its prefix if <paramref name="IsPrefix"/> is set. <see cref="Everything"/> matches all.</param>
 /// <param name="Principal"><c>User:alice</c>, or <see cref="Everybody"/>.</param>
 /// <param name="Host">The client's address. <see cref="Everything"/> matches all.</param>
-public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefix, string Principal, string Host, AccessOperation Operation, bool IsAllowed)
+public sealed record AccessRule(
+    ResourceKind Resource, string Name, bool IsPrefix, string Principal, string Host, AccessOperation Operation, bool IsAllowed)
 {
     public const string Everything = "*";
     public const string UserPrefix = "User:";
@@ -52,13 +53,16 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
     {
         [ResourceKind.Topic] =
         [
-            AccessOperation.Read, AccessOperation.Write, AccessOperation.Create, AccessOperation.Delete, AccessOperation.Alter, AccessOperation.Describe,
+            AccessOperation.Read, AccessOperation.Write, AccessOperation.Create, AccessOperation.Delete, AccessOperation.Alter,
+            AccessOperation.Describe,
             AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs,
         ],
-        [ResourceKind.Group] = [AccessOperation.Read, AccessOperation.Delete, AccessOperation.Describe, AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs],
+        [ResourceKind.Group] = [AccessOperation.Read, AccessOperation.Delete, AccessOperation.Describe, AccessOperation.DescribeConfigs,
+            AccessOperation.AlterConfigs],
         [ResourceKind.Cluster] =
         [
-            AccessOperation.Create, AccessOperation.Alter, AccessOperation.Describe, AccessOperation.ClusterAction, AccessOperation.DescribeConfigs,
+            AccessOperation.Create, AccessOperation.Alter, AccessOperation.Describe, AccessOperation.ClusterAction,
+            AccessOperation.DescribeConfigs,
             AccessOperation.AlterConfigs, AccessOperation.IdempotentWrite,
         ],
         [ResourceKind.TransactionalId] = [AccessOperation.Write, AccessOperation.Describe],
@@ -107,21 +111,26 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
     public AccessRule Normalized() => this with { Host = Normalized(Host) };
 
     /// <summary>Returns the canonical form that nodes use for client addresses.</summary>
-    public static string Normalized(string host) => IPAddress.TryParse(host, out var address) ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : host;
+    public static string Normalized(string host) =>
+        IPAddress.TryParse(host, out var address) ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : host;
 
     /// <summary>Whether the ACL matches the principal and host.</summary>
-    public bool IsAbout(string principal, string host) => (Principal == Everybody || Principal == principal) && (Host == Everything || Host == host);
+    public bool IsAbout(string principal, string host) =>
+        (Principal == Everybody || Principal == principal) && (Host == Everything || Host == host);
 
     /// <summary>Whether the ACL matches the named resource of its resource type.</summary>
-    public bool Names(string resource) => IsPrefix ? resource.StartsWith(Name, StringComparison.Ordinal) : Name == Everything || Name == resource;
+    public bool Names(string resource) =>
+        IsPrefix ? resource.StartsWith(Name, StringComparison.Ordinal) : Name == Everything || Name == resource;
 
     /// <summary>Whether the ACL allows the operation. Permission to act on a resource implies permission to describe it.</summary>
-    public bool Gives(AccessOperation operation) => IsAllowed && (Operation == AccessOperation.All || Operation == operation || operation switch
-    {
-        AccessOperation.Describe => Operation is AccessOperation.Read or AccessOperation.Write or AccessOperation.Delete or AccessOperation.Alter,
-        AccessOperation.DescribeConfigs => Operation == AccessOperation.AlterConfigs,
-        _ => false,
-    });
+    public bool Gives(AccessOperation operation) =>
+        IsAllowed && (Operation == AccessOperation.All || Operation == operation || operation switch
+        {
+            AccessOperation.Describe =>
+                Operation is AccessOperation.Read or AccessOperation.Write or AccessOperation.Delete or AccessOperation.Alter,
+            AccessOperation.DescribeConfigs => Operation == AccessOperation.AlterConfigs,
+            _ => false,
+        });
 
     /// <summary>Whether the ACL denies the operation.</summary>
     public bool Forbids(AccessOperation operation) => !IsAllowed && (Operation == AccessOperation.All || Operation == operation);

@@ -62,7 +62,8 @@ public sealed record CausalEvent(string Kind, string What, string Cause)
     public string Sentence => $"{What.Replace(PartitionsMark, PartitionNames, StringComparison.Ordinal)}: {Cause}";
 
     private string PartitionNames =>
-        string.Join(", ", Partitions.Take(PartitionsNamed)) + (Partitions.Count > PartitionsNamed ? $" and {Partitions.Count - PartitionsNamed} more" : "");
+        string.Join(", ", Partitions.Take(PartitionsNamed))
+            + (Partitions.Count > PartitionsNamed ? $" and {Partitions.Count - PartitionsNamed} more" : "");
 
     /// <returns>Null if the bytes are not a valid event.</returns>
     public static CausalEvent? FromJson(ReadOnlySpan<byte> json)
@@ -82,7 +83,8 @@ public sealed record CausalEvent(string Kind, string What, string Cause)
 }
 
 [JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, RespectRequiredConstructorParameters = true,
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    RespectRequiredConstructorParameters = true,
     RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(CausalEvent))]
 internal sealed partial class EventJson : JsonSerializerContext;

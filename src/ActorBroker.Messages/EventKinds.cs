@@ -60,7 +60,8 @@ public static class EventKinds
     /// <summary>All of the above.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
-        MemberJoined, MemberLeft, Rebalance, PartitionsAssigned, PartitionsRevoked, Coordinator, Election, InSync, Move, Loss, Fence, TransactionAborted,
+        MemberJoined, MemberLeft, Rebalance, PartitionsAssigned, PartitionsRevoked, Coordinator, Election, InSync, Move, Loss, Fence,
+        TransactionAborted,
         Disconnect, Refusal, Throttle, Node, Gap,
         Delivery,
     ];

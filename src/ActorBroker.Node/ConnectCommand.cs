@@ -17,7 +17,9 @@ internal static class ConnectCommand
     /// <param name="options">Where the settings are.</param>
     public static Command Create(Func<ParseResult, BrokerNodeOptions> options, TextWriter output, TextWriter errors)
     {
-        var bootstrap = new Option<string>("--bootstrap") { Description = "Comma-separated bootstrap servers.", HelpName = "HOST:PORT", Required = true };
+        var bootstrap = new Option<string>(
+            "--bootstrap")
+        { Description = "Comma-separated bootstrap servers.", HelpName = "HOST:PORT", Required = true };
         var command = new Command("connect", "Run a connector worker without a broker, for any Kafka-compatible cluster.") { bootstrap };
         command.SetAction(async (parsed, _) =>
         {
@@ -52,7 +54,8 @@ internal static class ConnectCommand
         await using (var client = new InternalClient(config, bootstrap, "connect"))
         await using (ConnectWorker.Start(client.System, connect))
         {
-            await NodeHost.PrintAsync(output, $"ready worker={connect.Worker} group={connect.Group} bootstrap={bootstrap}").ConfigureAwait(false);
+            await NodeHost.PrintAsync(output, $"ready worker={connect.Worker} group={connect.Group} bootstrap={bootstrap}").ConfigureAwait(
+                false);
             await end.Given.ConfigureAwait(false);
         }
 

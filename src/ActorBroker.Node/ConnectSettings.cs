@@ -10,7 +10,9 @@ namespace ActorBroker.Node;
 
 /// <summary>actorbroker.connect.*. Null means the default of <see cref="ConnectOptions"/>, whose assembly is loaded lazily.</summary>
 /// <param name="IsEnabled">Whether a node runs connectors.</param>
-internal sealed record ConnectSettings(bool IsEnabled = true, string Group = ConnectorCatalog.DefaultGroup, IReadOnlyList<string>? Folders = null, string? SecretsFolder = null)
+internal sealed record ConnectSettings(
+    bool IsEnabled = true, string Group = ConnectorCatalog.DefaultGroup, IReadOnlyList<string>? Folders = null,
+    string? SecretsFolder = null)
 {
     private const string Path = "actorbroker.connect";
 
@@ -23,7 +25,12 @@ internal sealed record ConnectSettings(bool IsEnabled = true, string Group = Con
     public ConnectOptions ToOptions()
     {
         var defaults = new ConnectOptions();
-        return defaults with { Group = Group, Folders = Folders ?? defaults.Folders, SecretsFolder = SecretsFolder ?? defaults.SecretsFolder };
+        return defaults with
+        {
+            Group = Group,
+            Folders = Folders ?? defaults.Folders,
+            SecretsFolder = SecretsFolder ?? defaults.SecretsFolder,
+        };
     }
 
     private static ConnectSettings ReadGiven(Config config)
@@ -37,9 +44,11 @@ internal sealed record ConnectSettings(bool IsEnabled = true, string Group = Con
             {
                 "enabled" => settings with { IsEnabled = at.Flag(name) },
                 "group" => settings with { Group = CheckedGroup(at.OptionalText(name) ?? "") },
-                "folders" when at.List(name) is { Count: > 0 } folders && !folders.Any(string.IsNullOrWhiteSpace) => settings with { Folders = [.. folders] },
+                "folders" when at.List(name) is { Count: > 0 } folders && !folders.Any(string.IsNullOrWhiteSpace) =>
+                    settings with { Folders = [.. folders] },
                 "folders" => throw Wrong(name, "names no folder. Write one or more: [\"connect\", \"/srv/lake\"]."),
-                "secrets-folder" => settings with { SecretsFolder = at.OptionalText(name) ?? throw Wrong(name, "is empty. Name a folder.") },
+                "secrets-folder" =>
+                    settings with { SecretsFolder = at.OptionalText(name) ?? throw Wrong(name, "is empty. Name a folder.") },
                 TableCatalogSettings.Name => settings with { TableCatalog = TableCatalogSettings.Read(at) },
                 _ => throw Wrong(name, "is unknown. There are: enabled, group, folders, secrets-folder, table-catalog."),
             };

@@ -10,13 +10,16 @@ internal static class ForceNewQuorumCommand
     {
         var lost = new Argument<int[]>("NODE") { Description = "ID of a permanently lost node.", Arity = ArgumentArity.OneOrMore };
         var yes = new Option<bool>("--yes") { Description = "Skip the confirmation." };
-        var command = new Command("force-new-quorum", "Unsafe recovery after losing most nodes: continue from this stopped node's data. Lists the losses first.") { lost, yes };
+        var command = new Command(
+            "force-new-quorum",
+            "Unsafe recovery after losing most nodes: continue from this stopped node's data. Lists the losses first.") { lost, yes };
         command.Aliases.Add("go-on-without");
         command.SetAction(async (parsed, _) =>
         {
             try
             {
-                return await RunAsync(options(parsed), parsed.GetValue(lost) ?? [], parsed.GetValue(yes), output, errors).ConfigureAwait(false);
+                return await RunAsync(options(parsed), parsed.GetValue(lost) ?? [], parsed.GetValue(yes), output, errors).ConfigureAwait(
+                    false);
             }
             catch (NodeStartException cause)
             {
@@ -37,7 +40,8 @@ internal static class ForceNewQuorumCommand
 
         if (await rescue.FindAliveAsync().ConfigureAwait(false) is { } alive)
         {
-            throw new NodeStartException($"nothing was changed: node {alive} is reachable, so it is not lost. Stop it, or do not force a new quorum");
+            throw new NodeStartException(
+                $"nothing was changed: node {alive} is reachable, so it is not lost. Stop it, or do not force a new quorum");
         }
 
         if (!isSure)

@@ -38,7 +38,8 @@ internal sealed class InternalClient(Config config, string bootstrap, string nam
             lock (_lock)
             {
                 ObjectDisposedException.ThrowIf(_hasEnded, this);
-                return _system ??= ActorSystem.Create(name, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(Settings()), Setup()));
+                return _system ??= ActorSystem.Create(
+                    name, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(Settings()), Setup()));
             }
         }
     }
@@ -48,7 +49,8 @@ internal sealed class InternalClient(Config config, string bootstrap, string nam
 
     /// <summary><c>a:1,b:2</c> as a setting.</summary>
     public static string ContactPoints(string bootstrap) =>
-        $"{ClientSettings.Path}.contact-points = [{string.Join(", ", bootstrap.Split(',', StringSplitOptions.TrimEntries).Select(point => $"\"{point}\""))}]";
+        $"{ClientSettings.Path}.contact-points = "
+            + $"[{string.Join(", ", bootstrap.Split(',', StringSplitOptions.TrimEntries).Select(point => $"\"{point}\""))}]";
 
     public ValueTask DisposeAsync()
     {
@@ -65,14 +67,18 @@ internal sealed class InternalClient(Config config, string bootstrap, string nam
 
     private Config Settings()
     {
-        var defaults = ConfigurationFactory.ParseString($"{Small}\nakka.loglevel = {config.GetString("akka.loglevel")}\n{ContactPoints(bootstrap)}");
+        var defaults = ConfigurationFactory.ParseString(
+            $"{Small}\nakka.loglevel = {config.GetString("akka.loglevel")}\n{ContactPoints(bootstrap)}");
         return config.Root.GetChildObject("actorbroker") is { } given
-            ? new Config(new HoconRoot(new HoconValue([new HoconObject { Items = { ["actorbroker"] = given } }], adoptedFromFallback: false))).WithFallback(defaults)
+            ? new Config(
+                new HoconRoot(new HoconValue([new HoconObject { Items = { ["actorbroker"] = given } }], adoptedFromFallback: false)))
+                    .WithFallback(defaults)
             : defaults;
     }
 
     private sealed class ShortcutNetwork(IBrokerNetwork network, BrokerAddress? far, BrokerAddress near) : IBrokerNetwork
     {
-        public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) => network.ConnectAsync(address == far ? near : address, cancellationToken);
+        public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) =>
+            network.ConnectAsync(address == far ? near : address, cancellationToken);
     }
 }

@@ -3,7 +3,8 @@ using System.Text;
 
 namespace ActorBroker.Node;
 
-/// <summary>An instrument as Prometheus names it: <c>dotnet.process.cpu.time</c> in <c>s</c> becomes <c>dotnet_process_cpu_time_seconds_total</c>.</summary>
+/// <summary>An instrument as Prometheus names it: <c>dotnet.process.cpu.time</c> in <c>s</c> becomes
+/// <c>dotnet_process_cpu_time_seconds_total</c>.</summary>
 /// <remarks>The rules are OpenTelemetry's, "Prometheus and OpenMetrics Compatibility".</remarks>
 /// <param name="Type">counter, gauge or histogram.</param>
 internal sealed record MetricName(string Text, string Type, string Help)
@@ -12,7 +13,8 @@ internal sealed record MetricName(string Text, string Type, string Help)
     {
         var kind = instrument.GetType().Name;
         var type = kind.StartsWith("Histogram", StringComparison.Ordinal) ? "histogram"
-            : kind.StartsWith("Counter", StringComparison.Ordinal) || kind.StartsWith("ObservableCounter", StringComparison.Ordinal) ? "counter"
+            : kind.StartsWith("Counter", StringComparison.Ordinal) || kind.StartsWith("ObservableCounter", StringComparison.Ordinal)
+            ? "counter"
             : "gauge";
         var text = new StringBuilder(Plain(instrument.Name));
         if (UnitOf(instrument.Unit) is { } unit && !instrument.Name.EndsWith(unit, StringComparison.Ordinal))

@@ -4,7 +4,8 @@ using System.Diagnostics.Metrics;
 namespace ActorBroker.Node;
 
 /// <summary>Renders the given meters in Prometheus' text format.</summary>
-/// <remarks>Thread-safe. Observable instruments are written straight into the page, so stale series disappear and nothing is kept between scrapes. Other instruments are aggregated in <see cref="AggregatedMetric"/>.</remarks>
+/// <remarks>Thread-safe. Observable instruments are written straight into the page, so stale series disappear and nothing is kept between
+/// scrapes. Other instruments are aggregated in <see cref="AggregatedMetric"/>.</remarks>
 internal sealed class MetricsPage : IDisposable
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
@@ -25,7 +26,8 @@ internal sealed class MetricsPage : IDisposable
                 listener.EnableMeasurementEvents(instrument, instrument.IsObservable ? MetricName.Of(instrument) : Begin(instrument));
             }
         };
-        _listener.MeasurementsCompleted = (_, state) => ImmutableInterlocked.Update(ref _aggregated, static (aggregated, ended) => aggregated.RemoveAll(each => each == ended), state);
+        _listener.MeasurementsCompleted = (_, state) =>
+            ImmutableInterlocked.Update(ref _aggregated, static (aggregated, ended) => aggregated.RemoveAll(each => each == ended), state);
         _listener.SetMeasurementEventCallback<long>((_, value, tags, state) => Take(value, tags, state));
         _listener.SetMeasurementEventCallback<int>((_, value, tags, state) => Take(value, tags, state));
         _listener.SetMeasurementEventCallback<double>((_, value, tags, state) => Take(value, tags, state));

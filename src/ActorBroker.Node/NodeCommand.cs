@@ -14,29 +14,63 @@ internal static class NodeCommand
         var parsed = Root(output, errors).Parse(args);
         if (parsed.Action is ParseErrorAction)
         {
-            await errors.WriteLineAsync($"actorbroker-node: {string.Join(' ', parsed.Errors.Select(error => error.Message))} --help lists all options.").ConfigureAwait(false);
+            await errors.WriteLineAsync(
+                $"actorbroker-node: {string.Join(' ', parsed.Errors.Select(error => error.Message))} --help lists all options.")
+                    .ConfigureAwait(false);
             return 1;
         }
 
-        return await parsed.InvokeAsync(new InvocationConfiguration { Output = output, Error = errors, ProcessTerminationTimeout = null }).ConfigureAwait(false);
+        return await parsed.InvokeAsync(
+            new InvocationConfiguration { Output = output, Error = errors, ProcessTerminationTimeout = null }).ConfigureAwait(false);
     }
 
     internal static RootCommand Root(TextWriter output, TextWriter errors)
     {
-        var config = new Option<string?>("--config") { Description = $"Configuration file (HOCON). Default: {DefaultConfigFile} in the working directory, if present.", HelpName = "FILE" };
+        var config = new Option<string?>(
+            "--config")
+        {
+            Description = $"Configuration file (HOCON). Default: {DefaultConfigFile} in the working directory, if present.",
+            HelpName = "FILE",
+        };
         var nodeId = new Option<int?>("--node-id") { Description = "ID of this node (broker.node-id).", HelpName = "N" };
         var data = new Option<string?>("--data") { Description = "Data directory (broker.data-dir).", HelpName = "DIR" };
-        var kafkaPort = new Option<int?>("--kafka-port") { Description = "Port for Kafka clients, 0: any free one (broker.kafka.port).", HelpName = "P" };
-        var akkaPort = new Option<int?>("--akka-port") { Description = "Port for cluster membership and the Akka gateway (akka.remote.dot-netty.tcp.port).", HelpName = "P" };
-        var httpPort = new Option<int?>("--http-port") { Description = "Port of the web console, /health and /metrics, 0: any free one, -1: none (broker.http.port).", HelpName = "P" };
+        var kafkaPort = new Option<int?>(
+            "--kafka-port")
+        { Description = "Port for Kafka clients, 0: any free one (broker.kafka.port).", HelpName = "P" };
+        var akkaPort = new Option<int?>(
+            "--akka-port")
+        {
+            Description = "Port for cluster membership and the Akka gateway (akka.remote.dot-netty.tcp.port).",
+            HelpName = "P",
+        };
+        var httpPort = new Option<int?>(
+            "--http-port")
+        {
+            Description = "Port of the web console, /health and /metrics, 0: any free one, -1: none (broker.http.port).",
+            HelpName = "P",
+        };
         var seed = new Option<string[]>("--seed")
         {
-            Description = "Node of the cluster to join, akka.tcp://ActorBroker@host:port; repeatable. Default: the previous cluster, or a new one.",
+            Description =
+                "Node of the cluster to join, akka.tcp://ActorBroker@host:port; repeatable. Default: the previous cluster, or a new one.",
             HelpName = "ADDRESS",
             DefaultValueFactory = _ => [],
         };
-        var set = new Option<string[]>("--set") { Description = "Any setting, path=value; may be repeated.", HelpName = "path=value", DefaultValueFactory = _ => [] };
-        var root = new RootCommand("Starts an ActorBroker node and runs it until SIGTERM or Ctrl-C.") { config, nodeId, data, kafkaPort, akkaPort, httpPort, seed, set };
+        var set = new Option<string[]>(
+            "--set")
+        { Description = "Any setting, path=value; may be repeated.", HelpName = "path=value", DefaultValueFactory = _ => [] };
+        var root = new RootCommand(
+            "Starts an ActorBroker node and runs it until SIGTERM or Ctrl-C.")
+            {
+                config,
+                nodeId,
+                data,
+                kafkaPort,
+                akkaPort,
+                httpPort,
+                seed,
+                set,
+            };
         foreach (var option in root.Options)
         {
             option.Recursive = true;

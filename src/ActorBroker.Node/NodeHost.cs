@@ -7,7 +7,8 @@ namespace ActorBroker.Node;
 /// <summary>Runs one node until the process receives a shutdown signal.</summary>
 internal static class NodeHost
 {
-    /// <summary>Starts the node, prints a ready line, waits for SIGTERM or SIGINT, then flushes and stops. Restarts a node that has failed or that the cluster has downed.</summary>
+    /// <summary>Starts the node, prints a ready line, waits for SIGTERM or SIGINT, then flushes and stops. Restarts a node that has failed
+    /// or that the cluster has downed.</summary>
     /// <exception cref="NodeStartException">The node cannot start, or keeps failing.</exception>
     public static async Task RunAsync(BrokerNodeOptions options, TextWriter output)
     {
@@ -47,7 +48,10 @@ internal static class NodeHost
                 var http = health is null ? "" : $" http={health.Address}{ConsoleOf(node.Settings, health.Address)}";
                 var addresses = string.Join(',', node.Advertised);
                 var advertised = addresses == node.Bootstrap ? "" : $" advertised={addresses}";
-                await PrintAsync(output, $"ready node={node.NodeId} kafka={node.Bootstrap}{advertised} akka={node.AkkaAddress}{http} data={node.DataFolder}").ConfigureAwait(false);
+                await PrintAsync(
+                    output,
+                    $"ready node={node.NodeId} kafka={node.Bootstrap}{advertised} akka={node.AkkaAddress}{http} data={node.DataFolder}")
+                        .ConfigureAwait(false);
                 if (outage.Value is { } before)
                 {
                     node.Services.Events?.AddPreviousOutage(before);
@@ -82,7 +86,8 @@ internal static class NodeHost
             $"the node failed more than {FailureBudget.RestartsMax} times in {FailureBudget.Window.TotalMinutes} minutes: {failure}"),
     };
 
-    /// <summary>Starts both the broker and its HTTP port, or neither. They start in parallel, because each keeps a core busy with JIT compilation.</summary>
+    /// <summary>Starts both the broker and its HTTP port, or neither. They start in parallel, because each keeps a core busy with JIT
+    /// compilation.</summary>
     private static async Task<(BrokerNode Node, NodeHttpServer? Health)> StartAsync(BrokerNodeOptions options, CancellationToken end)
     {
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(end);

@@ -45,7 +45,8 @@ internal sealed class NodeWorker : IAsyncDisposable
 
     private async Task StartWhenNeededAsync(BrokerNode node, string group, Func<IAsyncDisposable> start)
     {
-        await node.AwaitTopicAsync(InternalNames.ConnectorDescriptionsOf(group), _end.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await node.AwaitTopicAsync(InternalNames.ConnectorDescriptionsOf(group), _end.Token).ConfigureAwait(
+            ConfigureAwaitOptions.ForceYielding);
         try
         {
             _worker = start();

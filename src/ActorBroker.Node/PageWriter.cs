@@ -94,7 +94,8 @@ internal sealed class PageWriter : IDisposable
     private void WriteEscaped(string text)
     {
         Write(text.AsSpan().ContainsAny(Escaped)
-            ? text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal)
+            ? text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)
+                .Replace("\n", "\\n", StringComparison.Ordinal)
             : text);
     }
 

@@ -20,7 +20,8 @@ internal static class TraceExport
             Endpoint = settings.Endpoint,
             Protocol = settings.Protocol == TraceProtocol.Grpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf,
         };
-        var resource = ResourceBuilder.CreateEmpty().AddService("actorbroker", serviceInstanceId: $"{node.NodeId}").AddTelemetrySdk().AddEnvironmentVariableDetector();
+        var resource = ResourceBuilder.CreateEmpty().AddService("actorbroker", serviceInstanceId: $"{node.NodeId}").AddTelemetrySdk()
+            .AddEnvironmentVariableDetector();
         return Sdk.CreateTracerProviderBuilder()
             .AddSource(BrokerNode.ActivitySourceName)
             .SetResourceBuilder(resource)
@@ -40,7 +41,9 @@ internal static class TraceExport
             var result = base.Export(activityBatch);
             if (result == ExportResult.Failure && _lines.TryPass(out var held))
             {
-                log.Warning("Spans are lost: {0} does not accept them. Is an OTLP receiver there, with this protocol (broker.traces)?{1}", _receiver, LogRateLimiter.More(held));
+                log.Warning(
+                    "Spans are lost: {0} does not accept them. Is an OTLP receiver there, with this protocol (broker.traces)?{1}",
+                    _receiver, LogRateLimiter.More(held));
             }
 
             return result;

@@ -36,6 +36,7 @@ internal sealed record TraceSettings(Uri Endpoint, TraceProtocol Protocol, doubl
         }
 
         var protocol = at.Choice<TraceProtocol>("protocol");
-        return new TraceSettings(protocol == TraceProtocol.Http && address.AbsolutePath == "/" ? new Uri(address, "v1/traces") : address, protocol, ratio);
+        return new TraceSettings(
+            protocol == TraceProtocol.Http && address.AbsolutePath == "/" ? new Uri(address, "v1/traces") : address, protocol, ratio);
     }
 }

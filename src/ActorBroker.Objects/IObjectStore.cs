@@ -1,7 +1,8 @@
 namespace ActorBroker.Objects;
 
 /// <summary>Objects under one prefix of a bucket, or in one folder. Names are relative, with slashes between their parts.</summary>
-/// <remarks>Thread-safe, and never blocks the caller. Every method throws <see cref="ObjectStoreException"/>. Reads and listings see every completed write.</remarks>
+/// <remarks>Thread-safe, and never blocks the caller. Every method throws <see cref="ObjectStoreException"/>. Reads and listings see every
+/// completed write.</remarks>
 internal interface IObjectStore : IDisposable
 {
     /// <summary>The URL of the prefix, without credentials or a trailing slash.</summary>

@@ -18,7 +18,9 @@ internal sealed class Election
     public Election(RaftState state)
     {
         _state = state;
-        // A restarted replica does not know when it last had contact with a leader, so it assumes that this was just now. The leader's lease depends on that. Only a replica that has been the sole voter since the group was created can skip the timeout. One that became the sole voter by a membership change may still have a leader that is about to leave.
+        // A restarted replica does not know when it last had contact with a leader, so it assumes that this was just now. The leader's
+        // lease depends on that. Only a replica that has been the sole voter since the group was created can skip the timeout. One that
+        // became the sole voter by a membership change may still have a leader that is about to leave.
         ResetTimeout();
         if (state.Epoch == 0)
         {
@@ -100,7 +102,8 @@ internal sealed class Election
             _state.BecomeFollower(leader: null);
             ResetTimeout();
         }
-        else if (_state.Options.RetriesSplitVotes && _state.Role == RaftRole.Candidate && request.Epoch == _state.Epoch && Outranks(request))
+        else if (_state.Options.RetriesSplitVotes && _state.Role == RaftRole.Candidate && request.Epoch == _state.Epoch
+            && Outranks(request))
         {
             _timeout = Math.Min(_timeout, _elapsedTicks + _state.Options.HeartbeatTicks);
         }
@@ -162,7 +165,9 @@ internal sealed class Election
         {
             if (voter != _state.Self && _state.Role is RaftRole.PreCandidate or RaftRole.Candidate)
             {
-                _state.Send(new VoteRequest(_state.Self, voter, _state.Epoch, forEpoch, _state.Log.LastEpoch, _state.Log.End, isPreVote, _isTransfer));
+                _state.Send(
+                    new VoteRequest(
+                        _state.Self, voter, _state.Epoch, forEpoch, _state.Log.LastEpoch, _state.Log.End, isPreVote, _isTransfer));
             }
         }
 
@@ -180,7 +185,8 @@ internal sealed class Election
     }
 
     /// <summary>Advances if the votes suffice: from pre-candidate to candidate, or from candidate to leader.</summary>
-    /// <remarks>A majority of voters that still have all entries they acknowledged holds every committed entry. Without such a majority, all voters must grant their votes, which elects the most up-to-date surviving log.</remarks>
+    /// <remarks>A majority of voters that still have all entries they acknowledged holds every committed entry. Without such a majority,
+    /// all voters must grant their votes, which elects the most up-to-date surviving log.</remarks>
     private bool TallyVotes()
     {
         var voters = _state.Memberships.Current.Voters;
@@ -214,7 +220,8 @@ internal sealed class Election
         || (request.LastEpoch == _state.Log.LastEpoch && request.EndOffset >= _state.Log.End);
 
     private void Respond(VoteRequest request, bool isGranted) => _state.Send(new VoteResponse(
-        _state.Self, request.From, _state.Epoch, request.ForEpoch, request.IsPreVote, isGranted, _state.Power.MayLackTail, _state.Power.Epoch));
+        _state.Self, request.From, _state.Epoch, request.ForEpoch, request.IsPreVote, isGranted, _state.Power.MayLackTail,
+        _state.Power.Epoch));
 
     private void ResetTimeout()
     {

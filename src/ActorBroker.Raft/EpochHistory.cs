@@ -8,8 +8,10 @@ public readonly record struct EpochStart(int Epoch, long StartOffset);
 /// <summary>The exclusive end offset of an epoch's records.</summary>
 public readonly record struct EpochEnd(int Epoch, long EndOffset);
 
-/// <summary>Maps the ranges of a log to the epochs (Raft's terms) that wrote them. Two logs that both have records of an epoch are identical up to the earlier of that epoch's two ends, so their histories show where they diverge.</summary>
-/// <remarks>Source: Kafka's leader epochs (KIP-101, KIP-595), Raft §5.3. Epochs and offsets both increase strictly from entry to entry. The first entry may start before the log does, because the epoch of the record just before the log start is always known.</remarks>
+/// <summary>Maps the ranges of a log to the epochs (Raft's terms) that wrote them. Two logs that both have records of an epoch are
+/// identical up to the earlier of that epoch's two ends, so their histories show where they diverge.</summary>
+/// <remarks>Source: Kafka's leader epochs (KIP-101, KIP-595), Raft §5.3. Epochs and offsets both increase strictly from entry to entry. The
+/// first entry may start before the log does, because the epoch of the record just before the log start is always known.</remarks>
 public sealed class EpochHistory
 {
     /// <summary>The epoch of a record that does not exist or is unknown.</summary>
@@ -44,7 +46,8 @@ public sealed class EpochHistory
     /// <summary>Epoch of the record just before an offset; <see cref="None"/> before offset 0.</summary>
     public int EpochBefore(long offset) => EpochAt(offset - 1);
 
-    /// <summary>Among the records before <paramref name="end"/>, finds the latest epoch up to <paramref name="epoch"/> and its end offset.</summary>
+    /// <summary>Among the records before <paramref name="end"/>, finds the latest epoch up to <paramref name="epoch"/> and its end
+    /// offset.</summary>
     /// <returns>The epoch <see cref="None"/> if none of those records is known to have such an epoch.</returns>
     public EpochEnd EndOf(int epoch, long end)
     {

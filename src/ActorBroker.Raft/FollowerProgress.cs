@@ -13,7 +13,8 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
 
     public ProgressState State { get; private set; } = ProgressState.Probe;
 
-    /// <summary>The follower's log is durable and matches the leader's before this index (matchIndex in the paper, but exclusive).</summary>
+    /// <summary>The follower's log is durable and matches the leader's before this index (matchIndex in the paper, but
+    /// exclusive).</summary>
     public long MatchEnd { get; private set; }
 
     /// <summary>The index of the next entry to send (nextIndex in the paper).</summary>
@@ -25,7 +26,8 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
     /// <summary>The leader's tick when it sent the latest request that the follower has responded to.</summary>
     public long ConfirmedAt { get; private set; } = -1;
 
-    /// <summary>The follower's power-loss count, once it has recovered all entries that it may have acknowledged before; otherwise 0.</summary>
+    /// <summary>The follower's power-loss count, once it has recovered all entries that it may have acknowledged before; otherwise
+    /// 0.</summary>
     public int RegainedAfter => MatchEnd >= _acknowledgedMax ? _powerCuts : 0;
 
     /// <summary>Whether the follower reported in its last response that it is quiesced.</summary>
@@ -43,9 +45,11 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
         (LastContactAt, ConfirmedAt) = (now, Math.Max(ConfirmedAt, sentAt));
     }
 
-    /// <summary>Resets the progress if the follower reports a new power loss, because entries that it acknowledged earlier may be lost.</summary>
+    /// <summary>Resets the progress if the follower reports a new power loss, because entries that it acknowledged earlier may be
+    /// lost.</summary>
     /// <param name="powerCuts">The power-loss count in a response.</param>
-    /// <param name="end">The leader's log end. The follower cannot have acknowledged more in this epoch, and the leader has all entries committed in earlier epochs.</param>
+    /// <param name="end">The leader's log end. The follower cannot have acknowledged more in this epoch, and the leader has all entries
+    /// committed in earlier epochs.</param>
     /// <returns>False if the response predates a known power loss and must be ignored.</returns>
     public bool ObservePowerCuts(int powerCuts, long end)
     {
@@ -74,7 +78,8 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
         Check.That(_bytesInFlight >= 0);
     }
 
-    /// <param name="readId">Identifies the read until <see cref="EndRead"/>. An offset would be ambiguous: a read from an earlier leadership may return records that have since been replaced.</param>
+    /// <param name="readId">Identifies the read until <see cref="EndRead"/>. An offset would be ambiguous: a read from an earlier
+    /// leadership may return records that have since been replaced.</param>
     public void BeginRead(long readId)
     {
         Check.That(State == ProgressState.Replicate);

@@ -1,6 +1,7 @@
 namespace ActorBroker.Raft;
 
-/// <summary>Handles the leader's requests on a follower or learner: appends entries, truncates a conflicting suffix, or resets the log.</summary>
+/// <summary>Handles the leader's requests on a follower or learner: appends entries, truncates a conflicting suffix, or resets the
+/// log.</summary>
 /// <remarks>Source: Raft §5.3. Epoch histories replace backtracking by single entries (KIP-595).</remarks>
 internal sealed class FollowerReplication(RaftState state, Election election)
 {
@@ -135,9 +136,11 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         }
     }
 
-    /// <summary>Whether this replica has committed the leader's whole log, and can rely on the caller to report the loss of the leader. An uncommitted suffix that the leader never had may remain until new entries arrive.</summary>
+    /// <summary>Whether this replica has committed the leader's whole log, and can rely on the caller to report the loss of the leader. An
+    /// uncommitted suffix that the leader never had may remain until new entries arrive.</summary>
     private bool CanQuiesce(AppendRequest request) =>
-        request.Commit == request.EndOffset && state.Log.Commit == request.EndOffset && !state.Power.MayLackTail && !state.IsLost(request.From);
+        request.Commit == request.EndOffset && state.Log.Commit == request.EndOffset && !state.Power.MayLackTail
+            && !state.IsLost(request.From);
 
     private long Acknowledgeable => Math.Min(state.Matched, state.Log.Durable);
 
@@ -213,7 +216,8 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         return true;
     }
 
-    /// <summary>The index up to which this log already has the request's entries. A reordered request must not truncate later entries.</summary>
+    /// <summary>The index up to which this log already has the request's entries. A reordered request must not truncate later
+    /// entries.</summary>
     private long MatchingEnd(AppendRequest request)
     {
         var known = Math.Min(Math.Max(request.FromOffset, state.Log.Commit), request.EndOffset);
@@ -226,13 +230,15 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         return Math.Min(same.EndOffset, request.EndOffset);
     }
 
-    /// <summary>Describes how the request conflicts with committed entries, or returns null. By leader completeness, the leader has every committed entry, so a conflict is a safety violation.</summary>
+    /// <summary>Describes how the request conflicts with committed entries, or returns null. By leader completeness, the leader has every
+    /// committed entry, so a conflict is a safety violation.</summary>
     private string? FindCommitConflict(AppendRequest request)
     {
         var (log, from) = (state.Log, request.FromOffset);
         if (from > log.Start && from <= log.Commit && !AgreesBefore(from, request.PrevEpoch))
         {
-            return $"leader {request.From} has epoch {request.PrevEpoch} before offset {from}, committed here is epoch {log.Epochs.EpochBefore(from)}";
+            return $"leader {request.From} has epoch {request.PrevEpoch} before offset {from}, committed here is epoch "
+                + $"{log.Epochs.EpochBefore(from)}";
         }
 
         var (first, end) = (Math.Max(from, log.Start), Math.Min(request.EndOffset, log.Commit));
@@ -272,7 +278,8 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         Respond(AppendOutcome.Matched, requestOffset, _acknowledged);
     }
 
-    /// <summary>Responds with the highest index up to which the logs may match. It is at least the commit index, because the leader has every committed entry.</summary>
+    /// <summary>Responds with the highest index up to which the logs may match. It is at least the commit index, because the leader has
+    /// every committed entry.</summary>
     private void RespondDiverged(AppendRequest request)
     {
         var log = state.Log;
@@ -286,10 +293,17 @@ internal sealed class FollowerReplication(RaftState state, Election election)
     {
         Check.That(state.Leader is not null);
         var hint = outcome == AppendOutcome.Diverged ? state.Log.Epochs.EpochBefore(endOffset) : EpochHistory.None;
-        state.Send(new AppendResponse(state.Self, state.Leader.Value, state.Epoch, outcome, requestOffset, endOffset, hint, _latestSentAt, state.Power.Cuts, state.IsQuiesced));
+        state.Send(
+            new AppendResponse(
+                state.Self, state.Leader.Value, state.Epoch, outcome, requestOffset, endOffset, hint, _latestSentAt, state.Power.Cuts,
+                state.IsQuiesced));
     }
 
-    /// <summary>Does not echo the request's tick: it may be from before a restart of the sender, which may be the leader again by now.</summary>
+    /// <summary>Does not echo the request's tick: it may be from before a restart of the sender, which may be the leader again by
+    /// now.</summary>
     private void Reject(RaftMessage message, long requestOffset) =>
-        state.Send(new AppendResponse(state.Self, message.From, state.Epoch, AppendOutcome.OldEpoch, requestOffset, 0, EpochHistory.None, SentAt: -1, state.Power.Cuts));
+        state.Send(
+            new AppendResponse(
+                state.Self, message.From, state.Epoch, AppendOutcome.OldEpoch, requestOffset, 0, EpochHistory.None, SentAt: -1,
+                state.Power.Cuts));
 }

@@ -10,16 +10,19 @@ namespace ActorBroker.Raft;
 /// <param name="StartingOver">A pending log reset, with the membership that applies if the reset completed.</param>
 /// <param name="Power">Tracks possible data loss from power failures.</param>
 public sealed record HardState(
-    int Epoch, ReplicaId? Vote, long CommitHint, ImmutableArray<MembershipAt> Memberships, StartOverPoint? StartingOver = null, PowerLoss Power = default)
+    int Epoch, ReplicaId? Vote, long CommitHint, ImmutableArray<MembershipAt> Memberships, StartOverPoint? StartingOver = null,
+    PowerLoss Power = default)
 {
     /// <summary>The log's entries that take no offset, see <see cref="RaftCore.StoresControlInHardState"/>.</summary>
     public ControlEntries Controls { get; init; } = ControlEntries.None;
 
     /// <summary>The state of a replica that has just been created.</summary>
-    /// <param name="membership">The group's initial membership. A learner that joins later may pass any known membership of the group, because the leader sends it the current one.</param>
+    /// <param name="membership">The group's initial membership. A learner that joins later may pass any known membership of the group,
+    /// because the leader sends it the current one.</param>
     public static HardState New(Membership membership) => new(0, null, 0, [MembershipAt.Initial(membership)]);
 
-    /// <summary>The state of each initial replica of a group with an appointed first leader, as if all had voted for that leader. The leader persists it and calls <see cref="RaftCore.LeadOn"/>.</summary>
+    /// <summary>The state of each initial replica of a group with an appointed first leader, as if all had voted for that leader. The
+    /// leader persists it and calls <see cref="RaftCore.LeadOn"/>.</summary>
     /// <param name="membership">The group's initial membership.</param>
     /// <param name="epoch">The group's first epoch. At least 1, because epoch 0 never has a leader.</param>
     /// <param name="leader">One of the voters, the same on all replicas.</param>

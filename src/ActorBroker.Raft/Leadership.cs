@@ -11,7 +11,8 @@ public enum ProposeOutcome
 }
 
 /// <summary>The result of a proposal.</summary>
-/// <param name="BaseOffset">The offset of its first record. The proposal is committed once a <see cref="CommitMoved"/> in this epoch passes its last record.</param>
+/// <param name="BaseOffset">The offset of its first record. The proposal is committed once a <see cref="CommitMoved"/> in this epoch passes
+/// its last record.</param>
 public readonly record struct ProposeResult(ProposeOutcome Outcome, long BaseOffset, int Epoch);
 
 /// <summary>The leader role, from election to stepping down: proposals, the commit rule, membership changes and the lease.</summary>
@@ -39,7 +40,8 @@ internal sealed class Leadership
 
     public bool AcceptsProposals => !_transfer.IsInProgress;
 
-    /// <summary>Becomes leader after an election. A no-op is appended only if the log has entries that are not known to be committed.</summary>
+    /// <summary>Becomes leader after an election. A no-op is appended only if the log has entries that are not known to be
+    /// committed.</summary>
     public void Begin()
     {
         Check.That(_state.Role == RaftRole.Candidate && _state.MayCampaign);
@@ -51,7 +53,8 @@ internal sealed class Leadership
     public void Resume()
     {
         var isSoleVoter = _state.Memberships.Current.Voters.Length == 1;
-        Check.That(_state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter && _state.StartingOver is null && !_state.Power.MayLackTail);
+        Check.That(
+            _state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter && _state.StartingOver is null && !_state.Power.MayLackTail);
         Check.That(isSoleVoter || _state.Log.LastEpoch < _state.Epoch);    // with other voters, it must not have led this epoch before
         BecomeLeader(isNewEpoch: !isSoleVoter);
         if (!isSoleVoter && _state.Log.End == 0)
@@ -66,7 +69,8 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>Takes over from a discarded core of this process. The tick count continues, so responses can still confirm leadership.</summary>
+    /// <summary>Takes over from a discarded core of this process. The tick count continues, so responses can still confirm
+    /// leadership.</summary>
     public void ResumeAfter(long ticks)
     {
         Check.That(_state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter);
@@ -120,7 +124,8 @@ internal sealed class Leadership
         _quiescence.ResetIdleTime();
         if (_state.IsQuiesced)
         {
-            // No ticks were counted while quiesced. Responses to earlier requests must not extend the lease, and check-quorum starts from now.
+            // No ticks were counted while quiesced. Responses to earlier requests must not extend the lease, and check-quorum
+            // starts from now.
             _activeSince = ++_state.Now;
             _state.IsQuiesced = false;
         }
@@ -216,7 +221,8 @@ internal sealed class Leadership
             return ChangeOutcome.ChangePending;
         }
 
-        // Commit an entry of this epoch first. Otherwise an earlier leader's change, unknown here, could still form a majority that is disjoint from this one's.
+        // Commit an entry of this epoch first. Otherwise an earlier leader's change, unknown here, could still form a majority that is
+        // disjoint from this one's.
         if (_state.Log.Commit <= _epochStart)
         {
             if (_state.Log.End == _epochStart)
@@ -252,7 +258,8 @@ internal sealed class Leadership
         return _transfer.Start(target);
     }
 
-    /// <summary>The number of ticks during which no other leader can be elected. 0 if that is unknown, or if an earlier leader may have committed more than this one knows.</summary>
+    /// <summary>The number of ticks during which no other leader can be elected. 0 if that is unknown, or if an earlier leader may have
+    /// committed more than this one knows.</summary>
     public long LeaseTicks()
     {
         if (_state.IsQuiesced || _transfer.HasSentInEpoch || _state.Log.Commit < _epochStart)
@@ -261,10 +268,13 @@ internal sealed class Leadership
         }
 
         var confirmedAt = Quorum.Reached(OfVoters(static follower => follower.ConfirmedAt, _state.Now));
-        return confirmedAt < _activeSince ? 0 : Math.Max(0, confirmedAt + _state.Options.ElectionTicksMin - _state.Options.LeaseMarginTicks - _state.Now);
+        return confirmedAt < _activeSince
+            ? 0
+            : Math.Max(0, confirmedAt + _state.Options.ElectionTicksMin - _state.Options.LeaseMarginTicks - _state.Now);
     }
 
-    /// <summary>Whether a majority has responded to requests sent after this tick. Always true for a leader that resumed its epoch after a restart, which cannot tell; see <see cref="Replication.Begin"/>.</summary>
+    /// <summary>Whether a majority has responded to requests sent after this tick. Always true for a leader that resumed its epoch after a
+    /// restart, which cannot tell; see <see cref="Replication.Begin"/>.</summary>
     public bool HasLedSince(long tick) =>
         !_replication.IsNewEpoch || Quorum.Reached(OfVoters(static follower => follower.ConfirmedAt, long.MaxValue)) > tick;
 

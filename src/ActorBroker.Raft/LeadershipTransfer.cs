@@ -14,7 +14,8 @@ public enum TransferOutcome
     Transferring,
 }
 
-/// <summary>Leadership transfer: the leader rejects proposals, waits until its whole log is committed and on the target, and sends <see cref="TimeoutNow"/>.</summary>
+/// <summary>Leadership transfer: the leader rejects proposals, waits until its whole log is committed and on the target, and sends
+/// <see cref="TimeoutNow"/>.</summary>
 /// <remarks>Source: Raft dissertation §3.10. The target then knows that its whole log is committed, so it needs no no-op.</remarks>
 internal sealed class LeadershipTransfer(RaftState state, Replication replication)
 {
@@ -24,7 +25,8 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
 
     public bool IsInProgress => _target is not null;
 
-    /// <summary>Whether a <see cref="TimeoutNow"/> was sent in this epoch. Its target may campaign at any time, and voters ignore leader stickiness for it, so the lease is void.</summary>
+    /// <summary>Whether a <see cref="TimeoutNow"/> was sent in this epoch. Its target may campaign at any time, and voters ignore leader
+    /// stickiness for it, so the lease is void.</summary>
     public bool HasSentInEpoch { get; private set; }
 
     public void BeginEpoch() => (_target, HasSentInEpoch) = (null, false);
@@ -68,10 +70,12 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
         }
     }
 
-    /// <summary>For a removed leader: sends <see cref="TimeoutNow"/> to the most up-to-date voter, without waiting for it to catch up.</summary>
+    /// <summary>For a removed leader: sends <see cref="TimeoutNow"/> to the most up-to-date voter, without waiting for it to catch
+    /// up.</summary>
     public void TransferToBestVoter()
     {
-        var best = replication.Followers.Where(follower => state.Memberships.Current.IsVoter(follower.Id)).MaxBy(follower => follower.MatchEnd);
+        var best = replication.Followers.Where(follower => state.Memberships.Current.IsVoter(follower.Id))
+            .MaxBy(follower => follower.MatchEnd);
         if (best is not null && best.MatchEnd == state.Log.Commit)
         {
             Send(best.Id, state.Log.Commit);

@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>A group's members (the configuration, in the paper). Voters form majorities; learners only replicate. The lists are sorted and disjoint, with at least one voter.</summary>
+/// <summary>A group's members (the configuration, in the paper). Voters form majorities; learners only replicate. The lists are sorted and
+/// disjoint, with at least one voter.</summary>
 public sealed record Membership
 {
     public Membership(IEnumerable<ReplicaId> voters, IEnumerable<ReplicaId>? learners = null)
@@ -28,7 +29,8 @@ public sealed record Membership
 
     public override int GetHashCode() => Voters.Concat(Learners).Aggregate(Voters.Length, HashCode.Combine);
 
-    public override string ToString() => Learners.Length == 0 ? string.Join(',', Voters) : $"{string.Join(',', Voters)} +{string.Join(',', Learners)}";
+    public override string ToString() =>
+        Learners.Length == 0 ? string.Join(',', Voters) : $"{string.Join(',', Voters)} +{string.Join(',', Learners)}";
 
     /// <summary>The membership after a change.</summary>
     /// <returns>Null if the change is invalid for this membership; <paramref name="refusal"/> gives the reason.</returns>
@@ -90,7 +92,8 @@ public enum ChangeKind
 /// <summary>The outcome of a requested membership change.</summary>
 public enum ChangeOutcome
 {
-    /// <summary>The entry is appended, and its membership is in effect on the leader. The change is complete once the entry is committed.</summary>
+    /// <summary>The entry is appended, and its membership is in effect on the leader. The change is complete once the entry is
+    /// committed.</summary>
     Accepted,
     NotLeader,
 

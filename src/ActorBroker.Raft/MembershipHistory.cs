@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>The memberships in the log, back to the one in effect at the log start. The last one is in effect whether or not it is committed (Raft dissertation §4.1).</summary>
+/// <summary>The memberships in the log, back to the one in effect at the log start. The last one is in effect whether or not it is
+/// committed (Raft dissertation §4.1).</summary>
 internal sealed class MembershipHistory
 {
     private readonly List<MembershipAt> _entries;
@@ -11,7 +12,8 @@ internal sealed class MembershipHistory
     /// <param name="log">The recovered log, which determines the memberships that are kept.</param>
     public MembershipHistory(IEnumerable<MembershipAt> stored, RaftLog log)
     {
-        _entries = [.. stored.Where(entry => entry.Offset < log.Start || (entry.Offset < log.End && log.Epochs.EpochAt(entry.Offset) == entry.Epoch))];
+        _entries = [.. stored.Where(
+            entry => entry.Offset < log.Start || (entry.Offset < log.End && log.Epochs.EpochAt(entry.Offset) == entry.Epoch))];
         Check.That(_entries.Count > 0);
         for (var i = 1; i < _entries.Count; i++)
         {

@@ -1,6 +1,7 @@
 namespace ActorBroker.Raft;
 
-/// <summary>Decides when a leader quiesces its group. A quiesced group needs no messages or ticks. README.md has the safety argument.</summary>
+/// <summary>Decides when a leader quiesces its group. A quiesced group needs no messages or ticks. README.md has the safety
+/// argument.</summary>
 internal sealed class Quiescence(RaftState state, Replication replication, LeadershipTransfer transfer)
 {
     private long _busyAt;

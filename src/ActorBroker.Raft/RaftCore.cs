@@ -1,8 +1,13 @@
 namespace ActorBroker.Raft;
 
-/// <summary>Raft for one replica, as a state machine without clock, network, disk or threads. It takes events as input, and queues the actions for the caller to execute in <see cref="Effects"/>. Raft's term is called the epoch, as in Kafka.</summary>
+/// <summary>Raft for one replica, as a state machine without clock, network, disk or threads. It takes events as input, and queues the
+/// actions for the caller to execute in <see cref="Effects"/>. Raft's term is called the epoch, as in Kafka.</summary>
 /// <remarks>
-/// Owned by the replica's actor; not thread-safe. README.md has the full contract and its reasons. In short, execute all effects in order before calling <see cref="Step"/>, <see cref="Tick"/>, <see cref="Propose"/>, <see cref="Change"/>, <see cref="Stand"/>, <see cref="LeadOn"/>, <see cref="AwaitLeader"/> or <see cref="TransferLeadership"/>. A <see cref="PersistHardState"/> must be durable before the next effect starts. The reports (<see cref="Durable"/>, <see cref="EntriesRead"/>, <see cref="StartedOver"/>, <see cref="StartOverFailed"/>, <see cref="LogStartMoved"/>) may be made at any time, even while effects are being executed.
+/// Owned by the replica's actor; not thread-safe. README.md has the full contract and its reasons. In short, execute all effects in order
+/// before calling <see cref="Step"/>, <see cref="Tick"/>, <see cref="Propose"/>, <see cref="Change"/>, <see cref="Stand"/>,
+/// <see cref="LeadOn"/>, <see cref="AwaitLeader"/> or <see cref="TransferLeadership"/>. A <see cref="PersistHardState"/> must be durable
+/// before the next effect starts. The reports (<see cref="Durable"/>, <see cref="EntriesRead"/>, <see cref="StartedOver"/>,
+/// <see cref="StartOverFailed"/>, <see cref="LogStartMoved"/>) may be made at any time, even while effects are being executed.
 /// </remarks>
 public sealed class RaftCore
 {
@@ -11,7 +16,8 @@ public sealed class RaftCore
     private readonly FollowerReplication _follower;
 
     /// <param name="self">This replica's ID.</param>
-    /// <param name="stored">The state from the last <see cref="PersistHardState"/>, or <see cref="HardState.New"/> for a new replica.</param>
+    /// <param name="stored">The state from the last <see cref="PersistHardState"/>, or <see cref="HardState.New"/> for a new
+    /// replica.</param>
     /// <param name="log">The recovered log.</param>
     /// <param name="random">Randomizes election timeouts. The replicas of a group must have different seeds.</param>
     public RaftCore(ReplicaId self, RaftOptions options, HardState stored, LogState log, Random random)
@@ -74,7 +80,8 @@ public sealed class RaftCore
     /// </summary>
     public bool IsQuiet => _state.IsQuiesced;
 
-    /// <summary>The current hard state. Its commit hint is up to date, so storing it at a clean shutdown saves the next leader a no-op.</summary>
+    /// <summary>The current hard state. Its commit hint is up to date, so storing it at a clean shutdown saves the next leader a
+    /// no-op.</summary>
     public HardState HardState => _state.HardState;
 
     /// <summary>Created when this replica first becomes leader, which most replicas on a node never do.</summary>
@@ -98,7 +105,8 @@ public sealed class RaftCore
                 Leadership.Activate();    // a member is unaware of its leader
             }
         }
-        else if (message.Epoch < Epoch && message is not VoteResponse { IsPreVote: true })    // a voter in an earlier epoch can still grant a pre-vote
+        // A voter in an earlier epoch can still grant a pre-vote.
+        else if (message.Epoch < Epoch && message is not VoteResponse { IsPreVote: true })
         {
             _follower.RejectStale(message);
         }
@@ -115,7 +123,8 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Advances time. Call it at a steady rate, the same on all replicas of the group. Not needed while <see cref="IsQuiet"/>.</summary>
+    /// <summary>Advances time. Call it at a steady rate, the same on all replicas of the group. Not needed while
+    /// <see cref="IsQuiet"/>.</summary>
     public void Tick()
     {
         Check.That(Effects.IsEmpty);
@@ -137,7 +146,8 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Assigns offsets to records and starts replicating them. The caller keeps the bytes, and appends them on <see cref="AppendProposed"/>.</summary>
+    /// <summary>Assigns offsets to records and starts replicating them. The caller keeps the bytes, and appends them on
+    /// <see cref="AppendProposed"/>.</summary>
     public ProposeResult Propose(int recordCount)
     {
         Check.That(Effects.IsEmpty);
@@ -223,8 +233,11 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Becomes leader in the epoch of the stored <see cref="HardState"/>, without an election. Call it only right after construction, and only if the stored vote is for this replica.</summary>
-    /// <remarks>Safe only if no other replica can lead this epoch and this log has all of the epoch's records. That holds in two cases: for the appointed leader of a new group (<see cref="HardState.Appointed"/>), on its very first start only; and for a sole voter that was leader at a clean shutdown, with everything durable, and whose log is unchanged since.</remarks>
+    /// <summary>Becomes leader in the epoch of the stored <see cref="HardState"/>, without an election. Call it only right after
+    /// construction, and only if the stored vote is for this replica.</summary>
+    /// <remarks>Safe only if no other replica can lead this epoch and this log has all of the epoch's records. That holds in two cases: for
+    /// the appointed leader of a new group (<see cref="HardState.Appointed"/>), on its very first start only; and for a sole voter that was
+    /// leader at a clean shutdown, with everything durable, and whose log is unchanged since.</remarks>
     public void LeadOn()
     {
         Check.That(Effects.IsEmpty);
@@ -232,7 +245,9 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Follows the appointed leader of a new group. If quiescence is enabled, the replica waits for it indefinitely and needs no ticks. Call it only right after construction, on the very first start of a follower created with <see cref="HardState.Appointed"/>.</summary>
+    /// <summary>Follows the appointed leader of a new group. If quiescence is enabled, the replica waits for it indefinitely and needs no
+    /// ticks. Call it only right after construction, on the very first start of a follower created with
+    /// <see cref="HardState.Appointed"/>.</summary>
     public void AwaitLeader()
     {
         Check.That(Effects.IsEmpty);
@@ -332,8 +347,10 @@ public sealed class RaftCore
 
     /// <summary>Report: completes a <see cref="ReadEntries"/>. Call it once for each read.</summary>
     /// <param name="readId">The ID from the effect.</param>
-    /// <param name="end">The end offset of the records read, at most the requested maximum. Pass the start offset if nothing could be read.</param>
-    /// <returns>True if a <see cref="SendEntries"/> with this ID was queued, which needs the bytes. False if they are no longer needed.</returns>
+    /// <param name="end">The end offset of the records read, at most the requested maximum. Pass the start offset if nothing could be
+    /// read.</param>
+    /// <returns>True if a <see cref="SendEntries"/> with this ID was queued, which needs the bytes. False if they are no longer
+    /// needed.</returns>
     public bool EntriesRead(long readId, long end, int bytes) =>
         Role == RaftRole.Leader && Leadership.Replication.OnEntriesRead(readId, end, bytes);
 
@@ -347,7 +364,8 @@ public sealed class RaftCore
         }
     }
 
-    /// <summary>Report: the reset requested by <see cref="StartOver"/> failed, and the old log is unchanged. The leader will retry.</summary>
+    /// <summary>Report: the reset requested by <see cref="StartOver"/> failed, and the old log is unchanged. The leader will
+    /// retry.</summary>
     public void StartOverFailed(long startOffset)
     {
         if (Role != RaftRole.Stopped)
@@ -357,7 +375,8 @@ public sealed class RaftCore
         }
     }
 
-    /// <summary>Report: the records before this offset were removed by retention, deletion or a snapshot. The offset must not exceed the commit offset, and the caller must still be able to recover the epoch of the preceding record.</summary>
+    /// <summary>Report: the records before this offset were removed by retention, deletion or a snapshot. The offset must not exceed the
+    /// commit offset, and the caller must still be able to recover the epoch of the preceding record.</summary>
     public void LogStartMoved(long start)
     {
         if (Role == RaftRole.Stopped || start <= LogStart)
@@ -374,7 +393,8 @@ public sealed class RaftCore
         }
     }
 
-    /// <summary>The remaining leader lease: the number of ticks for which this leader may serve reads of committed records without contacting a quorum, or 0. Valid while clock drift stays within <see cref="RaftOptions.LeaseMarginTicks"/>.</summary>
+    /// <summary>The remaining leader lease: the number of ticks for which this leader may serve reads of committed records without
+    /// contacting a quorum, or 0. Valid while clock drift stays within <see cref="RaftOptions.LeaseMarginTicks"/>.</summary>
     public long LeaseTicks => Role == RaftRole.Leader ? Leadership.LeaseTicks() : 0;
 
     /// <summary>Leader: a mark for <see cref="HasLedSince"/>. Ends quiescence so that followers respond.</summary>

@@ -6,7 +6,8 @@ namespace ActorBroker.Raft;
 /// <param name="Start">The log start offset.</param>
 /// <param name="End">The log end offset, which the next record gets.</param>
 /// <param name="Epochs">Covers every record from <paramref name="Start"/> on, and the preceding record, if any.</param>
-/// <param name="MayLackTail">The machine lost power without a clean shutdown of this log, so records that were reported as durable may be lost. Set it at every start until a <see cref="PersistHardState"/> has completed.</param>
+/// <param name="MayLackTail">The machine lost power without a clean shutdown of this log, so records that were reported as durable may be
+/// lost. Set it at every start until a <see cref="PersistHardState"/> has completed.</param>
 public sealed record LogState(long Start, long End, ImmutableArray<EpochStart> Epochs, bool MayLackTail = false)
 {
     public static LogState Empty { get; } = new(0, 0, []);
@@ -47,7 +48,8 @@ internal sealed class RaftLog
 
     public long OffsetAt(long index) => Controls.OffsetAt(index);
 
-    /// <summary>Marks an entry that was just appended as taking no offset. It is durable as soon as the entries before it are, because no later effect runs until the hard state that contains it is persisted.</summary>
+    /// <summary>Marks an entry that was just appended as taking no offset. It is durable as soon as the entries before it are, because no
+    /// later effect runs until the hard state that contains it is persisted.</summary>
     public void MarkControl(long index)
     {
         Check.That(Durable <= index && index < End);

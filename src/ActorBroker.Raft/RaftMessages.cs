@@ -7,7 +7,8 @@ namespace ActorBroker.Raft;
 /// <param name="Epoch">The sender's current epoch (term, in the paper).</param>
 public abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 
-/// <summary>RequestVote in the paper: a candidate requests a vote or a pre-vote. The reply is a <see cref="VoteResponse"/>, which denies the vote while the receiver is in contact with its leader.</summary>
+/// <summary>RequestVote in the paper: a candidate requests a vote or a pre-vote. The reply is a <see cref="VoteResponse"/>, which denies
+/// the vote while the receiver is in contact with its leader.</summary>
 /// <param name="ForEpoch">The epoch that the candidate wants to lead: its current one, or the next one for a pre-vote.</param>
 /// <param name="LastEpoch">The epoch of the candidate's last entry.</param>
 /// <param name="EndOffset">The candidate's log end.</param>
@@ -17,13 +18,15 @@ public sealed record VoteRequest(
     : RaftMessage(From, To, Epoch);
 
 /// <summary>The response to a <see cref="VoteRequest"/>.</summary>
-/// <param name="MayLackTail">The voter lost power and may have had a more up-to-date log, so its vote counts only if all voters grant theirs.</param>
+/// <param name="MayLackTail">The voter lost power and may have had a more up-to-date log, so its vote counts only if all voters grant
+/// theirs.</param>
 /// <param name="LossEpoch">The sender's <see cref="PowerLoss.Epoch"/>.</param>
 public sealed record VoteResponse(
     ReplicaId From, ReplicaId To, int Epoch, int ForEpoch, bool IsPreVote, bool IsGranted, bool MayLackTail = false, int LossEpoch = 0)
     : RaftMessage(From, To, Epoch);
 
-/// <summary>AppendEntries in the paper. Without entries it is a heartbeat, which also checks that the logs match before <paramref name="FromOffset"/>. The follower sends an <see cref="AppendResponse"/> once the entries are durable.</summary>
+/// <summary>AppendEntries in the paper. Without entries it is a heartbeat, which also checks that the logs match before
+/// <paramref name="FromOffset"/>. The follower sends an <see cref="AppendResponse"/> once the entries are durable.</summary>
 /// <param name="FromOffset">The index of the first entry, where the leader expects the follower's log to end.</param>
 /// <param name="PrevEpoch">Epoch of the leader's record before <paramref name="FromOffset"/>.</param>
 /// <param name="EndOffset">The exclusive end of the entries. The caller transports the bytes of the records among them.</param>
@@ -64,12 +67,14 @@ public sealed record AppendRequest(
     public bool MayOvertake { get; init; }
 }
 
-/// <summary>The counterpart of InstallSnapshot in the paper: the leader has deleted the entries that the follower needs next, so the follower must reset its log. The reply is an <see cref="AppendResponse"/>.</summary>
+/// <summary>The counterpart of InstallSnapshot in the paper: the leader has deleted the entries that the follower needs next, so the
+/// follower must reset its log. The reply is an <see cref="AppendResponse"/>.</summary>
 /// <param name="StartOffset">The leader's log start, where the new log begins. All earlier entries are committed.</param>
 /// <param name="Epochs">The known epoch history before <paramref name="StartOffset"/>. It covers at least the last entry.</param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
 public sealed record InstallRequest(
-    ReplicaId From, ReplicaId To, int Epoch, long StartOffset, ImmutableArray<EpochStart> Epochs, MembershipAt Membership, long SentAt, int LossEpoch = 0)
+    ReplicaId From, ReplicaId To, int Epoch, long StartOffset, ImmutableArray<EpochStart> Epochs, MembershipAt Membership, long SentAt,
+    int LossEpoch = 0)
     : RaftMessage(From, To, Epoch)
 {
     /// <summary>The number of entries before the start that take no offset.</summary>
@@ -78,13 +83,15 @@ public sealed record InstallRequest(
 
 /// <summary>The response to an <see cref="AppendRequest"/> or <see cref="InstallRequest"/>.</summary>
 /// <param name="RequestOffset">The request's <see cref="AppendRequest.FromOffset"/> or <see cref="InstallRequest.StartOffset"/>.</param>
-/// <param name="EndOffset">If matched, the follower's log is durable and matches the leader's before this index. If diverged, the logs cannot match beyond it.</param>
+/// <param name="EndOffset">If matched, the follower's log is durable and matches the leader's before this index. If diverged, the logs
+/// cannot match beyond it.</param>
 /// <param name="HintEpoch">If diverged, the epoch of the entry before <paramref name="EndOffset"/>.</param>
 /// <param name="SentAt">The tick of the latest request received in this epoch; −1 in response to a request from a stale epoch.</param>
 /// <param name="PowerCuts">The sender's <see cref="PowerLoss.Cuts"/>. A response from before its latest power loss is invalid.</param>
 /// <param name="IsQuiet">The sender is quiesced and expects no more heartbeats.</param>
 public sealed record AppendResponse(
-    ReplicaId From, ReplicaId To, int Epoch, AppendOutcome Outcome, long RequestOffset, long EndOffset, int HintEpoch, long SentAt, int PowerCuts = 0,
+    ReplicaId From, ReplicaId To, int Epoch, AppendOutcome Outcome, long RequestOffset, long EndOffset, int HintEpoch, long SentAt,
+    int PowerCuts = 0,
     bool IsQuiet = false)
     : RaftMessage(From, To, Epoch);
 

@@ -9,10 +9,12 @@ public sealed record RaftOptions
     /// </summary>
     public int ElectionTicksMin { get; init; } = 10;
 
-    /// <summary>The exclusive maximum election timeout. Each timeout is chosen at random from this range, so that split votes are rare.</summary>
+    /// <summary>The exclusive maximum election timeout. Each timeout is chosen at random from this range, so that split votes are
+    /// rare.</summary>
     public int ElectionTicksMax { get; init; } = 20;
 
-    /// <summary>After a split vote, one of two candidates campaigns again after <see cref="HeartbeatTicks"/> instead of a whole election timeout. If the other has won, the pre-vote keeps it from being deposed.</summary>
+    /// <summary>After a split vote, one of two candidates campaigns again after <see cref="HeartbeatTicks"/> instead of a whole election
+    /// timeout. If the other has won, the pre-vote keeps it from being deposed.</summary>
     public bool RetriesSplitVotes { get; init; }
 
     /// <summary>The leader's heartbeat interval.</summary>
@@ -24,7 +26,8 @@ public sealed record RaftOptions
     /// </summary>
     public int QuietTicks { get; init; }
 
-    /// <summary>The maximum clock drift between two replicas within <see cref="ElectionTicksMin"/>. The leader's lease is shortened by this margin.</summary>
+    /// <summary>The maximum clock drift between two replicas within <see cref="ElectionTicksMin"/>. The leader's lease is shortened by this
+    /// margin.</summary>
     public int LeaseMarginTicks { get; init; } = 2;
 
     /// <summary>The maximum number of appends to one follower that it has not yet acknowledged as durable.</summary>
@@ -46,7 +49,9 @@ public sealed record RaftOptions
         Require(ElectionTicksMin > 2 * HeartbeatTicks, "the election timeout must outlast the loss of a heartbeat");
         Require(ElectionTicksMax > ElectionTicksMin, "the maximum election timeout must exceed the minimum");
         Require(QuietTicks >= 0, "the idle time before quiescing must not be negative");
-        Require(LeaseMarginTicks >= 0 && LeaseMarginTicks < ElectionTicksMin, "the lease margin must be at least 0 and below the election timeout");
+        Require(
+            LeaseMarginTicks >= 0 && LeaseMarginTicks < ElectionTicksMin,
+            "the lease margin must be at least 0 and below the election timeout");
         Require(AppendsInFlightMax >= 1 && BytesInFlightMax >= 1 && AppendBytesMax >= 1, "the append limits must be at least 1");
         Require(CatchUpRecordsMax >= 0, "the lag allowed for a learner must not be negative");
     }

@@ -62,7 +62,8 @@ internal sealed class RaftState
 
     public PowerLoss Power { get; private set; }
 
-    /// <summary>Whether the replica is quiesced: it counts no ticks and sends nothing. Any change of role, leader or epoch resets this.</summary>
+    /// <summary>Whether the replica is quiesced: it counts no ticks and sends nothing. Any change of role, leader or epoch resets
+    /// this.</summary>
     public bool IsQuiesced { get; set; }
 
     /// <summary>Whether the core is newly constructed: no tick has passed, and no message has had an effect.</summary>
@@ -70,11 +71,14 @@ internal sealed class RaftState
 
     public bool IsVoter => Memberships.Current.IsVoter(Self);
 
-    /// <summary>The state to persist. The commit hint is capped at the durable end, because after a crash the log may have entries other than the committed ones beyond it.</summary>
+    /// <summary>The state to persist. The commit hint is capped at the durable end, because after a crash the log may have entries other
+    /// than the committed ones beyond it.</summary>
     public HardState HardState =>
         new(Epoch, Vote, Math.Min(Log.Commit, Log.Durable), Memberships.All, StartingOver, Power) { Controls = Log.Controls };
 
-    /// <summary>Whether this replica may campaign. A former voter stays eligible until its removal or demotion is known to be committed: it may hold the only copy of that entry, and then no other replica can win (Raft dissertation §4.2.2). Its own vote does not count.</summary>
+    /// <summary>Whether this replica may campaign. A former voter stays eligible until its removal or demotion is known to be committed: it
+    /// may hold the only copy of that entry, and then no other replica can win (Raft dissertation §4.2.2). Its own vote does not
+    /// count.</summary>
     public bool MayCampaign => IsVoter || Memberships.MayBeVoter(Self, Log.Commit);
 
     /// <summary>The role of a replica that neither leads nor campaigns.</summary>
@@ -122,7 +126,8 @@ internal sealed class RaftState
         Effects.Add(new PersistHardState(HardState));
     }
 
-    /// <summary>Records that this replica has recovered all entries that it may have acknowledged before the power loss. A vote that it may have forgotten was either for this epoch's leader or for a candidate that lost.</summary>
+    /// <summary>Records that this replica has recovered all entries that it may have acknowledged before the power loss. A vote that it may
+    /// have forgotten was either for this epoch's leader or for a candidate that lost.</summary>
     public void RegainTail()
     {
         if (Power.MayLackTail)
@@ -133,7 +138,8 @@ internal sealed class RaftState
         }
     }
 
-    /// <summary>Adopts an epoch at whose election committed entries may have been lost. If this replica still has them, the leader's log determines whether they are kept.</summary>
+    /// <summary>Adopts an epoch at whose election committed entries may have been lost. If this replica still has them, the leader's log
+    /// determines whether they are kept.</summary>
     public void FollowLoss(int epoch)
     {
         if (epoch <= Power.Epoch)
@@ -151,7 +157,8 @@ internal sealed class RaftState
         }
     }
 
-    /// <summary>Records that this replica was elected although committed entries may be lost. Its log is the most up-to-date one, and is kept.</summary>
+    /// <summary>Records that this replica was elected although committed entries may be lost. Its log is the most up-to-date one, and is
+    /// kept.</summary>
     public void LeadAfterLoss()
     {
         Power = Power with { Epoch = Epoch };

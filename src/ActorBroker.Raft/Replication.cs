@@ -1,6 +1,7 @@
 namespace ActorBroker.Raft;
 
-/// <summary>Log replication on the leader: probes for the point where the logs match, pipelines appends, and backtracks after a loss.</summary>
+/// <summary>Log replication on the leader: probes for the point where the logs match, pipelines appends, and backtracks after a
+/// loss.</summary>
 /// <remarks>Source: Raft §5.3, dissertation §10.2 (pipelining).</remarks>
 internal sealed class Replication(RaftState state)
 {
@@ -19,7 +20,8 @@ internal sealed class Replication(RaftState state)
     public FollowerProgress? Find(ReplicaId id) => Find(id, static (follower, id) => follower.Id == id);
 
     /// <summary>Resets the progress of all followers.</summary>
-    /// <param name="isNewEpoch">False if this replica may have led this epoch before a restart. Responses could then echo ticks from before the restart and produce a false lease, so no response counts toward the lease in this epoch.</param>
+    /// <param name="isNewEpoch">False if this replica may have led this epoch before a restart. Responses could then echo ticks from before
+    /// the restart and produce a false lease, so no response counts toward the lease in this epoch.</param>
     public void Begin(bool isNewEpoch)
     {
         IsNewEpoch = isNewEpoch;
@@ -44,7 +46,8 @@ internal sealed class Replication(RaftState state)
         }
     }
 
-    /// <summary>Sends each follower a heartbeat, which also detects lost appends. It has to queue behind the records in flight, which can take long, so an extra heartbeat that may overtake them is sent first.</summary>
+    /// <summary>Sends each follower a heartbeat, which also detects lost appends. It has to queue behind the records in flight, which can
+    /// take long, so an extra heartbeat that may overtake them is sent first.</summary>
     public void Heartbeat()
     {
         foreach (var follower in _followers)
@@ -92,7 +95,8 @@ internal sealed class Replication(RaftState state)
         }
 
         follower.RecordResponse(state.Now, IsNewEpoch ? response.SentAt : -1);
-        follower.IsQuiesced = response.IsQuiet && response.EndOffset == state.Log.End && (response.SentAt >= _quiescingSince || !IsNewEpoch);
+        follower.IsQuiesced = response.IsQuiet && response.EndOffset == state.Log.End
+            && (response.SentAt >= _quiescingSince || !IsNewEpoch);
         switch (response.Outcome)
         {
             case AppendOutcome.Matched:
@@ -178,7 +182,8 @@ internal sealed class Replication(RaftState state)
     {
         if (response.EndOffset > state.Log.End && state.Power.Epoch > 0)
         {
-            return;    // the follower's log starts after records that the others lost to power failures; it can follow once this log is as long
+            // The follower's log starts after records that the others lost to power failures; it can follow once this log is as long.
+            return;
         }
 
         Check.AtMost(response.EndOffset, state.Log.End);

@@ -9,7 +9,9 @@ namespace ActorBroker.Connect;
 internal static class JsonText
 {
     /// <summary>Does not escape non-ASCII or HTML characters: the output is never embedded in a web page.</summary>
-    public static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 128 };
+    public static readonly JsonSerializerOptions Options = new(
+        JsonSerializerDefaults.Web)
+    { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 128 };
 
     /// <summary>Parses and fully validates untrusted input, so that later access to the result cannot throw.</summary>
     public static JsonObject? ObjectOf(ReadOnlySpan<byte> bytes, out string problem)
@@ -38,5 +40,6 @@ internal static class JsonText
     public static byte[] BytesOf(JsonNode? node) => JsonSerializer.SerializeToUtf8Bytes(node, Options);
 
     /// <summary>A string without its quotes; all else as JSON.</summary>
-    public static string? TextOf(JsonNode? node) => node?.GetValueKind() == JsonValueKind.String ? node.GetValue<string>() : node?.ToJsonString(Options);
+    public static string? TextOf(JsonNode? node) =>
+        node?.GetValueKind() == JsonValueKind.String ? node.GetValue<string>() : node?.ToJsonString(Options);
 }

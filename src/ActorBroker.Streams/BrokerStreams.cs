@@ -17,7 +17,9 @@ public static class BrokerStreams
     /// <param name="begin">Subscribes or assigns.</param>
     public static Source<ConsumeResult<TKey, TValue>, SourceControl> PlainSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
-        Source.FromGraph(new RecordStage<TKey, TValue, ConsumeResult<TKey, TValue>>(() => Open(client, options, begin, TimeSpan.Zero), static (_, record) => record));
+        Source.FromGraph(
+            new RecordStage<TKey, TValue, ConsumeResult<TKey, TValue>>(
+                () => Open(client, options, begin, TimeSpan.Zero), static (_, record) => record));
 
     /// <summary>A source of a group's records, each with an offset to commit after processing. Uncommitted records are redelivered after a
     /// crash.</summary>
@@ -32,7 +34,8 @@ public static class BrokerStreams
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin)
     {
         var manual = Manual(options);
-        return Source.FromGraph(new RecordStage<TKey, TValue, Committable<TKey, TValue>>(() => Open(client, manual, begin, DrainTimeout), ToCommittable));
+        return Source.FromGraph(
+            new RecordStage<TKey, TValue, Committable<TKey, TValue>>(() => Open(client, manual, begin, DrainTimeout), ToCommittable));
     }
 
     /// <summary>Emits an independent source per assigned partition, which completes on revocation.</summary>
@@ -41,7 +44,9 @@ public static class BrokerStreams
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics)
     {
         var manual = Manual(options);
-        return Source.FromGraph(new PartitionStage<TKey, TValue>(onRevoked => Open(client, manual with { OnRevoked = onRevoked }, consumer => consumer.Subscribe(topics), DrainTimeout)));
+        return Source.FromGraph(
+            new PartitionStage<TKey, TValue>(
+                onRevoked => Open(client, manual with { OnRevoked = onRevoked }, consumer => consumer.Subscribe(topics), DrainTimeout)));
     }
 
     /// <summary>A source of a share group's records, each of which the stream must accept, release or reject. When the source ends,
@@ -52,14 +57,17 @@ public static class BrokerStreams
 
     /// <summary>Produces records, and emits each pass-through value in order once its record is acknowledged.</summary>
     /// <param name="options">Overrides of the configuration, or null.</param>
-    public static Flow<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With), NotUsed> ProducerFlow<TKey, TValue, T>(
+    public static Flow<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With), NotUsed>
+        ProducerFlow<TKey, TValue, T>(
         this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
         Flow.FromGraph(new ProduceStage<TKey, TValue, T>(() => client.CreateProducer(options)));
 
     /// <summary>Produces records.</summary>
     /// <returns>Materializes to a task that is complete when all are acknowledged.</returns>
-    public static Sink<ProducerRecord<TKey, TValue>, Task<Done>> ProducerSink<TKey, TValue>(this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
-        Flow.Create<ProducerRecord<TKey, TValue>>().Select(record => (record, NotUsed.Instance)).Via(client.ProducerFlow<TKey, TValue, NotUsed>(options))
+    public static Sink<ProducerRecord<TKey, TValue>, Task<Done>> ProducerSink<TKey, TValue>(
+        this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
+        Flow.Create<ProducerRecord<TKey, TValue>>().Select(record => (record, NotUsed.Instance))
+            .Via(client.ProducerFlow<TKey, TValue, NotUsed>(options))
             .ToMaterialized(Sink.Ignore<(RecordMetadata, NotUsed)>(), Keep.Right);
 
     /// <summary>Commits offsets, batching those that arrive during a commit.</summary>
@@ -72,7 +80,9 @@ public static class BrokerStreams
 
     /// <summary>Consumes, transforms with a flow and produces exactly once. Each batch is one materialization of the flow and one
     /// transaction.</summary>
-    /// <inheritdoc cref="Producer{TKey, TValue}.TransformAsync{TInKey, TInValue}(Consumer{TInKey, TInValue}, Func{IReadOnlyList{ConsumeResult{TInKey, TInValue}}, CancellationToken, Task{IEnumerable{ProducerRecord{TKey, TValue}}}}, CancellationToken)"/>
+    /// <inheritdoc cref="Producer{TKey, TValue}.TransformAsync{TInKey, TInValue}(Consumer{TInKey, TInValue},
+    ///     Func{IReadOnlyList{ConsumeResult{TInKey, TInValue}}, CancellationToken, Task{IEnumerable{ProducerRecord{TKey, TValue}}}},
+    ///     CancellationToken)"/>
     public static Task TransformAsync<TInKey, TInValue, TKey, TValue, TMat>(
         this Producer<TKey, TValue> producer,
         Consumer<TInKey, TInValue> consumer,
@@ -83,7 +93,8 @@ public static class BrokerStreams
         ArgumentNullException.ThrowIfNull(producer);
         return producer.TransformAsync(
             consumer,
-            async (records, _) => await Source.From(records).Via(transform).RunWith(Sink.Seq<ProducerRecord<TKey, TValue>>(), materializer).ConfigureAwait(false),
+            async (records, _) => await Source.From(records).Via(transform)
+                .RunWith(Sink.Seq<ProducerRecord<TKey, TValue>>(), materializer).ConfigureAwait(false),
             ct);
     }
 
@@ -108,6 +119,7 @@ public static class BrokerStreams
     {
         var consumer = client.CreateConsumer(options);
         begin(consumer);
-        return new OpenConsumer<TKey, TValue>(consumer, new ConsumerLease(consumer.CommitAsync, consumer.DisposeAsync, timeout, TimeProvider.System));
+        return new OpenConsumer<TKey, TValue>(
+            consumer, new ConsumerLease(consumer.CommitAsync, consumer.DisposeAsync, timeout, TimeProvider.System));
     }
 }

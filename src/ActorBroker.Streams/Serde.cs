@@ -15,7 +15,8 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
     /// <summary>The number of trailing key bytes that the partitioner ignores.</summary>
     internal int SuffixBytes { get; init; }
 
-    /// <summary>Returns the function that aggregates a key's first event. Each call gets a copy of the seed, because aggregators may mutate it.</summary>
+    /// <summary>Returns the function that aggregates a key's first event. Each call gets a copy of the seed, because aggregators may mutate
+    /// it.</summary>
     internal Func<TEvent, T> First<TEvent>(T seed, Func<T, TEvent, T> add)
     {
         if (!RuntimeHelpers.IsReferenceOrContainsReferences<T>() || seed is null or string)
@@ -75,5 +76,6 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
     internal T Read(byte[]? bytes) =>
         bytes is not null ? Deserializer.Deserialize(bytes)
         : HasNull ? default!
-        : throw new RecordFormatException($"it is null, and {typeof(T).Name} is not nullable: read it as a type that can be null, such as {typeof(T).Name}?");
+        : throw new RecordFormatException(
+            $"it is null, and {typeof(T).Name} is not nullable: read it as a type that can be null, such as {typeof(T).Name}?");
 }

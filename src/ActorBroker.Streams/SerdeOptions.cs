@@ -8,7 +8,8 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActorBroker.Streams;
 
-/// <summary>JSON options for types without a client serializer. State is serialized and deserialized for every event, so types that would not round-trip are rejected.</summary>
+/// <summary>JSON options for types without a client serializer. State is serialized and deserialized for every event, so types that would
+/// not round-trip are rejected.</summary>
 internal static class SerdeOptions
 {
     private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
@@ -27,7 +28,8 @@ internal static class SerdeOptions
     {
         foreach (var property in type.Kind == JsonTypeInfoKind.Object ? type.Properties.Where(IsSerializeOnly) : [])
         {
-            if (property.AttributeProvider is MemberInfo member && (member as FieldInfo ?? member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", Hidden)) is { } field)
+            if (property.AttributeProvider is MemberInfo member
+                && (member as FieldInfo ?? member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", Hidden)) is { } field)
             {
                 property.Set = field.SetValue;
             }
@@ -36,7 +38,8 @@ internal static class SerdeOptions
 
     private static void RejectLossyTypes(JsonTypeInfo type)
     {
-        if (type.Type.IsGenericType && type.Type.GetGenericTypeDefinition() is var open && (open == typeof(Stack<>) || open == typeof(ConcurrentStack<>) || open == typeof(ImmutableStack<>)))
+        if (type.Type.IsGenericType && type.Type.GetGenericTypeDefinition() is var open
+            && (open == typeof(Stack<>) || open == typeof(ConcurrentStack<>) || open == typeof(ImmutableStack<>)))
         {
             throw new NotSupportedException($"a {type.Type.Name} is deserialized from JSON in reverse order: use a list, {Remedy}");
         }
@@ -49,18 +52,21 @@ internal static class SerdeOptions
         if (type.Properties.Any(IsSerializeOnly) && Array.Find(type.Type.GetFields(Hidden), IsUndeclared) is { } field)
         {
             type.OnDeserialized = _ => throw new NotSupportedException(
-                $"the field {field.Name} of {type.Type.Name} is lost in JSON: mark it [JsonInclude], or [JsonIgnore] if it is not state, {Remedy}");
+                $"the field {field.Name} of {type.Type.Name} is lost in JSON: mark it [JsonInclude], or [JsonIgnore] if it is not state, "
+                    + $"{Remedy}");
         }
 
         if (!type.Type.IsSealed && type.PolymorphismOptions is null)
         {
             type.OnSerializing += value => _ = value.GetType() == type.Type ? value : throw new NotSupportedException(
-                $"a {value.GetType().Name} would be deserialized from JSON as a {type.Type.Name}: mark that type with [JsonDerivedType], {Remedy}");
+                $"a {value.GetType().Name} would be deserialized from JSON as a {type.Type.Name}: mark that type with [JsonDerivedType], "
+                    + $"{Remedy}");
         }
     }
 
     private static bool IsSerializeOnly(JsonPropertyInfo property) => property is { Get: not null, Set: null, AssociatedParameter: null };
 
     /// <summary>Whether the field has no JSON attribute that says if it is part of the state.</summary>
-    private static bool IsUndeclared(FieldInfo field) => !field.IsDefined(typeof(CompilerGeneratedAttribute)) && !field.IsDefined(typeof(JsonAttribute));
+    private static bool IsUndeclared(FieldInfo field) =>
+        !field.IsDefined(typeof(CompilerGeneratedAttribute)) && !field.IsDefined(typeof(JsonAttribute));
 }

@@ -26,7 +26,8 @@ public sealed class StreamStores
     private volatile StoreReader? _reader;
 
     /// <param name="listen">Bind address as host:port; port 0 takes the first free one from 9700. See <see cref="Credential"/>.</param>
-    /// <param name="advertise">The host:port that other instances connect to; by default the bind address. If the host differs, <paramref name="listen"/> must use 0.0.0.0.</param>
+    /// <param name="advertise">The host:port that other instances connect to; by default the bind address. If the host differs,
+    /// <paramref name="listen"/> must use 0.0.0.0.</param>
     /// <param name="timeout">Time that a query waits during a rebalance. Default: 10 s.</param>
     public StreamStores(string listen = "127.0.0.1:0", string? advertise = null, TimeSpan? timeout = null)
     {
@@ -57,25 +58,32 @@ public sealed class StreamStores
     /// <returns>Whether the table has the key, and its value.</returns>
     /// <exception cref="BrokerTimeoutException">No instance has the key's partition ready.</exception>
     /// <exception cref="InvalidOperationException">The topology is not running with this object.</exception>
-    public async Task<(bool IsFound, TValue? Value)> GetAsync<TKey, TValue>(EventTable<TKey, TValue> table, TKey key, CancellationToken ct = default)
+    public async Task<(bool IsFound, TValue? Value)> GetAsync<TKey, TValue>(
+        EventTable<TKey, TValue> table, TKey key, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(table);
         ArgumentNullException.ThrowIfNull(key);
-        return await GetAsync(table.Store, table.Changes.Key.Write(key)!, ct).ConfigureAwait(false) is { } value ? (true, table.Value.Read(value)) : default;
+        return await GetAsync(table.Store, table.Changes.Key.Write(key)!, ct).ConfigureAwait(false) is { } value
+            ? (true, table.Value.Read(value))
+            : default;
     }
 
     /// <summary>Returns the entries in an inclusive key range, ordered by serialized key.</summary>
     /// <inheritdoc cref="GetAsync{TKey, TValue}(EventTable{TKey, TValue}, TKey, CancellationToken)" path="/exception"/>
-    public IAsyncEnumerable<KeyValuePair<TKey, TValue>> RangeAsync<TKey, TValue>(EventTable<TKey, TValue> table, TKey from, TKey to, CancellationToken ct = default)
+    public IAsyncEnumerable<KeyValuePair<TKey, TValue>> RangeAsync<TKey, TValue>(
+        EventTable<TKey, TValue> table, TKey from, TKey to, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(table);
         var (first, last) = (table.Changes.Key.Write(from)!, table.Changes.Key.Write(to)!);
-        return IsInOrder(first, last) ? ReadAsync(table, first, After(last), ct) : throw new ArgumentException(OrderRule($"{from}", $"{to}"), nameof(to));
+        return IsInOrder(first, last)
+            ? ReadAsync(table, first, After(last), ct)
+            : throw new ArgumentException(OrderRule($"{from}", $"{to}"), nameof(to));
     }
 
     /// <summary>Returns all entries, ordered by serialized key. Concurrent changes may or may not appear.</summary>
     /// <inheritdoc cref="GetAsync{TKey, TValue}(EventTable{TKey, TValue}, TKey, CancellationToken)" path="/exception"/>
-    public IAsyncEnumerable<KeyValuePair<TKey, TValue>> AllAsync<TKey, TValue>(EventTable<TKey, TValue> table, CancellationToken ct = default)
+    public IAsyncEnumerable<KeyValuePair<TKey, TValue>> AllAsync<TKey, TValue>(
+        EventTable<TKey, TValue> table, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(table);
         return ReadAsync(table, [], null, ct);
@@ -90,7 +98,8 @@ public sealed class StreamStores
     {
         if (_run is not null)
         {
-            throw new InvalidOperationException($"This {nameof(StreamStores)} is in use by another run of a topology: each run needs its own.");
+            throw new InvalidOperationException(
+                $"This {nameof(StreamStores)} is in use by another run of a topology: each run needs its own.");
         }
 
         var endpoint = await StoreEndpoint.OpenAsync(this, topology, _host, _port > 0 ? _port : FirstPort, triesMax: _port > 0 ? 1 : 1000)
@@ -101,7 +110,8 @@ public sealed class StreamStores
                 "Topology {0} serves its tables on {1} unauthenticated. Set StreamStores.Credential.", topology.Name, endpoint.Address);
         }
 
-        var router = new StoreRouter(this, topology, _advertised ?? endpoint.Address, endpoint, new MemberDirectory(topology, client), _timeout, clock);
+        var router = new StoreRouter(
+            this, topology, _advertised ?? endpoint.Address, endpoint, new MemberDirectory(topology, client), _timeout, clock);
         _run = new Run(topology, topics, router.Address, router.QueryAsync);
         return router;
     }
@@ -125,7 +135,8 @@ public sealed class StreamStores
     }
 
     /// <param name="end">Null for no upper bound.</param>
-    internal async IAsyncEnumerable<KeyValuePair<byte[], byte[]>> ReadAsync(StoreNode store, byte[] from, byte[]? end, [EnumeratorCancellation] CancellationToken ct)
+    internal async IAsyncEnumerable<KeyValuePair<byte[], byte[]>> ReadAsync(
+        StoreNode store, byte[] from, byte[]? end, [EnumeratorCancellation] CancellationToken ct)
     {
         var run = Running;
         var next = new PriorityQueue<IAsyncEnumerator<KeyValuePair<byte[], byte[]>>, byte[]>(State.ByteOrder.Instance);
@@ -133,7 +144,8 @@ public sealed class StreamStores
         {
             for (var partition = 0; partition < run.Topics[store.Topic].Partitions.Length; partition++)
             {
-                await EnqueueAsync(PartitionAsync(run, new StoreQuery(store.Name, partition, from, end, Page), ct).GetAsyncEnumerator(ct)).ConfigureAwait(false);
+                await EnqueueAsync(PartitionAsync(run, new StoreQuery(store.Name, partition, from, end, Page), ct).GetAsyncEnumerator(ct))
+                    .ConfigureAwait(false);
             }
 
             while (next.TryDequeue(out var first, out _))
@@ -163,9 +175,13 @@ public sealed class StreamStores
         }
     }
 
-    private Run Running => _run ?? throw new InvalidOperationException($"The topology is not running: pass this object in {nameof(StreamOptions)}.{nameof(StreamOptions.Stores)}, and query while it runs.");
+    private Run Running =>
+        _run ?? throw new InvalidOperationException(
+            $"The topology is not running: pass this object in {nameof(StreamOptions)}.{nameof(StreamOptions.Stores)}, and query while it "
+                + "runs.");
 
-    private async IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAsync<TKey, TValue>(EventTable<TKey, TValue> table, byte[] from, byte[]? end, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAsync<TKey, TValue>(
+        EventTable<TKey, TValue> table, byte[] from, byte[]? end, [EnumeratorCancellation] CancellationToken ct)
     {
         await foreach (var (key, value) in ReadAsync(table.Store, from, end, ct).ConfigureAwait(false))
         {
@@ -173,7 +189,8 @@ public sealed class StreamStores
         }
     }
 
-    private static async IAsyncEnumerable<KeyValuePair<byte[], byte[]>> PartitionAsync(Run run, StoreQuery query, [EnumeratorCancellation] CancellationToken ct)
+    private static async IAsyncEnumerable<KeyValuePair<byte[], byte[]>> PartitionAsync(
+        Run run, StoreQuery query, [EnumeratorCancellation] CancellationToken ct)
     {
         for (var isMore = true; isMore;)
         {
@@ -190,7 +207,8 @@ public sealed class StreamStores
 
     internal static bool IsInOrder(byte[] from, byte[] to) => State.ByteOrder.Instance.Compare(from, to) <= 0;
 
-    internal static string OrderRule(string from, string to) => $"{from} sorts after {to}: keys are in the order of their bytes, where negative numbers come after positive ones.";
+    internal static string OrderRule(string from, string to) =>
+        $"{from} sorts after {to}: keys are in the order of their bytes, where negative numbers come after positive ones.";
 
     /// <summary>The smallest key that is greater than this one.</summary>
     internal static byte[] After(byte[] key) => [.. key, 0];
@@ -198,5 +216,7 @@ public sealed class StreamStores
     /// <summary>The state of a running topology.</summary>
     /// <param name="Topics">The stores' topics.</param>
     /// <param name="QueryAsync">Routes a query to the partition's owner.</param>
-    private sealed record Run(Topology Topology, IReadOnlyDictionary<string, TopicDescription> Topics, string Address, Func<StoreQuery, CancellationToken, Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>>> QueryAsync);
+    private sealed record Run(
+        Topology Topology, IReadOnlyDictionary<string, TopicDescription> Topics, string Address,
+        Func<StoreQuery, CancellationToken, Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>>> QueryAsync);
 }

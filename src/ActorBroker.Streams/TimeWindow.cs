@@ -54,8 +54,10 @@ public static class Hopping
     public static TimeWindow Of(TimeSpan size, TimeSpan every) => TimeWindow.Of(size, every);
 }
 
-/// <summary>One window per event, ending at its timestamp, as in "the last ten minutes". An out-of-order event also updates the windows of the events shortly after it.</summary>
-/// <remarks>All events of a window are stored, and each result is recomputed from them. This suits hundreds of events per key and window, not millions.</remarks>
+/// <summary>One window per event, ending at its timestamp, as in "the last ten minutes". An out-of-order event also updates the windows of
+/// the events shortly after it.</summary>
+/// <remarks>All events of a window are stored, and each result is recomputed from them. This suits hundreds of events per key and window,
+/// not millions.</remarks>
 public static class Sliding
 {
     /// <param name="size">The length of a window. Both ends are inclusive.</param>

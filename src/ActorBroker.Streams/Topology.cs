@@ -15,10 +15,12 @@ namespace ActorBroker.Streams;
 /// <remarks>Build it on one thread. It can then be run several times, in one process or many, and the instances share the work.</remarks>
 public sealed partial class Topology
 {
-    /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> for the spans of traced records. Register it with OpenTelemetry: <c>AddSource(Topology.ActivitySourceName)</c>.</summary>
+    /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> for the spans of traced records. Register it with
+    /// OpenTelemetry: <c>AddSource(Topology.ActivitySourceName)</c>.</summary>
     public const string ActivitySourceName = "ActorBroker.Streams";
 
-    private static readonly MethodInfo WindowedOf = typeof(Topology).GetMethod(nameof(SerdeOfWindowed), BindingFlags.Instance | BindingFlags.NonPublic)!;
+    private static readonly MethodInfo WindowedOf = typeof(Topology)
+        .GetMethod(nameof(SerdeOfWindowed), BindingFlags.Instance | BindingFlags.NonPublic)!;
     private readonly Dictionary<Type, object> _serdes = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);
@@ -85,7 +87,8 @@ public sealed partial class Topology
         return this;
     }
 
-    /// <summary>Writes records that fail to a dead-letter topic, and continues. The headers <c>dead-letter.reason</c>, <c>.origin</c>, <c>.attempt</c> and <c>.time</c> describe the failure. Without this, the run ends with a <see cref="StreamException"/>.</summary>
+    /// <summary>Writes records that fail to a dead-letter topic, and continues. The headers <c>dead-letter.reason</c>, <c>.origin</c>,
+    /// <c>.attempt</c> and <c>.time</c> describe the failure. Without this, the run ends with a <see cref="StreamException"/>.</summary>
     /// <param name="topic">Default: NAME-dead-letters.</param>
     public Topology WithDeadLetters(string? topic = null)
     {
@@ -162,7 +165,8 @@ public sealed partial class Topology
     public override string ToString() => _text.ToString();
 
     /// <summary>All topics that it writes, including changelogs.</summary>
-    internal IEnumerable<string> Written => Sinks.Concat(InternalSinks).Concat(Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic))
+    internal IEnumerable<string> Written =>
+        Sinks.Concat(InternalSinks).Concat(Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic))
         .Concat(Stores.Where(store => !store.IsSource).Select(store => store.Topic));
 
     internal void AddSource<TKey, TValue>(EventStream<TKey, TValue> stream, string topic, Subtopology? writtenBy)
@@ -173,7 +177,8 @@ public sealed partial class Topology
         Sources.Add(new SourceNode(topic, stream.Subtopology, scope =>
         {
             var next = stream.Open(scope);
-            return record => next(new Event<TKey, TValue>(key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers });
+            return record => next(
+                new Event<TKey, TValue>(key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers });
         }, writtenBy, stream.Lineage.HeldMs));
         AddOperator($"stream {topic} ({TypeNames<TKey, TValue>()})");
     }
@@ -183,7 +188,9 @@ public sealed partial class Topology
     {
         var source = Sources.FindIndex(source => source.Topic == partition.Topic);
         var subtopology = Sources[source].Subtopology.Root;
-        return new Sender(subtopology.CoPartitionedFor is null ? source : Sources.FindIndex(source => source.Subtopology.Root == subtopology), partition.Partition);
+        return new Sender(
+            subtopology.CoPartitionedFor is null ? source : Sources.FindIndex(source => source.Subtopology.Root == subtopology),
+            partition.Partition);
     }
 
     /// <param name="suffixBytes">See <see cref="KeyPartitioner.Register"/>.</param>
@@ -198,14 +205,16 @@ public sealed partial class Topology
     }
 
     /// <summary>Adds an internal topic through which one subtopology sends records to another.</summary>
-    internal void AddInternalSource(string topic, Subtopology subtopology, Subtopology writtenBy, Func<TaskContext, Action<InputRecord>> open)
+    internal void AddInternalSource(
+        string topic, Subtopology subtopology, Subtopology writtenBy, Func<TaskContext, Action<InputRecord>> open)
     {
         ReserveName(topic, "each internal topic needs a unique name");
         Sources.Add(new SourceNode(topic, subtopology, open, writtenBy));
     }
 
     /// <param name="form">See <see cref="StoreNode"/>.</param>
-    internal StoreNode AddStore(string name, Subtopology subtopology, string what, string form, bool isOrdered = false, StoreOrigin? origin = null)
+    internal StoreNode AddStore(
+        string name, Subtopology subtopology, string what, string form, bool isOrdered = false, StoreOrigin? origin = null)
     {
         if (!NamePattern().IsMatch(name))
         {

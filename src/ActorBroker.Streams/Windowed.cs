@@ -46,5 +46,6 @@ internal sealed class WindowedSerde<TKey>(Serde<TKey> key) : ISerializer<Windowe
         return new Windowed<TKey>(key.Deserializer.Deserialize(bytes[..^TimesBytes]), TimeOf(times), TimeOf(times[sizeof(long)..]));
     }
 
-    private static DateTimeOffset TimeOf(ReadOnlySpan<byte> bytes) => DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64BigEndian(bytes));
+    private static DateTimeOffset TimeOf(ReadOnlySpan<byte> bytes) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64BigEndian(bytes));
 }

@@ -6,7 +6,8 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Tables;
 
-/// <summary>A record as an operation on a current-state table: like <see cref="RowChange"/>, but without converting the row to JSON.</summary>
+/// <summary>A record as an operation on a current-state table: like <see cref="RowChange"/>, but without converting the row to
+/// JSON.</summary>
 /// <param name="Typed">The row if it has a schema; otherwise the row is in <paramref name="Json"/>.</param>
 internal readonly record struct ChangeEvent(RowAction Action, bool IsEnvelope, TypedValue? Typed, byte[]? Json)
 {

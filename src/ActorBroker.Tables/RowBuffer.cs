@@ -67,7 +67,8 @@ internal sealed class RowBuffer
         if (source.Length > NameLengthMax || _lastId >= ColumnsMax)
         {
             throw new FormatException(
-                $"field {TypeMismatch.Excerpt(source)}: a table has at most {ColumnsMax} columns, with names of {NameLengthMax} characters");
+                $"field {TypeMismatch.Excerpt(source)}: a table has at most {ColumnsMax} columns, with names of {NameLengthMax} "
+                    + "characters");
         }
 
         // SQL engines ignore the case of names, and no column may be named like the partition field.

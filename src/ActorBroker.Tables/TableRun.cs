@@ -109,7 +109,8 @@ internal sealed class TableRun(TableContext site, ConnectorContext context, Conn
         _mayNeedMerge = true;
     }
 
-    /// <summary>A fenced worker can only set older offsets, which retain more. After a reset, this lowers the offsets before any read.</summary>
+    /// <summary>A fenced worker can only set older offsets, which retain more. After a reset, this lowers the offsets before any
+    /// read.</summary>
     private async Task ReleaseAsync(TableWriter table, TableOptions options, CancellationToken ct)
     {
         if (!HasPassed(_releasedAt, IntervalsPerRelease * options.CommitInterval)) return;

@@ -34,7 +34,8 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
         await (route.IsChange ? ChangeAsync(route, call) : route.HandleAsync(call));
     }
 
-    /// <summary>Audits the change before it is made: the node's client makes it under another name, and the node may stop meanwhile.</summary>
+    /// <summary>Audits the change before it is made: the node's client makes it under another name, and the node may stop
+    /// meanwhile.</summary>
     private async Task ChangeAsync(Route route, ApiCall call)
     {
         if (host.Node.Clients.Audit is not null && call.Caller.BoundUser is { } user && _failures.AreTooMany(user))
@@ -54,7 +55,8 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
             _failures.Add(call.Caller.User);
             if (cause is not Refusal { Status: StatusCodes.Status403Forbidden })
             {
-                call.Audit(cause is Refusal or BrokerException { IsRetriable: false } and not (BrokerTimeoutException or ClientClosedException)
+                call.Audit(
+                    cause is Refusal or BrokerException { IsRetriable: false } and not (BrokerTimeoutException or ClientClosedException)
                     ? $"failed: {(cause as Refusal)?.Code ?? cause.Message}"
                     : "it is not known whether it was done");
             }

@@ -55,7 +55,8 @@ internal sealed record NodeEnvironment(Props Members, PeerIdentity Identity, Ran
     public ClientSecurity Security { get; init; } = ClientSecurity.Unsecured;
 }
 
-/// <summary>The node's root actor. Starts the controller, partitions, coordinators and listeners in order, and stops them in reverse.</summary>
+/// <summary>The node's root actor. Starts the controller, partitions, coordinators and listeners in order, and stops them in
+/// reverse.</summary>
 internal sealed class BrokerActor : ReceiveActor, IWithTimers
 {
     /// <summary>How long readiness waits for leaders. One leaderless partition must not look like a failed start.</summary>
@@ -89,7 +90,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private ClusterImage? _started;
     private ClusterImage? _lastImage;
 
-    public BrokerActor(BrokerSettings settings, NodeStorage storage, IReadOnlyList<IClientListener> listeners, NodeImage node, NodeViews views, NodeEnvironment environment)
+    public BrokerActor(
+        BrokerSettings settings, NodeStorage storage, IReadOnlyList<IClientListener> listeners, NodeImage node, NodeViews views,
+        NodeEnvironment environment)
     {
         (_settings, _process) = (settings, ProcessId.From(environment.NewId()));
         var (image, directory, faults, meter) = views;
@@ -98,20 +101,26 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var events = _events = settings.KeepsEvents ? new EventRecorder(Self, settings.NodeId, storage.Clock) : null;
 
         // Props.Create reads plain locals of one block directly. It compiles any other expression, which would dominate the startup time.
-        var (self, identity, disk, clock, interval) = (settings.NodeId, environment.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
-        var (defaults, partitionSettings, cleaning, flushThreads) = (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
+        var (self, identity, disk, clock, interval) =
+            (settings.NodeId, environment.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
+        var (defaults, partitionSettings, cleaning, flushThreads) =
+            (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
         var peers = new ReplicaPeers(_image);
         var watch = Context.ActorOf(PeerLivenessActor.Props(peers, _process, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
         var partitions = Context.ActorOf(
-            Props.Create(() => new PartitionHostActor(self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
+            Props.Create(
+                () => new PartitionHostActor(
+                    self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
         _partitions = partitions;
         var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
-        var transportSettings = new PeerTransportSettings(identity, Address.Parse(node.AkkaAddress), environment.Members, serializer, clock);
+        var transportSettings = new PeerTransportSettings(
+            identity, Address.Parse(node.AkkaAddress), environment.Members, serializer, clock);
         var transport = Context.ActorOf(PeerTransportActor.Props(transportSettings, peers), "transport");
         _clock = Context.ActorOf(ClockActor.Props(self, storage, image, transport, events), "clock");
         _controller = StartController(node, environment, new LocalNode(Self, partitions, transport, watch, image, directory, storage));
-        var (groups, metadata, served) = (settings.Groups with { NewId = environment.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
+        var (groups, metadata, served) =
+            (settings.Groups with { NewId = environment.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");
         var (positions, transactions) = (_groups, settings.Transactions with { Events = events });
         _transactions = Context.ActorOf(
@@ -123,7 +132,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var space = settings.Space;
         Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space, events)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
         _audit = settings.Security.IsAudited ? StartAudit(storage, settings.Security.AuditTopic) : null;
-        var security = _audit is null ? environment.Security : environment.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
+        var security = _audit is null
+            ? environment.Security
+            : environment.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
         var services = new NodeServices(
             self, metadata, served, partitions, _groups, settings.Kafka, defaults, settings.AutoCreateTopics, storage,
             new PeerServices(identity, transport, new InboundReplicaRouter(image, directory, watch)))
@@ -184,8 +195,10 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ClockMoved>(_ => OnClockMoved());
         Receive<GroupChanged>(changed => _controller.Forward(changed));
         Receive<CheckTransaction>(_transactions.Forward);
-        Receive<WriteForNode>(request => InternalGateway().Tell(request, request.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
-        Receive<WrittenForNode>(written => _eventWriter?.Tell(new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
+        Receive<WriteForNode>(
+            request => InternalGateway().Tell(request, request.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
+        Receive<WrittenForNode>(
+            written => _eventWriter?.Tell(new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
         Receive<MajorityReach>(reach => _events?.AddOutage(reach.Lost));
         Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);
@@ -348,13 +361,15 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _log.Warning(
-            "No leader yet for {0} of this node's partitions, such as {1}. They may need a replica on a node that is not there: start it. Where most replicas have lost their disks, see docs/disaster-recovery.md",
+            "No leader yet for {0} of this node's partitions, such as {1}. They may need a replica on a node that is not there: start it. "
+                + "Where most replicas have lost their disks, see docs/disaster-recovery.md",
             _missingLeaders.Count, _missingLeaders.Keys.First());
         _missingLeaders.Clear();
         RespondIfReady();
     }
 
-    /// <summary>Whether readiness need not wait for a partition: the metadata shows this node's election or another leader, or too few replicas are online for an election.</summary>
+    /// <summary>Whether readiness need not wait for a partition: the metadata shows this node's election or another leader, or too few
+    /// replicas are online for an election.</summary>
     private bool IsKnown(ClusterImage image, TopicPartition name, LeaderEpoch? epoch) =>
         image.Partition(name) is not { } partition || partition.Leader != _settings.NodeId || partition.HasEmptiedMajority
         || (epoch is { } elected && partition.Epoch >= elected)
@@ -362,7 +377,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private static NodeThrottle? ThrottleOf(NodeId node, PublishedImage image) => image.Current.Nodes.GetValueOrDefault(node)?.Throttle;
 
-    /// <summary>Drops the traffic counters of deleted topics, and checks whether the metadata now shows all of this node's leaderships.</summary>
+    /// <summary>Drops the traffic counters of deleted topics, and checks whether the metadata now shows all of this node's
+    /// leaderships.</summary>
     private void OnImage(ClusterImage image)
     {
         if (ReferenceEquals(image, _lastImage))

@@ -28,10 +28,12 @@ namespace ActorBroker;
 /// <remarks>Any thread. Several may run in one process, each with its own data folder and ports.</remarks>
 public sealed class BrokerNode : IAsyncDisposable
 {
-    /// <summary>The name of the node's <see cref="System.Diagnostics.Metrics.Meter"/>, for OpenTelemetry: <c>AddMeter(BrokerNode.MeterName)</c>.</summary>
+    /// <summary>The name of the node's <see cref="System.Diagnostics.Metrics.Meter"/>, for OpenTelemetry:
+    /// <c>AddMeter(BrokerNode.MeterName)</c>.</summary>
     public const string MeterName = BrokerMeter.Name;
 
-    /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> for record spans: <c>AddSource(BrokerNode.ActivitySourceName)</c>.</summary>
+    /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> for record spans:
+    /// <c>AddSource(BrokerNode.ActivitySourceName)</c>.</summary>
     public const string ActivitySourceName = RecordTraces.Name;
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
@@ -44,7 +46,8 @@ public sealed class BrokerNode : IAsyncDisposable
     private int _isStopping;
 
     private BrokerNode(
-        ActorSystem system, BrokerSettings settings, DataFolder data, IActorRef broker, NodeViews views, IReadOnlyList<SocketListener> listeners, NodeSecurity security)
+        ActorSystem system, BrokerSettings settings, DataFolder data, IActorRef broker, NodeViews views,
+        IReadOnlyList<SocketListener> listeners, NodeSecurity security)
     {
         _security = security;
         System = system;
@@ -86,14 +89,17 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>Whether the node ended by itself and must be restarted: the cluster downed it because it was unreachable,
     /// or one of its actors failed.</summary>
-    public bool WasExpelled => Volatile.Read(ref _isStopping) == 0 && CoordinatedShutdown.Get(System).ShutdownReason is CoordinatedShutdown.ClusterDowningReason;
+    public bool WasExpelled =>
+        Volatile.Read(ref _isStopping) == 0 && CoordinatedShutdown.Get(System).ShutdownReason is CoordinatedShutdown.ClusterDowningReason;
 
     /// <summary>Why the node has stopped itself; null unless one of its actors has failed.</summary>
     internal string? Failure => NodeFailure.Of(System).Reason;
 
     /// <summary>Fault injection for client tests.</summary>
-    /// <exception cref="InvalidOperationException">The node has a process of its own (<see cref="BrokerNodeOptions.IsEmbedded"/>).</exception>
-    public NodeFaults Faults => _views.Faults ?? throw new InvalidOperationException("Faults are for nodes inside a test: this one was started with IsEmbedded = false.");
+    /// <exception cref="InvalidOperationException">The node has a process of its own
+    /// (<see cref="BrokerNodeOptions.IsEmbedded"/>).</exception>
+    public NodeFaults Faults => _views.Faults
+        ?? throw new InvalidOperationException("Faults are for nodes inside a test: this one was started with IsEmbedded = false.");
 
     /// <summary>The partition count of each topic.</summary>
     public IReadOnlyDictionary<string, int> Topics => _held.Topics;
@@ -110,7 +116,8 @@ public sealed class BrokerNode : IAsyncDisposable
     internal Sessions.NodeServices Services { get; private set; } = null!;
 
     /// <summary>Starts a node and waits until it serves clients.</summary>
-    /// <exception cref="NodeStartException">A setting, the data folder or a port cannot be used; the message says which and why.</exception>
+    /// <exception cref="NodeStartException">A setting, the data folder or a port cannot be used; the message says which and
+    /// why.</exception>
     public static async Task<BrokerNode> StartAsync(BrokerNodeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new BrokerNodeOptions();
@@ -201,7 +208,9 @@ public sealed class BrokerNode : IAsyncDisposable
             data.Dispose();
             if (failed is AskTimeoutException)
             {
-                throw new NodeStartException($"the node was not admitted to a cluster, or did not finish recovery, within {StartTimeout}: are its seeds reachable (--seed, akka.cluster.seed-nodes)?", failed);
+                throw new NodeStartException(
+                    $"the node was not admitted to a cluster, or did not finish recovery, within {StartTimeout}: are its seeds reachable "
+                        + "(--seed, akka.cluster.seed-nodes)?", failed);
             }
 
             if ((system is null && failed is not (NodeStartException or OperationCanceledException)) || failed is ConfigurationException)
@@ -213,7 +222,8 @@ public sealed class BrokerNode : IAsyncDisposable
         }
     }
 
-    /// <summary>All records that this node holds of a topic, by partition and offset: <c>Assert.Single(await node.ReadAsync("orders"))</c>.</summary>
+    /// <summary>All records that this node holds of a topic, by partition and offset: <c>Assert.Single(await
+    /// node.ReadAsync("orders"))</c>.</summary>
     /// <param name="partition">Only this one; null: all.</param>
     /// <exception cref="ArgumentException">There is no such topic, or another node holds it.</exception>
     public Task<IReadOnlyList<DoorRecord>> ReadAsync(string topic, int? partition = null) => _held.ReadAsync(topic, partition);
@@ -222,7 +232,8 @@ public sealed class BrokerNode : IAsyncDisposable
     public Task<IReadOnlyList<ListedGroup>> GroupsAsync() => _held.GroupsAsync();
 
     /// <summary>Returns a group's committed offset in a partition, or null.</summary>
-    public Task<long?> CommittedAsync(string group, string topic, int partition = 0) => _held.CommittedAsync(group, new TopicPartition(topic, partition));
+    public Task<long?> CommittedAsync(string group, string topic, int partition = 0) =>
+        _held.CommittedAsync(group, new TopicPartition(topic, partition));
 
     /// <summary>Completes when the topic exists.</summary>
     internal async Task AwaitTopicAsync(string topic, CancellationToken ct)
@@ -270,7 +281,8 @@ public sealed class BrokerNode : IAsyncDisposable
     }
 
     /// <inheritdoc cref="NodeSecurity.LogIn"/>
-    internal Security.Access.ClientPermissions? LogIn(string? user, string password, string address) => _security.LogIn(user, password, address);
+    internal Security.Access.ClientPermissions? LogIn(string? user, string password, string address) =>
+        _security.LogIn(user, password, address);
 
     /// <summary>Stops serving clients, flushes and closes everything.</summary>
     public async Task StopAsync()
@@ -314,7 +326,9 @@ public sealed class BrokerNode : IAsyncDisposable
         await system.Terminate().ConfigureAwait(false);
     }
 
-    private static BrokerNode Start(ActorSystem system, BrokerSettings settings, DataFolder data, List<SocketListener> listeners, NodeSecurity security, BrokerNodeOptions options)
+    private static BrokerNode Start(
+        ActorSystem system, BrokerSettings settings, DataFolder data, List<SocketListener> listeners, NodeSecurity security,
+        BrokerNodeOptions options)
     {
         var broker = ActorRefs.Nobody as IActorRef;
         var clock = options.Clock is { } given ? new MovedClock(given, () => broker.Tell(new ClockMoved())) : TimeProvider.System;
@@ -364,7 +378,8 @@ public sealed class BrokerNode : IAsyncDisposable
         {
             Security = security.ForClients(image, clock),
         };
-        var views = new NodeViews(image, directory, options.IsEmbedded ? new NodeFaults(system, image, directory) : null, new BrokerMeter(settings.NodeId));
+        var views = new NodeViews(
+            image, directory, options.IsEmbedded ? new NodeFaults(system, image, directory) : null, new BrokerMeter(settings.NodeId));
         system.RegisterOnTermination(views.Meter!.Dispose);
         var address = new NodeImage(
             settings.NodeId,
@@ -386,14 +401,18 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>One for each name: a host may have several addresses.</summary>
     private static ListenerAddress[] AddressesOf(IEnumerable<SocketListener> listeners) =>
-        [.. listeners.DistinctBy(listener => listener.Name).Select(listener => new ListenerAddress(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort))];
+        [.. listeners.DistinctBy(listener => listener.Name)
+            .Select(listener => new ListenerAddress(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort))];
 
-    /// <summary>The addresses at which peers reach this node: the listener named <c>peers</c>, if there is one. Otherwise each listener's bound address (the Akka host for a wildcard) comes first, because the advertised address may be reachable only by clients.</summary>
+    /// <summary>The addresses at which peers reach this node: the listener named <c>peers</c>, if there is one. Otherwise each listener's
+    /// bound address (the Akka host for a wildcard) comes first, because the advertised address may be reachable only by clients.</summary>
     private static ImmutableArray<PeerEndpoint> PlacesOf(IReadOnlyList<SocketListener> listeners, string akkaHost)
     {
         var forPeers = listeners.Where(listener => listener.Name == "peers").ToArray();
-        var advertised = (forPeers.Length > 0 ? forPeers : listeners).Select(listener => new PeerEndpoint(listener.AdvertisedHost, listener.AdvertisedPort, listener.IsTls));
-        var direct = listeners.Select(listener => new PeerEndpoint(HostAddress.IsAny(listener.Host) ? akkaHost : listener.Host, listener.Port, listener.IsTls));
+        var advertised = (forPeers.Length > 0 ? forPeers : listeners)
+            .Select(listener => new PeerEndpoint(listener.AdvertisedHost, listener.AdvertisedPort, listener.IsTls));
+        var direct = listeners.Select(
+            listener => new PeerEndpoint(HostAddress.IsAny(listener.Host) ? akkaHost : listener.Host, listener.Port, listener.IsTls));
         return [.. (forPeers.Length > 0 ? advertised : direct.Concat(advertised)).Distinct()];
     }
 
@@ -407,16 +426,19 @@ public sealed class BrokerNode : IAsyncDisposable
         }
 
         return new NodeStartException(cause is SocketException
-            ? $"cannot listen for Akka systems on {tcp.GetString("hostname")}:{tcp.GetString("port")}: {cause.Message}. Choose another port (--akka-port, akka.remote.dot-netty.tcp.port)."
+            ? $"cannot listen for Akka systems on {tcp.GetString("hostname")}:{tcp.GetString("port")}: {cause.Message}. Choose another "
+                + "port (--akka-port, akka.remote.dot-netty.tcp.port)."
             : $"the actor system cannot be started: {cause.Message}", failed);
     }
 }
 
 /// <summary>A node's state.</summary>
-/// <param name="Status"><c>ok</c>, or <c>degraded</c> when a partition has failed or has no leader, or the node's metadata cannot be written, or producers are refused.</param>
+/// <param name="Status"><c>ok</c>, or <c>degraded</c> when a partition has failed or has no leader, or the node's metadata cannot be
+/// written, or producers are refused.</param>
 /// <param name="Disk">Why producers are rejected for lack of disk space, or null.</param>
 public sealed record NodeHealth(
-    string Status, int NodeId, string ClusterId, string Kafka, int Topics, int Partitions, IReadOnlyList<FencedPartition> Fenced, string? Disk = null)
+    string Status, int NodeId, string ClusterId, string Kafka, int Topics, int Partitions, IReadOnlyList<FencedPartition> Fenced,
+    string? Disk = null)
 {
     /// <summary>The number of partitions that have a replica on this node and no leader.</summary>
     public int LeaderlessPartitions { get; init; }

@@ -2,8 +2,9 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker;
 
-/// <summary>How a <see cref="BrokerNode"/> is started. What is not set here comes from <see cref="Config"/>, then from <see cref="ConfigFile"/>, then from the
-/// defaults (reference.conf), except that an embedded node uses free ports and a temporary data folder.</summary>
+/// <summary>How a <see cref="BrokerNode"/> is started. What is not set here comes from <see cref="Config"/>, then from
+/// <see cref="ConfigFile"/>, then from the defaults (reference.conf), except that an embedded node uses free ports and a temporary data
+/// folder.</summary>
 public sealed record BrokerNodeOptions
 {
     /// <summary>File of settings (HOCON); wins over the defaults.</summary>

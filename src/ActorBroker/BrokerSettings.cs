@@ -87,7 +87,8 @@ public sealed record BrokerSettings(
             Partition: PartitionSettings.Read(at.At("partition")) with { Timing = RaftTiming.Read(at.At("raft")) },
             Groups: GroupSettings.Read(at.At("groups")),
             Transactions: TransactionSettings.Read(at.At("transactions")),
-            RetentionCheckInterval: at.At("storage").Duration("retention-check-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
+            RetentionCheckInterval: at.At("storage")
+                .Duration("retention-check-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
             FlushThreads: at.At("storage").Count("flush-threads", 1, 64),
             Cleaning: CleanerSettings.Read(at.At("storage")),
             OpenFilesMax: ReadOpenFilesMax(at.At("storage")),
@@ -102,7 +103,10 @@ public sealed record BrokerSettings(
         ValidateSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);
         if (settings.Security.Tls is { Authorities: null } && config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
-            throw new SettingsException("broker.security.authorities", "broker.security.authorities is missing, and akka.remote.dot-netty.tcp.enable-ssl is on: any holder of a certificate from a public CA could join as a node.");
+            throw new SettingsException(
+                "broker.security.authorities",
+                "broker.security.authorities is missing, and akka.remote.dot-netty.tcp.enable-ssl is on: any holder of a certificate from "
+                    + "a public CA could join as a node.");
         }
 
         return settings with { Kafka = settings.Kafka with { Described = [.. StaticNodeConfigs.Of(settings)], Groups = settings.Groups } };
@@ -114,19 +118,28 @@ public sealed record BrokerSettings(
         foreach (var listener in listeners)
         {
             var place = listener.Name.Length == 0 ? "broker.kafka" : $"broker.kafka.listeners.{listener.Name}";
-            Require(!listener.IsTls || security.Tls is not null, "broker.security.certificate", $"is missing, and {place}.protocol requires TLS: name the PEM file with the node's certificate.");
+            Require(
+                !listener.IsTls || security.Tls is not null, "broker.security.certificate",
+                $"is missing, and {place}.protocol requires TLS: name the PEM file with the node's certificate.");
             Require(
                 listener.Certificates == ClientCertificates.None || security.Tls?.Authorities is not null,
-                "broker.security.authorities", $"is missing, and {place}.client-certificates requires client certificates: name the PEM file with the CA that issues them.");
+                "broker.security.authorities",
+                $"is missing, and {place}.client-certificates requires client certificates: name the PEM file with the CA that issues "
+                    + "them.");
             Require(
                 !listener.Mechanisms.Contains(SaslMechanisms.Token) || security.Logins.Tokens is not null,
-                "broker.security.oauth.keys", $"is missing, and {place}.mechanisms has {SaslMechanisms.Token}: configure the token issuer.");
+                "broker.security.oauth.keys",
+                $"is missing, and {place}.mechanisms has {SaslMechanisms.Token}: configure the token issuer.");
         }
 
-        Require(!httpUsesTls || security.Tls is not null, "broker.security.certificate", "is missing, and broker.http.tls is on: name the PEM file with the node's certificate.");
+        Require(
+            !httpUsesTls || security.Tls is not null, "broker.security.certificate",
+            "is missing, and broker.http.tls is on: name the PEM file with the node's certificate.");
         Require(
             !security.Access.IsOn || listeners.Any(listener => listener.KnowsUsers),
-            "broker.security.authorization", "is on, and no listener authenticates clients: configure a listener with protocol = sasl_ssl, or client-certificates = required.");
+            "broker.security.authorization",
+            "is on, and no listener authenticates clients: configure a listener with protocol = sasl_ssl, or client-certificates = "
+                + "required.");
 
         static void Require(bool holds, string key, string what)
         {
@@ -153,7 +166,8 @@ public sealed record BrokerSettings(
 
         foreach (var seed in seeds.GetStringList())
         {
-            if (!ActorPath.TryParseAddress(seed, out var address) || address.System != NodeConfig.SystemName || address.Host is null || address.Port is null)
+            if (!ActorPath.TryParseAddress(seed, out var address) || address.System != NodeConfig.SystemName || address.Host is null
+                || address.Port is null)
             {
                 throw new SettingsException(Seeds, $"{Seeds}: {seed} is not an address of a node. Write {example}.");
             }

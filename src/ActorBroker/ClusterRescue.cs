@@ -14,7 +14,8 @@ using ActorBroker.Storage;
 namespace ActorBroker;
 
 /// <summary>Forces a new metadata quorum from one stopped node, after most voters are permanently lost.</summary>
-/// <remarks>Only the operator can know that the other nodes are gone. This writes what the metadata leader would: it removes the lost nodes, and lets partitions without a majority continue with their remaining replicas.</remarks>
+/// <remarks>Only the operator can know that the other nodes are gone. This writes what the metadata leader would: it removes the lost
+/// nodes, and lets partitions without a majority continue with their remaining replicas.</remarks>
 public sealed class ClusterRescue : IDisposable
 {
     /// <summary>Exceeds the number of elections that this node can have missed.</summary>
@@ -32,11 +33,14 @@ public sealed class ClusterRescue : IDisposable
     private readonly NodeImage[] _left;
     private readonly IMetadataEvent[] _events;
 
-    private ClusterRescue(DataFolder data, NodeStorage storage, HardStates states, MetadataStore store, StateEvent last, NodeId self, IReadOnlyCollection<int> lost)
+    private ClusterRescue(
+        DataFolder data, NodeStorage storage, HardStates states, MetadataStore store, StateEvent last, NodeId self,
+        IReadOnlyCollection<int> lost)
     {
         (_data, _storage, _states, _store, _last) = (data, storage, states, store, last);
         var state = Read(store);
-        _self = state.Image.Nodes.GetValueOrDefault(self) ?? throw new NodeStartException($"node {self} has not been part of the cluster yet: its metadata does not name it");
+        _self = state.Image.Nodes.GetValueOrDefault(self)
+            ?? throw new NodeStartException($"node {self} has not been part of the cluster yet: its metadata does not name it");
         _lost = [.. lost.Distinct().Select(node => state.Image.Nodes.GetValueOrDefault(new NodeId(node))
             ?? throw new NodeStartException($"there is no node {node}: node {self} knows nodes {Names(state.Image.Nodes.Values)}"))];
         RequireLostMajority(StateOf(last), lost);    // after checking the IDs, so that a typo is reported as one
@@ -55,13 +59,18 @@ public sealed class ClusterRescue : IDisposable
         _events = [.. events, new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)], [.. _lost.Select(node => node.FolderId)])];
         Plan =
         [
-            $"node {self} knows nodes {Names(state.Image.Nodes.Values)} and {Words.Count(state.Image.Topics.Count, "topic")}; its metadata ends at offset {store.End}",
-            $"the cluster continues from there: changes to topics, settings and members known only to node{(_lost.Length == 1 ? "" : "s")} {Names(_lost)} are lost",
+            $"node {self} knows nodes {Names(state.Image.Nodes.Values)} and {Words.Count(state.Image.Topics.Count, "topic")}; its metadata "
+                + $"ends at offset {store.End}",
+            $"the cluster continues from there: changes to topics, settings and members known only to node{(_lost.Length == 1 ? "" : "s")} "
+                + $"{Names(_lost)} are lost",
             losses.Count > 0 ? $"without them, {UncleanElectionPlan.TextOf(losses)}"
-                : _lost.Any(node => node.IsGivenUp) ? "some of them were removed earlier: those losses were reported then, and are no longer in the metadata; nothing more is lost"
+                : _lost.Any(node => node.IsGivenUp)
+                ? "some of them were removed earlier: those losses were reported then, and are no longer in the metadata; nothing more is "
+                    + "lost"
                 : "every partition has most of its replicas elsewhere: no records are lost",
             .. _left.Length == 0 ? Array.Empty<string>()
-                : [$"node{(_left.Length == 1 ? "" : "s")} {Names(_left)} follow{(_left.Length == 1 ? "s" : "")} when started after this one. If the metadata there ends at a higher offset, run this command there instead"],
+                : [$"node{(_left.Length == 1 ? "" : "s")} {Names(_left)} follow{(_left.Length == 1 ? "s" : "")} when started after this "
+                    + "one. If the metadata there ends at a higher offset, run this command there instead"],
             "the lost nodes can come back only with empty data folders",
         ];
     }
@@ -89,7 +98,8 @@ public sealed class ClusterRescue : IDisposable
         var folder = settings.DataDir.Length == 0 ? null : DataLocation.Find(settings.DataDir, settings.NodeId, isAlone: false).Folder;
         if (folder is null || !files.FolderExists(folder))
         {
-            throw new NodeStartException($"there is no data folder {settings.DataDir}: name the one of the node that is left (--data, broker.data-dir)");
+            throw new NodeStartException(
+                $"there is no data folder {settings.DataDir}: name the one of the node that is left (--data, broker.data-dir)");
         }
 
         var data = Storage.DataFolder.Claim(folder, settings.NodeId, deleteAtEnd: false);
@@ -107,7 +117,8 @@ public sealed class ClusterRescue : IDisposable
 
             if (StateOf(last).StartingOver is not null)
             {
-                throw new NodeStartException("this node was about to resynchronize its metadata, and has no complete copy: recover from another node");
+                throw new NodeStartException(
+                    "this node was about to resynchronize its metadata, and has no complete copy: recover from another node");
             }
 
             store = MetadataStore.Open(storage);
@@ -118,7 +129,9 @@ public sealed class ClusterRescue : IDisposable
             store?.Dispose();
             states?.Dispose();
             data.Dispose();
-            throw failed is LogIOException ? new NodeStartException($"the metadata in {data.Path} cannot be read: {failed.Message}", failed) : failed;
+            throw failed is LogIOException
+                ? new NodeStartException($"the metadata in {data.Path} cannot be read: {failed.Message}", failed)
+                : failed;
         }
     }
 
@@ -130,7 +143,8 @@ public sealed class ClusterRescue : IDisposable
             using var timeout = new CancellationTokenSource(ProbeTimeout);
             try
             {
-                using var response = await new SocketPeerNetwork().ConnectAsync(new PeerEndpoint(node.Host, node.Port), timeout.Token).ConfigureAwait(false);
+                using var response = await new SocketPeerNetwork()
+                    .ConnectAsync(new PeerEndpoint(node.Host, node.Port), timeout.Token).ConfigureAwait(false);
                 return node.Id.Value;
             }
             catch (Exception gone) when (gone is IOException or OperationCanceledException)
@@ -153,7 +167,14 @@ public sealed class ClusterRescue : IDisposable
             var alone = state.ToHardState().Alone(new ReplicaId(_self.Id.Value, state.Incarnation), epoch);
             var next = ReplicaState.Of(state.GroupId, state.Incarnation, alone, state.Boot);
             // Write the membership first: with only the records, this node could win an election among the old voters.
-            _states.Write([_last with { SequenceNr = _last.SequenceNr + 1, IsWhole = true, Manifest = StateSerializer.ManifestOf(next), Payload = StateSerializer.Write(next) }]);
+            _states.Write(
+                [_last with
+                {
+                    SequenceNr = _last.SequenceNr + 1,
+                    IsWhole = true,
+                    Manifest = StateSerializer.ManifestOf(next),
+                    Payload = StateSerializer.Write(next),
+                }]);
             _states.Close();
             _store.Append(_events, new LeaderEpoch(epoch));
             _store.Close();
@@ -161,7 +182,8 @@ public sealed class ClusterRescue : IDisposable
         }
         catch (LogIOException refused)
         {
-            throw new NodeStartException($"the metadata in {_data.Path} cannot be written: {refused.Message}. Fix the disk, and run the command again", refused);
+            throw new NodeStartException(
+                $"the metadata in {_data.Path} cannot be written: {refused.Message}. Fix the disk, and run the command again", refused);
         }
     }
 
@@ -172,7 +194,8 @@ public sealed class ClusterRescue : IDisposable
         _data.Dispose();
     }
 
-    /// <summary>Requires that the majority of voters is lost. Otherwise the rest still form a quorum, and may have newer metadata.</summary>
+    /// <summary>Requires that the majority of voters is lost. Otherwise the rest still form a quorum, and may have newer
+    /// metadata.</summary>
     private static void RequireLostMajority(ReplicaState state, IReadOnlyCollection<int> lost)
     {
         var voters = state.Memberships[^1].Voters;

@@ -5,7 +5,8 @@ using ActorBroker.Sessions.Authorization;
 
 namespace ActorBroker;
 
-/// <summary>The sender of an HTTP request. The node acts for it with an unrestricted internal client, so these permissions are the only check.</summary>
+/// <summary>The sender of an HTTP request. The node acts for it with an unrestricted internal client, so these permissions are the only
+/// check.</summary>
 /// <remarks>Owner: one request; one thread at a time.</remarks>
 /// <param name="clientId">The API's name in the audit log.</param>
 internal sealed class HttpCaller(BrokerNode node, string clientId, ClientPermissions permissions, string address)
@@ -59,7 +60,8 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientPermiss
     }
 
     /// <param name="refusal">Null: it is allowed.</param>
-    public void Audit(string action, string what, string? refusal) => node.Clients.Audit?.Add(User, address, clientId, action, what, refusal);
+    public void Audit(string action, string what, string? refusal) =>
+        node.Clients.Audit?.Add(User, address, clientId, action, what, refusal);
 
     public bool SeesTopic(string topic) => permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, topic);
 
@@ -70,7 +72,8 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientPermiss
     public bool MayWrite(string topic) => permissions.Allows(AccessOperation.Write, ResourceKind.Topic, topic);
 
     /// <summary>Whether the caller may create at least one topic.</summary>
-    public bool MayCreateTopics => permissions.AllowsSome(AccessOperation.Create, ResourceKind.Topic) || Has(RequiredPermission.OnCluster(AccessOperation.Create));
+    public bool MayCreateTopics =>
+        permissions.AllowsSome(AccessOperation.Create, ResourceKind.Topic) || Has(RequiredPermission.OnCluster(AccessOperation.Create));
 
     /// <summary>The operations allowed on a resource, so that the console offers only those.</summary>
     public AccessOperation[] OperationsOn(ResourceKind resource, string name) =>

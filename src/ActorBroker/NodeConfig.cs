@@ -99,7 +99,9 @@ internal static class NodeConfig
         var seeds = PeersFile.Seeds([.. configuredSeeds], [.. knownPeers], node, self);
         var shownHost = Quote(host);
         // Only the first seed may form a cluster, so it waits longer for an existing one. The other nodes retry their join quickly.
-        var timeout = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
+        var timeout = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout")
+            ? "\nakka.cluster.seed-node-timeout = 1s"
+            : "";
         var witness = peers.Count == 0 && Discovery.Read(config) is { NeedsWitness: true } ? "\nakka.cluster.min-nr-of-members = 2" : "";
         var whole = ConfigurationFactory.ParseString(
             $"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\n{NodeGuardianStrategy.Setting}\n"
@@ -133,7 +135,8 @@ internal static class NodeConfig
 
             // The shell strips quotes, so quote any value that is not a list, section, substitution or quoted string.
             var value = setting[(at + 1)..].Trim();
-            yield return Parse(new HoconSource("--set", $"{setting[..at]} = {(value is ['[' or '{' or '"' or '$', ..] ? value : Quote(value))}"));
+            yield return Parse(
+                new HoconSource("--set", $"{setting[..at]} = {(value is ['[' or '{' or '"' or '$', ..] ? value : Quote(value))}"));
         }
 
         foreach (var (name, key, value) in Given(options))
@@ -170,12 +173,16 @@ internal static class NodeConfig
             ("--data", "broker.data-dir", options.DataFolder),
             ("--akka-port", "akka.remote.dot-netty.tcp.port", options.AkkaPort),
         ];
-        var given = values.Where(each => each.Value is not null).Select(each => (each.Name, each.Key, Quote(Convert.ToString(each.Value, CultureInfo.InvariantCulture)!)));
-        return options.Seeds.Count == 0 ? given : given.Append(("--seed", "akka.cluster.seed-nodes", $"[{string.Join(", ", options.Seeds.Select(Quote))}]"));
+        var given = values.Where(each => each.Value is not null)
+            .Select(each => (each.Name, each.Key, Quote(Convert.ToString(each.Value, CultureInfo.InvariantCulture)!)));
+        return options.Seeds.Count == 0
+            ? given
+            : given.Append(("--seed", "akka.cluster.seed-nodes", $"[{string.Join(", ", options.Seeds.Select(Quote))}]"));
     }
 
     private static string Quote(string text) =>
-        '"' + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal) + '"';
+        '"' + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)
+            .Replace("\n", "\\n", StringComparison.Ordinal) + '"';
 
     private static Config Reference()
     {

@@ -15,7 +15,8 @@ namespace ActorBroker;
 /// <summary>Reads a node's metrics from its published state.</summary>
 /// <param name="remote">Supplies the end offsets of partitions on other nodes, if available.</param>
 internal sealed class NodeMetricsSource(
-    NodeServices node, PublishedImage published, PartitionDirectory directory, CommittedOffsetCache positions, (RemoteEnds Ends, IActorRef Actor)? remote) : INodeMetricsSource
+    NodeServices node, PublishedImage published, PartitionDirectory directory, CommittedOffsetCache positions,
+    (RemoteEnds Ends, IActorRef Actor)? remote) : INodeMetricsSource
 {
     private Counted? _counted;
 
@@ -189,7 +190,9 @@ internal sealed class NodeMetricsSource(
             else
             {
                 var partition = image.Topic(route.TopicId)?.Partition(name.Partition);
-                var missing = partition is { Replicas.Length: > 1 } ? partition.Replicas.Count(replica => !image.IsInSync(partition, replica)) : 0;
+                var missing = partition is { Replicas.Length: > 1 }
+                    ? partition.Replicas.Count(replica => !image.IsInSync(partition, replica))
+                    : 0;
                 var inSync = (partition?.Replicas.Length ?? 1) - missing;
                 counts = counts with
                 {

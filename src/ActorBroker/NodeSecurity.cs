@@ -48,7 +48,8 @@ internal sealed class NodeSecurity
     /// <summary>Null: the node has none.</summary>
     public NodeCertificates? Certificates { get; }
 
-    /// <summary>Creates the actor system. With TLS it uses the node's certificate, and accepts only node certificates from the same CA.</summary>
+    /// <summary>Creates the actor system. With TLS it uses the node's certificate, and accepts only node certificates from the same
+    /// CA.</summary>
     public ActorSystem CreateSystem(Config config)
     {
         // Given a setup, Akka reads the program's App.config in any case, and loads a reader of XML for that.
@@ -79,7 +80,9 @@ internal sealed class NodeSecurity
     {
         _image = image;
 #pragma warning disable RS0030 // a secret must not be predictable
-        _mechanisms = new SaslMechanisms(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock)
+        _mechanisms = new SaslMechanisms(
+            _settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes,
+            ReadKeysAsync, clock)
         {
             Warn = Warn,
         };
@@ -126,7 +129,9 @@ internal sealed class NodeSecurity
     {
         foreach (var host in advertised.Distinct().Where(host => Certificates?.Certificate.MatchesHostname(host) == false))
         {
-            _system!.Log.Warning("The advertised host is {0}, and the node's certificate is for other names: clients will reject it (advertised-host, broker.security.certificate)", host);
+            _system!.Log.Warning(
+                "The advertised host is {0}, and the node's certificate is for other names: clients will reject it (advertised-host, "
+                    + "broker.security.certificate)", host);
         }
     }
 
@@ -135,15 +140,18 @@ internal sealed class NodeSecurity
     {
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
         var (akkaHost, authorizes) = (tcp.GetString("hostname"), settings.Security.Access.IsOn);
-        var reached = settings.Kafka.Listeners.Select(listener => listener.Host).Append(akkaHost).Where(host => !HostAddress.IsLocal(host)).Distinct().ToArray();
+        var reached = settings.Kafka.Listeners.Select(listener => listener.Host).Append(akkaHost).Where(host => !HostAddress.IsLocal(host))
+            .Distinct().ToArray();
         if (authorizes && !tcp.GetBoolean("enable-ssl") && reached.Contains(akkaHost))
         {
-            yield return $"Any host that reaches the Akka port of this node at {akkaHost} can join the cluster with full access: set akka.remote.dot-netty.tcp.enable-ssl = on, or block the port with a firewall";
+            yield return $"Any host that reaches the Akka port of this node at {akkaHost} can join the cluster with full access: set "
+                + "akka.remote.dot-netty.tcp.enable-ssl = on, or block the port with a firewall";
         }
 
         if (!authorizes && reached.Length > 0)
         {
-            yield return $"Any client that reaches this node at {string.Join(", ", reached)} may read, write and delete everything: `actorbroker security init` generates a secure configuration (broker.security.authorization)";
+            yield return $"Any client that reaches this node at {string.Join(", ", reached)} may read, write and delete everything: "
+                + "`actorbroker security init` generates a secure configuration (broker.security.authorization)";
         }
         else if (!authorizes && !settings.Security.Access.SuperUsers.IsEmpty)
         {
@@ -154,7 +162,8 @@ internal sealed class NodeSecurity
         {
             yield return authorizes
                 ? $"Passwords for the HTTP port at {settings.HttpHost} are sent unencrypted: set broker.http.tls = on"
-                : $"Any client that reaches the HTTP port at {settings.HttpHost} is served without authentication: set broker.http.host = 127.0.0.1, or broker.security.authorization = on";
+                : $"Any client that reaches the HTTP port at {settings.HttpHost} is served without authentication: set broker.http.host = "
+                    + "127.0.0.1, or broker.security.authorization = on";
         }
     }
 
@@ -171,7 +180,8 @@ internal sealed class NodeSecurity
     {
         if (_warnings.TryPass(out var held, subject: text))
         {
-            _system!.Log.Warning("{0}{1}", string.Concat(text.Select(character => char.IsControl(character) ? '?' : character)), LogRateLimiter.More(held));
+            _system!.Log.Warning(
+                "{0}{1}", string.Concat(text.Select(character => char.IsControl(character) ? '?' : character)), LogRateLimiter.More(held));
         }
     }
 

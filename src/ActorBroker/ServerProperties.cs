@@ -109,5 +109,6 @@ internal static class ServerProperties
     private static string Fallback(string key) => NodeConfig.Defaults.HasPath(key) ? key : "no known equivalent";
 
     private static bool IsPropertyName(string key) =>
-        key.Split('.').All(name => name.Length > 0 && name.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_'));
+        key.Split('.')
+            .All(name => name.Length > 0 && name.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_'));
 }

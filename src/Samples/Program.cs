@@ -29,10 +29,12 @@ try
         "survivor" => Survivor.RunAsync(system, client, end.Token),
         "queue" => WorkQueue.RunAsync(system, client, end.Token),
         "sales" => StreamSample.RunAsync(system, SalesPerMinute.Build(), "sales", SalesPerMinute.Events, end.Token),
-        "visits" => StreamSample.RunAsync(system, VisitorSessions.Build(TimeSpan.FromSeconds(5)), "visits", VisitorSessions.Events, end.Token),
+        "visits" =>
+            StreamSample.RunAsync(system, VisitorSessions.Build(TimeSpan.FromSeconds(5)), "visits", VisitorSessions.Events, end.Token),
         "fraud" => StreamSample.RunAsync(system, FraudAlarm.Build(), "alarms", FraudAlarm.Events, end.Token),
         "search" => StreamSample.RunAsync(system, SearchTable.Build(), "search", SearchTable.Events, end.Token),
-        "totals" => StreamSample.RunAsync(system, CustomerTotals.Build(1, purchase => purchase.Price), "customer-totals-v1", CustomerTotals.Events, end.Token),
+        "totals" => StreamSample.RunAsync(
+            system, CustomerTotals.Build(1, purchase => purchase.Price), "customer-totals-v1", CustomerTotals.Events, end.Token),
         "outbox" when args is [_, _, var database] => OrderOutbox.RunAsync(client, database, Console.Out, end.Token),
         _ => Console.Error.WriteLineAsync(
             "usage: actorbroker-samples telemetry|replay|survivor|queue|sales|visits|fraud|search|totals [host:port]"

@@ -17,7 +17,8 @@ internal static class Replay
             for (var i = 0; i < Count; i++)
             {
                 // The application sets the timestamps, here one minute apart.
-                await producer.SendAsync(new ProducerRecord<string, string>(Topic, $"key-{i % 7}", $"value {i}") { Timestamp = begin.AddMinutes(i) }, end);
+                await producer.SendAsync(
+                    new ProducerRecord<string, string>(Topic, $"key-{i % 7}", $"value {i}") { Timestamp = begin.AddMinutes(i) }, end);
             }
         }
 
@@ -26,8 +27,10 @@ internal static class Replay
         await using var consumer = client.CreateConsumer<string, string>();
         var ends = await consumer.EndOffsetsAsync(partitions, end);
         consumer.Assign(partitions.Select(partition => new TopicPartitionStart(partition, Start.AtTimestamp(begin.AddMinutes(Count / 2)))));
-        var starts = await consumer.OffsetsForTimesAsync(partitions.ToDictionary(partition => partition, _ => begin.AddMinutes(Count / 2)), end);
-        var due = partitions.Sum(partition => starts.TryGetValue(partition, out var found) && found.Offset.Value >= 0 ? ends[partition] - found.Offset : 0);
+        var starts = await consumer.OffsetsForTimesAsync(
+            partitions.ToDictionary(partition => partition, _ => begin.AddMinutes(Count / 2)), end);
+        var due = partitions.Sum(
+            partition => starts.TryGetValue(partition, out var found) && found.Offset.Value >= 0 ? ends[partition] - found.Offset : 0);
         Console.WriteLine($"{due} records since {begin.AddMinutes(Count / 2):O}");
         var read = 0;
         await foreach (var record in consumer.WithCancellation(end))

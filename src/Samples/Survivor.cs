@@ -33,7 +33,8 @@ internal static class Survivor
     }
 }
 
-/// <summary>Processes deliveries. Unacknowledged records are redelivered after a crash of this actor, this process or the broker, so processing must be idempotent. Here, it tracks the last offset of each key.</summary>
+/// <summary>Processes deliveries. Unacknowledged records are redelivered after a crash of this actor, this process or the broker, so
+/// processing must be idempotent. Here, it tracks the last offset of each key.</summary>
 internal sealed class LedgerActor : ReceiveActor
 {
     private const int PrintEvery = 100;

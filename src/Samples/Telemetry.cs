@@ -85,7 +85,8 @@ internal sealed class PublisherActor : ReceiveActor
         for (var i = 0; i < count; i++)
         {
             var happened = new TelemetryEvent(topic, i, i / 10.0);
-            producer.Tell(new Produce<string, TelemetryEvent>(new ProducerRecord<string, TelemetryEvent>(topic, $"host-{i % 10}", happened), i));
+            producer.Tell(
+                new Produce<string, TelemetryEvent>(new ProducerRecord<string, TelemetryEvent>(topic, $"host-{i % 10}", happened), i));
         }
 
         Receive<Produced>(_ =>

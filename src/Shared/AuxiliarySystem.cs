@@ -3,7 +3,8 @@ namespace ActorBroker;
 /// <summary>Settings for an auxiliary actor system that lives as long as one component of a program.</summary>
 internal static class AuxiliarySystem
 {
-    /// <summary>HOCON: no dedicated threads for Akka's internal actors, tolerance for a slow logger start, and no process shutdown hooks.</summary>
+    /// <summary>HOCON: no dedicated threads for Akka's internal actors, tolerance for a slow logger start, and no process shutdown
+    /// hooks.</summary>
     public const string Settings = """
         akka {
           log-dead-letters = off

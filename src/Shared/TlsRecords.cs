@@ -8,7 +8,8 @@ internal static class TlsRecords
 
     /// <param name="record">A scratch buffer of at least <see cref="BytesMax"/>, reusable once the call completes.</param>
     /// <param name="write">Writes one non-empty chunk.</param>
-    public static async ValueTask WriteAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments, byte[] record, Func<ReadOnlyMemory<byte>, ValueTask> write)
+    public static async ValueTask WriteAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> segments, byte[] record, Func<ReadOnlyMemory<byte>, ValueTask> write)
     {
         var filled = 0;
         for (var i = 0; i < segments.Count; i++)

@@ -17,6 +17,7 @@ internal static class TraceParent
     public static bool TryReadSampled(ReadOnlySpan<byte> value, out ActivityContext context)
     {
         context = default;
-        return value.Length >= Bytes && "13579bdf"u8.Contains(value[Bytes - 1]) && ActivityContext.TryParse(Encoding.ASCII.GetString(value[..Bytes]), null, isRemote: true, out context);
+        return value.Length >= Bytes && "13579bdf"u8.Contains(value[Bytes - 1])
+            && ActivityContext.TryParse(Encoding.ASCII.GetString(value[..Bytes]), null, isRemote: true, out context);
     }
 }

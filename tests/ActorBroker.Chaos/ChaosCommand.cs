@@ -26,7 +26,9 @@ internal static class ChaosCommand
         using var disk = TryMount();
         try
         {
-            await NodeCluster.RunAsync(ChaosPlan.Nodes, output, cluster => new ChaosRun(cluster, disk, plan, output).RunAsync(end), Config, hasSteppedClocks: true);
+            await NodeCluster.RunAsync(
+                ChaosPlan.Nodes, output, cluster => new ChaosRun(cluster, disk, plan, output).RunAsync(end), Config,
+                hasSteppedClocks: true);
             output.WriteLine($"{plan}: every promise kept.");
             return 0;
         }
@@ -34,7 +36,9 @@ internal static class ChaosCommand
         {
             return 130;
         }
-        catch (Exception broken) when (broken is Xunit.Sdk.XunitException or MultiNode.Conducting.MultiNodeException or AggregateException or TimeoutException or Client.BrokerException)
+        catch (Exception broken)
+            when (broken is Xunit.Sdk.XunitException or MultiNode.Conducting.MultiNodeException or AggregateException or TimeoutException
+                or Client.BrokerException)
         {
             await Console.Error.WriteLineAsync($"BROKEN: {broken}\nagain: fire {plan}");
             return 1;
@@ -62,6 +66,7 @@ internal static class ChaosCommand
 
         public void WriteLine(string message) => Console.WriteLine($"{_clock.GetUtcNow():HH:mm:ss} {message}");
 
-        public void WriteLine(string format, params object[] args) => WriteLine(string.Format(System.Globalization.CultureInfo.InvariantCulture, format, args));
+        public void WriteLine(string format, params object[] args) =>
+            WriteLine(string.Format(System.Globalization.CultureInfo.InvariantCulture, format, args));
     }
 }

@@ -14,7 +14,8 @@ using NodeCluster = ActorBroker.MultiNode.Cluster;
 
 namespace ActorBroker.Chaos;
 
-/// <summary>Injects one fault after another into five nodes under load from many clients. Then verifies every history, and compares the nodes' resource usage with the start.</summary>
+/// <summary>Injects one fault after another into five nodes under load from many clients. Then verifies every history, and compares the
+/// nodes' resource usage with the start.</summary>
 /// <param name="disk">The disk of the second-to-last node, or null if it cannot be mounted.</param>
 internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, ChaosPlan plan, ITestOutputHelper output)
 {
@@ -127,7 +128,8 @@ internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, ChaosPlan p
         }
     }
 
-    /// <summary>Creates workloads for the installed clients, except kafkajs and kcat. When a partition has no leader for a while, the kafkajs consumer silently restarts and kcat exits.</summary>
+    /// <summary>Creates workloads for the installed clients, except kafkajs and kcat. When a partition has no leader for a while, the
+    /// kafkajs consumer silently restarts and kcat exits.</summary>
     private async Task<IReadOnlyList<RoundsLoad>> RoundsAsync(string brokers)
     {
         var here = new List<ClientDriver>();
@@ -194,7 +196,8 @@ internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, ChaosPlan p
         var wait = orders.LongestWait(from, Stopwatch.GetTimestamp());
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{fault.What}, {fault.Time.TotalSeconds:0} s; all in sync {Stopwatch.GetElapsedTime(over).TotalSeconds:0.0} s later; nobody waited longer than {wait.TotalSeconds:0.0} s for an acknowledgement"));
+            $"{fault.What}, {fault.Time.TotalSeconds:0} s; all in sync {Stopwatch.GetElapsedTime(over).TotalSeconds:0.0} s later; nobody "
+                + $"waited longer than {wait.TotalSeconds:0.0} s for an acknowledgement"));
     }
 
     /// <summary>Which replicas are missing, as each node sees it.</summary>
@@ -203,9 +206,13 @@ internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, ChaosPlan p
         foreach (var node in cluster.Nodes)
         {
             using var admin = node.Admin();
-            var missing = (await admin.ListTopicsAsync()).SelectMany(topic => topic.Partitions, (topic, partition) => (topic.Name, partition))
+            var missing = (await admin.ListTopicsAsync())
+                .SelectMany(topic => topic.Partitions, (topic, partition) => (topic.Name, partition))
                 .Where(each => each.partition.InSync.Length < each.partition.Replicas.Length)
-                .Select(each => $"{each.Name}-{each.partition.Number} led by {each.partition.Leader}: {string.Join(',', each.partition.InSync)} of {string.Join(',', each.partition.Replicas)}");
+                .Select(
+                    each =>
+                        $"{each.Name}-{each.partition.Number} led by {each.partition.Leader}: {string.Join(',', each.partition.InSync)} of "
+                            + $"{string.Join(',', each.partition.Replicas)}");
             output.WriteLine($"{node.Role} sees {string.Join("; ", missing)}");
         }
     }
@@ -214,7 +221,8 @@ internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, ChaosPlan p
     {
         using var admin = node.Admin();
         var topics = await admin.DescribeTopicsAsync([.. Topics.Select(topic => topic.Name)]);
-        return topics.SelectMany(topic => topic.Partitions).All(partition => partition.Leader != NodeId.None && partition.InSync.Length == partition.Replicas.Length);
+        return topics.SelectMany(topic => topic.Partitions)
+            .All(partition => partition.Leader != NodeId.None && partition.InSync.Length == partition.Replicas.Length);
     }
 
     private async Task CreateTopicsAsync(CancellationToken end)
@@ -244,7 +252,8 @@ internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, ChaosPlan p
     private static async Task EndAsync(Task[] working)
     {
         var all = Task.WhenAll(working);
-        await all.ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).WaitAsync(EndedWithin);
+        await all.ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)
+            .WaitAsync(EndedWithin);
         if (all.Exception is { } failures)
         {
             throw failures;

@@ -4,7 +4,8 @@ using ActorBroker.MultiNode.Conducting;
 
 namespace ActorBroker.Chaos;
 
-/// <summary>Cleans up this process's temporary files and child processes, because an interrupted or failed run leaves clients running.</summary>
+/// <summary>Cleans up this process's temporary files and child processes, because an interrupted or failed run leaves clients
+/// running.</summary>
 internal sealed class Leftovers : IDisposable
 {
     private readonly GuardedFolder _folder = new();

@@ -8,7 +8,8 @@ using NodeCluster = ActorBroker.MultiNode.Cluster;
 
 namespace ActorBroker.Chaos;
 
-/// <summary>Configures TLS between the nodes, ACLs, an audit log, and an authenticated TLS listener for the workloads. The first listener stays unsecured, for the harness and for external client programs.</summary>
+/// <summary>Configures TLS between the nodes, ACLs, an audit log, and an authenticated TLS listener for the workloads. The first listener
+/// stays unsecured, for the harness and for external client programs.</summary>
 internal sealed class SecuredCluster : IDisposable
 {
     /// <summary>A user whose ACLs allow all operations on topics, groups and transactions, and none on the cluster.</summary>
@@ -72,7 +73,8 @@ internal sealed class SecuredCluster : IDisposable
         using var admin = _cluster[1].Admin();
         await admin.SetPasswordAsync(Application, Password, ct: end);
         await admin.SetPasswordAsync(Administrator, Password, ct: end);
-        await admin.AddAccessAsync([.. kinds.Select(kind => new AccessRule(kind, "*", false, $"User:{Application}", "*", AccessOperation.All, true))], ct: end);
+        await admin.AddAccessAsync(
+            [.. kinds.Select(kind => new AccessRule(kind, "*", false, $"User:{Application}", "*", AccessOperation.All, true))], ct: end);
         await _cluster.AwaitAllAsync(KnowsRulesAsync, "the rules are there");
 
         async Task<bool> KnowsRulesAsync(ClusterNode node)
@@ -86,5 +88,7 @@ internal sealed class SecuredCluster : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private string AuthenticationOf(string user) => $$"""actorbroker.client.security { protocol = sasl_ssl, authorities = "{{Authority}}", user = {{user}}, password = {{Password}} }""";
+    private string AuthenticationOf(string user) =>
+        $$"""actorbroker.client.security { protocol = sasl_ssl, authorities = "{{Authority}}", user = {{user}}, password = """
+            + $$"""{{Password}} }""";
 }

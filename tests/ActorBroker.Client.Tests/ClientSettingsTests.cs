@@ -42,7 +42,8 @@ public sealed class ClientSettingsTests
     [Fact]
     public void The_extension_can_be_named_in_the_configuration()
     {
-        using var system = System($"contact-points = [\"a:9092\"] }}\nakka.extensions = [\"{typeof(BrokerClientProvider).AssemblyQualifiedName}\"]\nx {{");
+        using var system = System(
+            $"contact-points = [\"a:9092\"] }}\nakka.extensions = [\"{typeof(BrokerClientProvider).AssemblyQualifiedName}\"]\nx {{");
 
         Assert.True(system.HasExtension<BrokerClient>());
     }
@@ -56,13 +57,16 @@ public sealed class ClientSettingsTests
     [InlineData("contact-points = \"a:9092\"", "contact-points = a:9092 is not a list")]
     [InlineData("contact-points = [\"a:9092\"], client-id = [shop]", "is not a text")]
     [InlineData("contact-points = [\"a:9092\"], security { protocol = ssl, authorities = nowhere.crt }", "nowhere.crt")]
-    [InlineData("contact-points = [\"a:9092\"], security { protocol = ssl, certificate = nowhere.crt, certificate-key = nowhere.key }", "nowhere.crt")]
+    [InlineData(
+        "contact-points = [\"a:9092\"], security { protocol = ssl, certificate = nowhere.crt, certificate-key = nowhere.key }",
+        "nowhere.crt")]
     [InlineData("contact-points = [\"b:0\"]", "\"b:0\" is not a broker address")]
     [InlineData("contact-points = [\"b:90920\"]", "\"b:90920\" is not a broker address")]
     [InlineData("contact-points = [\"\"]", "\"\" is not a broker address")]
     [InlineData("contact-points = [\"a:9092\"], request-timeout = soon", "actorbroker.client.request-timeout = soon")]
     [InlineData("contact-points = [\"a:9092\"], connect-timeout = 0s", "actorbroker.client.connect-timeout = 0s is below the limit")]
-    [InlineData("contact-points = [\"a:9092\"], metadata-backoff-min = 2s", "actorbroker.client.metadata-backoff-max = 1s is below the limit")]
+    [InlineData(
+        "contact-points = [\"a:9092\"], metadata-backoff-min = 2s", "actorbroker.client.metadata-backoff-max = 1s is below the limit")]
     public void A_setting_that_cannot_be_used_is_named_with_its_value(string settings, string message)
     {
         using var system = System(settings);
@@ -77,7 +81,9 @@ public sealed class ClientSettingsTests
     public void Security_from_code_is_validated_like_security_from_configuration()
     {
         var setup = new ClientSetup { Security = new() { Mechanism = "SCRAM", User = "shop" } };
-        using var system = ActorSystem.Create("app", BootstrapSetup.Create().WithConfig("""akka.loglevel = OFF, actorbroker.client.contact-points = ["a:9092"]""").And(setup));
+        using var system = ActorSystem.Create(
+            "app",
+            BootstrapSetup.Create().WithConfig("""akka.loglevel = OFF, actorbroker.client.contact-points = ["a:9092"]""").And(setup));
 
         var error = Assert.Throws<SettingsException>(() => BrokerClient.Get(system));
 

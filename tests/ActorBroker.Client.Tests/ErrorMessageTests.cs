@@ -21,7 +21,8 @@ public sealed class ErrorMessageTests
 
         var reading = Assert.Throws<ArgumentException>(() => consumer.Subscribe("t", name));
         var processing = await Assert.ThrowsAsync<ArgumentException>(() => RecordStore.Outcome(
-            store.Client.ProcessAsync<string, string>(new() { Topics = [name], Consumer = new() { GroupId = "g" } }, (_, _) => Task.CompletedTask)));
+            store.Client.ProcessAsync<string, string>(
+                new() { Topics = [name], Consumer = new() { GroupId = "g" } }, (_, _) => Task.CompletedTask)));
 
         Assert.StartsWith($"'{name}' is not a valid topic name", reading.Message, StringComparison.Ordinal);
         Assert.Equal(reading.Message, processing.Message);

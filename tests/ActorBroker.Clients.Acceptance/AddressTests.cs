@@ -10,7 +10,8 @@ namespace ActorBroker.Clients.Acceptance;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class AddressTests
 {
-    /// <summary>As in a container: the node listens on all addresses, clients outside come through a mapped port, those inside directly.</summary>
+    /// <summary>As in a container: the node listens on all addresses, clients outside come through a mapped port, those inside
+    /// directly.</summary>
     [SkippableTheory]
     [InlineData("kcat")]
     [InlineData("kafka-python")]
@@ -27,9 +28,11 @@ public sealed class AddressTests
         mappedPort.PassTo(node.Port, whenLost: () => Task.CompletedTask);
         var inside = node.Output.Split("inside=")[1].Split(' ')[0];
         await node.CreateTopicAsync("t", 2);
-        KafkaRecord[] sent = [.. Enumerable.Range(0, 100).Select(i => KafkaRecord.ToSend("t", i % 2, null, Encoding.ASCII.GetBytes($"record {i}")))];
+        KafkaRecord[] sent =
+            [.. Enumerable.Range(0, 100).Select(i => KafkaRecord.ToSend("t", i % 2, null, Encoding.ASCII.GetBytes($"record {i}")))];
 
-        await client.ProduceAsync($"127.0.0.1:{mappedPort.Port.ToString(CultureInfo.InvariantCulture)}", sent[..50], new ProduceOptions(), new AckLog());
+        await client.ProduceAsync(
+            $"127.0.0.1:{mappedPort.Port.ToString(CultureInfo.InvariantCulture)}", sent[..50], new ProduceOptions(), new AckLog());
         await client.ProduceAsync(inside, sent[50..], new ProduceOptions(), new AckLog());
 
         RoundTrip.IsComplete(sent, await client.ConsumeAsync($"localhost:{mappedPort.Port.ToString(CultureInfo.InvariantCulture)}", ["t"]));

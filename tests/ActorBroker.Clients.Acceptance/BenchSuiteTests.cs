@@ -15,13 +15,15 @@ public sealed class BenchSuiteTests
         await ClientPrograms.Kcat.RequireAsync();
         await using var mock = await MockCluster.StartAsync();
 
-        var (exitCode, output) = await RunAsync("bench", "suite", "--peer", $"mock={mock.Broker}", "--runs", "1", "--scale", "0.001", "--duration", "1", "--json");
+        var (exitCode, output) = await RunAsync(
+            "bench", "suite", "--peer", $"mock={mock.Broker}", "--runs", "1", "--scale", "0.001", "--duration", "1", "--json");
 
         Assert.True(exitCode == 0, output);
         Assert.Contains("serves no CreateTopics: topic ", output, StringComparison.Ordinal);
         Assert.Contains("serves no DeleteTopics: topic ", output, StringComparison.Ordinal);
         var medians = output.Split('\n').Where(line => line.StartsWith('{')).Select(line => JsonDocument.Parse(line).RootElement)
-            .Where(line => line.TryGetProperty("median", out _)).ToDictionary(line => line.GetProperty("load").GetString()!, line => line.GetProperty("median"));
+            .Where(line => line.TryGetProperty("median", out _))
+            .ToDictionary(line => line.GetProperty("load").GetString()!, line => line.GetProperty("median"));
         Assert.Equal(
             [
                 "batches-16k", "end-to-end", "fetch", "idle-connections", "large-batches", "many-batches", "many-clients", "one-in-flight",

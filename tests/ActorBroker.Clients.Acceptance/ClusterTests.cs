@@ -14,7 +14,8 @@ public sealed class ClusterTests
     private const int RecordsPerSecond = 1_500;
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
-    /// <summary>Records of idempotent producers are stored once and in order. For the other producers, every acknowledged record is stored.</summary>
+    /// <summary>Records of idempotent producers are stored once and in order. For the other producers, every acknowledged record is
+    /// stored.</summary>
     [Fact]
     public async Task Producers_notice_nothing_of_a_rolling_restart()
     {
@@ -22,7 +23,8 @@ public sealed class ClusterTests
         await using var cluster = await ThreeNodes.StartAsync();
         var lastStop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var loads = new List<(ClientDriver Client, bool IsIdempotent, List<KafkaRecord> Sent, AckLog Acks, Task Producing)>();
-        foreach (var (name, codec, isIdempotent) in ((string, string, bool)[])[("native", "zstd", true), ("confluent-kafka", "zstd", true), ("kafka-java", "none", true), ("kafka-python", "lz4", false)])
+        foreach (var (name, codec, isIdempotent) in ((string, string, bool)[])[("native", "zstd", true), ("confluent-kafka", "zstd", true),
+            ("kafka-java", "none", true), ("kafka-python", "lz4", false)])
         {
             if (present.SingleOrDefault(one => one.Name == name) is { } client)
             {
@@ -58,7 +60,8 @@ public sealed class ClusterTests
     public async Task Groups_resume_at_their_committed_offsets_after_each_node_has_left_in_turn()
     {
         var clients = await ClientDrivers.PresentAsync();
-        // kafkajs commits to its former coordinator until it rejoins, and gives up before that. So partitions are reassigned only when their nodes leave.
+        // kafkajs commits to its former coordinator until it rejoins, and gives up before that. So partitions are reassigned only when
+        // their nodes leave.
         await using var cluster = await ThreeNodes.StartAsync(balanceDelay: "1h");
         await cluster[0].CreateTopicAsync("shared", Partitions);
         var sent = Records("shared")[..300];
@@ -69,7 +72,8 @@ public sealed class ClusterTests
         {
             foreach (var client in clients)
             {
-                received[client].AddRange(await client.ConsumeInGroupAsync(cluster.Brokers, $"travelling-{client.Name}", "shared", sent.Count / 3));
+                received[client].AddRange(
+                    await client.ConsumeInGroupAsync(cluster.Brokers, $"travelling-{client.Name}", "shared", sent.Count / 3));
             }
 
             Assert.Equal(0, await node.StopAsync());
@@ -80,5 +84,6 @@ public sealed class ClusterTests
     }
 
     private static List<KafkaRecord> Records(string topic) =>
-        [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend(topic, i % Partitions, Encoding.UTF8.GetBytes($"key {i}"), Encoding.UTF8.GetBytes($"value {i}")))];
+        [.. Enumerable.Range(0, Count).Select(
+            i => KafkaRecord.ToSend(topic, i % Partitions, Encoding.UTF8.GetBytes($"key {i}"), Encoding.UTF8.GetBytes($"value {i}")))];
 }

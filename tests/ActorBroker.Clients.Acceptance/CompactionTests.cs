@@ -30,7 +30,8 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
         Assert.True(CompactedTopic.IsCompacted(received));
     }
 
-    /// <summary>kafka-python 2.0 does not know this error code. Only clients that use newer API versions get the broker's error message.</summary>
+    /// <summary>kafka-python 2.0 does not know this error code. Only clients that use newer API versions get the broker's error
+    /// message.</summary>
     [SkippableTheory]
     [InlineData("kafka-python", "UnknownError")]
     [InlineData("confluent-kafka", "INVALID_RECORD")]
@@ -45,7 +46,8 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
         await node.CreateTopicAsync(topic, 1, Compacted);
         KafkaRecord[] keyless = [KafkaRecord.ToSend(topic, 0, null, [1])], good = [KafkaRecord.ToSend(topic, 0, [1], [1])];
 
-        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => client.ProduceAsync(node.Broker, keyless, new ProduceOptions(), new AckLog()));
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(
+            () => client.ProduceAsync(node.Broker, keyless, new ProduceOptions(), new AckLog()));
         await client.ProduceAsync(node.Broker, good, new ProduceOptions(), new AckLog());
 
         Assert.Contains(why, refusal.Message, StringComparison.Ordinal);
@@ -79,7 +81,8 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
 
         /// <summary>Whether each key occurs once, except the key in the active segment.</summary>
         internal static bool IsCompacted(IReadOnlyList<KafkaRecord> records) =>
-            records.Count > 0 && records.GroupBy(KeyOf).All(key => key.Count() == 1 || key.Key.StartsWith(LastKey, StringComparison.Ordinal));
+            records.Count > 0
+                && records.GroupBy(KeyOf).All(key => key.Count() == 1 || key.Key.StartsWith(LastKey, StringComparison.Ordinal));
 
         public Task InitializeAsync() => Task.CompletedTask;
 
@@ -109,7 +112,8 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
             for (var round = 0; ; round++)
             {
                 Assert.True(round < 200, "the topic is not compacted");
-                KafkaRecord[] last = [.. Enumerable.Range(0, Partitions).Select(partition => Record(partition, $"{LastKey} {partition}", $"{round}"))];
+                KafkaRecord[] last =
+                    [.. Enumerable.Range(0, Partitions).Select(partition => Record(partition, $"{LastKey} {partition}", $"{round}"))];
                 await ClientDrivers.Native.ProduceAsync(node.Broker, last, new ProduceOptions(), new AckLog());
                 sent.AddRange(last);
                 if (IsCompacted(await ClientDrivers.ConfluentNet.ConsumeAsync(node.Broker, [Name]))) return LastValues(sent);
@@ -119,7 +123,8 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
             static IEnumerable<KafkaRecord> VersionsOf(string writer) =>
                 from version in Enumerable.Range(1, Versions)
                 from key in Enumerable.Range(0, Keys)
-                select Record(key % Partitions, $"{writer} {key}", version == Versions && key % 4 == 0 ? null : $"{version}".PadRight(300, '.'));
+                select Record(
+                    key % Partitions, $"{writer} {key}", version == Versions && key % 4 == 0 ? null : $"{version}".PadRight(300, '.'));
         }
     }
 }

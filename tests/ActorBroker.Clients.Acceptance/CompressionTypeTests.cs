@@ -19,8 +19,11 @@ public sealed class CompressionTypeTests(NodeFixture fixture) : IClassFixture<No
         {
             var topic = $"packed-{name}-{codec}";
             await node.CreateTopicAsync(topic, 1, $"compression.type={(codec == "none" ? "uncompressed" : codec)}");
-            KafkaRecord[] sent = [.. Enumerable.Range(0, 500).Select(i => KafkaRecord.ToSend(topic, 0, null, Encoding.UTF8.GetBytes($"{i} {new string('x', i * 5)}")))];
-            await ClientDrivers.ConfluentNet.ProduceAsync(node.Broker, sent, new ProduceOptions(codec == "gzip" ? "lz4" : "gzip"), new AckLog());
+            KafkaRecord[] sent =
+                [.. Enumerable.Range(0, 500)
+                    .Select(i => KafkaRecord.ToSend(topic, 0, null, Encoding.UTF8.GetBytes($"{i} {new string('x', i * 5)}")))];
+            await ClientDrivers.ConfluentNet.ProduceAsync(
+                node.Broker, sent, new ProduceOptions(codec == "gzip" ? "lz4" : "gzip"), new AckLog());
 
             RoundTrip.IsComplete(sent, await consumer.ConsumeAsync(node.Broker, [topic]));
         }

@@ -26,7 +26,8 @@ public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeF
         KafkaRecord[] sent = [.. Enumerable.Range(0, 5).Select(i => KafkaRecord.ToSend("net-topic", 1, null, [(byte)i]))];
         await ClientDrivers.ConfluentNet.ProduceAsync(node.Broker, sent, new ProduceOptions(), new AckLog());
         await admin.DeleteRecordsAsync([new TopicPartitionOffset("net-topic", 1, 4)]);
-        var offsets = await admin.ListOffsetsAsync([new TopicPartitionOffsetSpec { TopicPartition = new("net-topic", 1), OffsetSpec = OffsetSpec.Earliest() }]);
+        var offsets = await admin.ListOffsetsAsync(
+            [new TopicPartitionOffsetSpec { TopicPartition = new("net-topic", 1), OffsetSpec = OffsetSpec.Earliest() }]);
         Assert.Equal(4, offsets.ResultInfos.Single().TopicPartitionOffsetError.Offset.Value);
 
         await admin.DeleteTopicsAsync(["net-topic"]);
@@ -45,10 +46,13 @@ public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal((ConfigSource.DynamicTopicConfig, "1000"), await DescribeAsync("retention.ms"));
         Assert.Equal((ConfigSource.DynamicTopicConfig, "1:1"), await DescribeAsync(Throttled));
         var synonyms = (await admin.DescribeConfigsAsync([Topic()])).Single().Entries["retention.ms"].Synonyms;
-        Assert.Equal([("retention.ms", "1000", ConfigSource.DynamicTopicConfig), ("log.retention.ms", "604800000", ConfigSource.DefaultConfig)], synonyms.Select(each => (each.Name, each.Value, each.Source)));
+        Assert.Equal(
+            [("retention.ms", "1000", ConfigSource.DynamicTopicConfig), ("log.retention.ms", "604800000", ConfigSource.DefaultConfig)],
+            synonyms.Select(each => (each.Name, each.Value, each.Source)));
         for (var round = 0; round < 2; round++) await AlterAsync(Throttled, null, AlterConfigOpType.Delete);
         Assert.Equal((ConfigSource.DefaultConfig, ""), await DescribeAsync(Throttled));
-        var refusal = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => AlterAsync("retention.ms", "1", AlterConfigOpType.Append));
+        var refusal = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(
+            () => AlterAsync("retention.ms", "1", AlterConfigOpType.Append));
         Assert.Contains("retention.ms is not a list", refusal.Results.Single().Error.Reason, StringComparison.Ordinal);
 
         Task AlterAsync(string name, string? value, AlterConfigOpType operation) => admin.IncrementalAlterConfigsAsync(new()
@@ -73,10 +77,26 @@ public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeF
         var one = new ConfigResource { Type = ResourceType.Broker, Name = "1" };
         var entries = (await admin.DescribeConfigsAsync([one])).Single().Entries;
         Assert.Equal(("1048588", ConfigSource.DefaultConfig), (entries["message.max.bytes"].Value, entries["message.max.bytes"].Source));
-        await admin.IncrementalAlterConfigsAsync(new() { [one] = [new ConfigEntry { Name = "leader.replication.throttled.rate", Value = "1000", IncrementalOperation = AlterConfigOpType.Set }] });
-        Assert.Equal(ConfigSource.DynamicBrokerConfig, (await admin.DescribeConfigsAsync([one])).Single().Entries["leader.replication.throttled.rate"].Source);
+        await admin.IncrementalAlterConfigsAsync(
+            new()
+            {
+                [one] =
+                    [new ConfigEntry
+                    {
+                        Name = "leader.replication.throttled.rate",
+                        Value = "1000",
+                        IncrementalOperation = AlterConfigOpType.Set,
+                    }],
+            });
+        Assert.Equal(
+            ConfigSource.DynamicBrokerConfig,
+            (await admin.DescribeConfigsAsync([one])).Single().Entries["leader.replication.throttled.rate"].Source);
         var refusal = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() =>
-            admin.IncrementalAlterConfigsAsync(new() { [one] = [new ConfigEntry { Name = "log.retention.ms", Value = "1", IncrementalOperation = AlterConfigOpType.Set }] }));
+            admin.IncrementalAlterConfigsAsync(
+                new()
+                {
+                    [one] = [new ConfigEntry { Name = "log.retention.ms", Value = "1", IncrementalOperation = AlterConfigOpType.Set }],
+                }));
         Assert.Contains("log.retention.ms is cluster-wide", refusal.Results.Single().Error.Reason, StringComparison.Ordinal);
     }
 
@@ -93,14 +113,16 @@ public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeF
         var described = (await admin.DescribeConsumerGroupsAsync(["net-members"])).ConsumerGroupDescriptions.Single();
         Assert.Equal(ConsumerGroupState.Empty, described.State);
         Assert.Equal(2, await OffsetAsync());
-        await admin.AlterConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitionOffsets("net-members", [new TopicPartitionOffset("net-group", 0, 1)])]);
+        await admin.AlterConsumerGroupOffsetsAsync(
+            [new ConsumerGroupTopicPartitionOffsets("net-members", [new TopicPartitionOffset("net-group", 0, 1)])]);
         Assert.Equal(1, await OffsetAsync());
         await admin.DeleteGroupsAsync(["net-members"]);
         Assert.DoesNotContain("net-members", (await admin.ListConsumerGroupsAsync()).Valid.Select(group => group.GroupId));
 
         async Task<long> OffsetAsync()
         {
-            var listed = await admin.ListConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitions("net-members", [new TopicPartition("net-group", 0)])]);
+            var listed = await admin.ListConsumerGroupOffsetsAsync(
+                [new ConsumerGroupTopicPartitions("net-members", [new TopicPartition("net-group", 0)])]);
             return listed.Single().Partitions.Single().Offset.Value;
         }
     }
@@ -113,11 +135,13 @@ public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeF
 
         Assert.Equal(1, (await admin.DescribeClusterAsync()).Nodes.Single().Id);
         Assert.Empty((await admin.ElectLeadersAsync(ElectionType.Preferred, null)).TopicPartitions);
-        var named = await Assert.ThrowsAsync<ElectLeadersException>(() => admin.ElectLeadersAsync(ElectionType.Preferred, [new TopicPartition("net-elect", 0)]));
+        var named = await Assert.ThrowsAsync<ElectLeadersException>(
+            () => admin.ElectLeadersAsync(ElectionType.Preferred, [new TopicPartition("net-elect", 0)]));
         Assert.Equal(ErrorCode.ElectionNotNeeded, named.Results.TopicPartitions.Single().Error.Code);
     }
 
-    private static IAdminClient Admin(NodeProcess node) => new AdminClientBuilder(new AdminClientConfig { BootstrapServers = node.Broker }).Build();
+    private static IAdminClient Admin(NodeProcess node) =>
+        new AdminClientBuilder(new AdminClientConfig { BootstrapServers = node.Broker }).Build();
 
     private async Task<NodeProcess> NodeAsync()
     {

@@ -101,7 +101,8 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
         }).Build();
         consumer.Subscribe("next-input");
         var read = consumer.Consume(TimeLimit);
-        using var producer = new ProducerBuilder<Null, Null>(new ProducerConfig { BootstrapServers = node.Broker, TransactionalId = "next-tx" }).Build();
+        using var producer = new ProducerBuilder<Null, Null>(
+            new ProducerConfig { BootstrapServers = node.Broker, TransactionalId = "next-tx" }).Build();
         producer.InitTransactions(TimeLimit);
 
         producer.BeginTransaction();
@@ -148,7 +149,8 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
 
     private static async Task<List<KafkaRecord>> ProduceAsync(NodeProcess node, string topic, byte round)
     {
-        List<KafkaRecord> records = [.. Enumerable.Range(0, 60).Select(i => KafkaRecord.ToSend(topic, i % Partitions, null, [round, (byte)i]))];
+        List<KafkaRecord> records =
+            [.. Enumerable.Range(0, 60).Select(i => KafkaRecord.ToSend(topic, i % Partitions, null, [round, (byte)i]))];
         await ClientDrivers.ConfluentNet.ProduceAsync(node.Broker, records, new ProduceOptions(), new AckLog());
         return records;
     }
@@ -158,7 +160,9 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
         RoundTrip.IsComplete(sent, [.. members.SelectMany(member => member.Records).OrderBy(record => record.Offset)]);
 
     private static Task<string> AssignedAsync(int each, params ConfluentMember[] members) =>
-        Eventually.GetAsync(() => string.Join(' ', members.Select(member => member.Assigned)), assigned => assigned.Split(' ').All(count => count == $"{each}"));
+        Eventually.GetAsync(
+            () => string.Join(' ', members.Select(member => member.Assigned)),
+            assigned => assigned.Split(' ').All(count => count == $"{each}"));
 
     private static Task<int> ReadAsync(int records, params ConfluentMember[] members) =>
         Eventually.GetAsync(() => members.Sum(member => member.Records.Count), read => read >= records);

@@ -11,7 +11,8 @@ public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Count = 12;
 
-    /// <param name="countsOn">Whether the client adds a record's index in its batch to −1, as librdkafka does, so that all but the first appear to have an offset. kafkajs reports only the batch's offset, and its script does the same addition.</param>
+    /// <param name="countsOn">Whether the client adds a record's index in its batch to −1, as librdkafka does, so that all but the first
+    /// appear to have an offset. kafkajs reports only the batch's offset, and its script does the same addition.</param>
     [SkippableTheory]
     [InlineData("kcat", true, false)]
     [InlineData("kafka-python", false, false)]
@@ -28,7 +29,8 @@ public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.CreateTopicAsync(topic, 2);
 
         // All records of partition 0 are delayed, and the second half of the other partition.
-        KafkaRecord[] sent = [.. Enumerable.Range(0, 2 * Count).Select(i => KafkaRecord.ToSend(topic, i / Count, null, Encoding.UTF8.GetBytes($"{i:00}"), -1,
+        KafkaRecord[] sent =
+            [.. Enumerable.Range(0, 2 * Count).Select(i => KafkaRecord.ToSend(topic, i / Count, null, Encoding.UTF8.GetBytes($"{i:00}"), -1,
             i is >= Count and < Count * 3 / 2 ? [] : [new("deliver-after", "50ms"u8.ToArray())]))];
         var ackLog = new AckLog();
         await client.ProduceAsync(node.Broker, sent, new ProduceOptions(Codec: "gzip", IsIdempotent: isIdempotent), ackLog);
@@ -36,8 +38,11 @@ public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         Assert.Equal(sent.Select(record => record.Value), received.OrderBy(record => record.Partition).Select(record => record.Value));
         Assert.All(received, record => Assert.Empty(record.Headers));
-        var offsets = ackLog.Places.Where(place => place.Key < Count).OrderBy(place => place.Key).Select(place => place.Value.Offset).ToArray();
+        var offsets = ackLog.Places.Where(place => place.Key < Count).OrderBy(place => place.Key).Select(place => place.Value.Offset)
+            .ToArray();
         Assert.Equal(client.ReportsPlaces ? Count : 0, offsets.Length);
-        Assert.All(offsets, (offset, i) => Assert.True(offset == -1 || (countsOn && i > 0 && offset == offsets[i - 1] + 1), string.Join(' ', offsets)));
+        Assert.All(
+            offsets,
+            (offset, i) => Assert.True(offset == -1 || (countsOn && i > 0 && offset == offsets[i - 1] + 1), string.Join(' ', offsets)));
     }
 }

@@ -9,7 +9,9 @@ using TopicPartition = ActorBroker.Messages.TopicPartition;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Consumers receive delayed records, and the Raft batches of older logs, as empty batches. kafka-python 2.0 throws on a response that has nothing else. librdkafka doubles its fetch size each time and finally fails, unless the batch is marked as not for users.</summary>
+/// <summary>Consumers receive delayed records, and the Raft batches of older logs, as empty batches. kafka-python 2.0 throws on a response
+/// that has nothing else. librdkafka doubles its fetch size each time and finally fails, unless the batch is marked as not for
+/// users.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class EmptyBatchTests
 {
@@ -57,7 +59,12 @@ public sealed class EmptyBatchTests
         var read = new List<string>();
         void ReadTo(int count)
         {
-            while (read.Count < count) read.Add((consumer.Consume(TimeSpan.FromSeconds(30)) ?? throw new TimeoutException($"{read.Count} of {count} records")).Message.Value);
+            while (read.Count < count)
+            {
+                read.Add(
+                    (consumer.Consume(TimeSpan.FromSeconds(30))
+                        ?? throw new TimeoutException($"{read.Count} of {count} records")).Message.Value);
+            }
         }
 
         ReadTo(3);
@@ -77,5 +84,6 @@ public sealed class EmptyBatchTests
         await producer.ProduceAsync("grows", new Message<string, string> { Value = "later", Headers = headers });
     }
 
-    private static KafkaRecord[] Records(string topic) => [.. Enumerable.Range(0, 6).Select(i => KafkaRecord.ToSend(topic, 0, null, Encoding.UTF8.GetBytes($"{i}")))];
+    private static KafkaRecord[] Records(string topic) =>
+        [.. Enumerable.Range(0, 6).Select(i => KafkaRecord.ToSend(topic, 0, null, Encoding.UTF8.GetBytes($"{i}")))];
 }

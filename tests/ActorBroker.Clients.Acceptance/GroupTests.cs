@@ -97,7 +97,8 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         var client = (ScriptDriver)await ClientDrivers.RequireAsync("confluent-kafka");
         var node = await fixture.NodeAsync();
         await node.CreateTopicAsync(Topic, 2);
-        Task<GroupMember> JoinAsync(string instance) => client.JoinGroupAsync(node.Broker, "static-members", Topic, Count / 2, $"instance={instance}");
+        Task<GroupMember> JoinAsync(string instance) =>
+            client.JoinGroupAsync(node.Broker, "static-members", Topic, Count / 2, $"instance={instance}");
         await using var killed = await JoinAsync("leader");
         await killed.AssignedAsync(2);
         await using var other = await JoinAsync("other");

@@ -55,7 +55,8 @@ public sealed class MigrationTests
             await load;
         }
 
-        await Eventually.TrueAsync(() => Read(source, new(Stock, Offset.Beginning)).Count < (_committed - 1) * 5, TimeLimit);    // compacted
+        // compacted.
+        await Eventually.TrueAsync(() => Read(source, new(Stock, Offset.Beginning)).Count < (_committed - 1) * 5, TimeLimit);
         await MigrateAsync(target.Brokers, "promote", "--verify", "-1", "--quiet-period", "1");
 
         var orders = Read(source, new(Orders, Offset.Beginning));

@@ -44,14 +44,19 @@ public sealed class PrometheusTests
             global: { scrape_interval: 1s }
             scrape_configs: [{ job_name: actorbroker, static_configs: [{ targets: ["127.0.0.1:{{node.HttpPort}}", "127.0.0.1:{{second.HttpPort}}"] }] }]
             """);
-        await using var prometheus = ChildProcess.Start("prometheus", ["--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address=127.0.0.1:{port}"], workingFolder: folder.Path);
+        await using var prometheus = ChildProcess.Start(
+            "prometheus", ["--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address=127.0.0.1:{port}"],
+            workingFolder: folder.Path);
         using var http = new HttpClient();
 
-        var conditions = (await File.ReadAllLinesAsync(Path.Combine(Rules, "alerts.yml"))).Where(line => !line.Contains("description:", StringComparison.Ordinal));
+        var conditions = (await File.ReadAllLinesAsync(Path.Combine(Rules, "alerts.yml")))
+            .Where(line => !line.Contains("description:", StringComparison.Ordinal));
         var wanted = conditions.SelectMany(line => Regex.Matches(line, @"\bactorbroker_\w+")).Select(name => name.Value).Distinct()
-            .Where(name => !name.StartsWith("actorbroker_connector_", StringComparison.Ordinal)).ToArray();    // HostedWorkerTests has a connector
+            // HostedWorkerTests has a connector.
+            .Where(name => !name.StartsWith("actorbroker_connector_", StringComparison.Ordinal)).ToArray();
         Assert.NotEmpty(wanted);
-        await Eventually.GetAsync(async () => wanted.Except(await KnownAsync(http, port)).ToArray(), missing => missing.Length == 0, TimeLimit);
+        await Eventually.GetAsync(
+            async () => wanted.Except(await KnownAsync(http, port)).ToArray(), missing => missing.Length == 0, TimeLimit);
 
         var (queries, variables) = await DashboardAsync();
         Assert.True(queries.Length > 20);
@@ -62,28 +67,36 @@ public sealed class PrometheusTests
 
         foreach (var (series, label) in variables)
         {
-            Assert.True((await ResultsAsync(http, port, series))[0].GetProperty("metric").TryGetProperty(label, out _), $"{series} has no label {label}");
+            Assert.True(
+                (await ResultsAsync(http, port, series))[0].GetProperty("metric").TryGetProperty(label, out _),
+                $"{series} has no label {label}");
         }
     }
 
-    /// <summary>The queries of the dashboard's panels, and the series and labels of its variables, expanded as Grafana does for "All".</summary>
+    /// <summary>The queries of the dashboard's panels, and the series and labels of its variables, expanded as Grafana does for
+    /// "All".</summary>
     private static async Task<(string[] Queries, (string Series, string Label)[] Variables)> DashboardAsync()
     {
         var text = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "grafana", "actorbroker.json"));
-        text = Regex.Replace(text, @"\$(job|__rate_interval|instance|topic|group)\b", name => name.Value switch { "$job" => "actorbroker", "$__rate_interval" => "1m", _ => ".*" });
+        text = Regex.Replace(
+            text, @"\$(job|__rate_interval|instance|topic|group)\b",
+            name => name.Value switch { "$job" => "actorbroker", "$__rate_interval" => "1m", _ => ".*" });
         using var dashboard = JsonDocument.Parse(text);
         var targets = dashboard.RootElement.GetProperty("panels").EnumerateArray()
-            .Where(panel => panel.GetProperty("type").GetString() != "row").SelectMany(panel => panel.GetProperty("targets").EnumerateArray());
+            .Where(panel => panel.GetProperty("type").GetString() != "row")
+            .SelectMany(panel => panel.GetProperty("targets").EnumerateArray());
         var variables = dashboard.RootElement.GetProperty("templating").GetProperty("list").EnumerateArray()
             .Where(variable => variable.GetProperty("type").GetString() == "query")
             .Select(variable => Regex.Match(variable.GetProperty("query").GetString()!, @"^label_values\((.+), (\w+)\)$"));
-        return ([.. targets.Select(target => target.GetProperty("expr").GetString()!)], [.. variables.Select(parts => (parts.Groups[1].Value, parts.Groups[2].Value))]);
+        return ([.. targets.Select(target => target.GetProperty("expr").GetString()!)],
+            [.. variables.Select(parts => (parts.Groups[1].Value, parts.Groups[2].Value))]);
     }
 
     /// <exception cref="HttpRequestException">The query is invalid.</exception>
     private static async Task<JsonElement[]> ResultsAsync(HttpClient http, int port, string query)
     {
-        var response = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{port}/api/v1/query?query={Uri.EscapeDataString(query)}"));
+        var response = await http.GetFromJsonAsync<JsonElement>(
+            new Uri($"http://127.0.0.1:{port}/api/v1/query?query={Uri.EscapeDataString(query)}"));
         return [.. response.GetProperty("data").GetProperty("result").EnumerateArray()];
     }
 
@@ -91,7 +104,8 @@ public sealed class PrometheusTests
     {
         using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker }).Build();
         var written = await producer.ProduceAsync("orders", new Message<Null, string> { Value = "three apples" });
-        using var consumer = new ConsumerBuilder<Null, string>(new ConsumerConfig { BootstrapServers = broker, GroupId = "billing" }).Build();
+        using var consumer = new ConsumerBuilder<Null, string>(new ConsumerConfig { BootstrapServers = broker, GroupId = "billing" })
+            .Build();
         consumer.Commit([written.TopicPartitionOffset]);
     }
 

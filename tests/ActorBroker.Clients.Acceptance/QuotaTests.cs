@@ -15,7 +15,8 @@ public sealed class QuotaTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     private const int RecordBytes = 10_000;
     private const int RecordCount = 70;
 
-    /// <summary>The minimum duration. One second's worth of records is not throttled, nor is the last request, of at most 20 records.</summary>
+    /// <summary>The minimum duration. One second's worth of records is not throttled, nor is the last request, of at most 20
+    /// records.</summary>
     private static readonly TimeSpan Least = TimeSpan.FromSeconds((RecordCount - 30) * RecordBytes / BytesPerSecond);
 
     [Fact]
@@ -35,7 +36,9 @@ public sealed class QuotaTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.CreateTopicAsync(topic, 1);
         await node.CreateTopicAsync(othersTopic, 1);
         using var admin = new BrokerAdmin(node.Broker);
-        await admin.AlterQuotaAsync([new("client-id", clientId)], new Dictionary<string, double> { ["producer_byte_rate"] = BytesPerSecond, ["consumer_byte_rate"] = BytesPerSecond });
+        await admin.AlterQuotaAsync(
+            [new("client-id", clientId)],
+            new Dictionary<string, double> { ["producer_byte_rate"] = BytesPerSecond, ["consumer_byte_rate"] = BytesPerSecond });
         var records = Records(topic);
         var options = new ProduceOptions(BatchRecordsMax: 5);
 
@@ -53,5 +56,6 @@ public sealed class QuotaTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     private static KafkaRecord[] Records(string topic) =>
-        [.. Enumerable.Range(0, RecordCount).Select(number => KafkaRecord.ToSend(topic, 0, null, Encoding.UTF8.GetBytes($"{number}".PadLeft(RecordBytes, '.'))))];
+        [.. Enumerable.Range(0, RecordCount)
+            .Select(number => KafkaRecord.ToSend(topic, 0, null, Encoding.UTF8.GetBytes($"{number}".PadLeft(RecordBytes, '.'))))];
 }

@@ -24,7 +24,8 @@ public sealed class RackTests
         await using var cluster = await ThreeNodes.StartAsync();
         await cluster[0].CreateTopicAsync("near", 1);
         var near = await LeaderAsync(cluster, "near") % 3 + 1;    // a follower
-        KafkaRecord[] sent = [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("near", 0, null, Encoding.UTF8.GetBytes($"{i}")))];
+        KafkaRecord[] sent =
+            [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("near", 0, null, Encoding.UTF8.GetBytes($"{i}")))];
         var options = new ProduceOptions(IsIdempotent: true, RecordsPerSecond: 1_500);
         var producing = ClientDrivers.ConfluentNet.ProduceAsync(cluster.Brokers, sent, options, new AckLog());
 
@@ -59,7 +60,14 @@ public sealed class RackTests
 
     private IConsumer<Ignore, byte[]> Consumer(ThreeNodes cluster, string rack)
     {
-        var config = new ConsumerConfig { BootstrapServers = cluster.Brokers, GroupId = "near", ClientRack = rack, EnableAutoCommit = false, StatisticsIntervalMs = 100 };
+        var config = new ConsumerConfig
+        {
+            BootstrapServers = cluster.Brokers,
+            GroupId = "near",
+            ClientRack = rack,
+            EnableAutoCommit = false,
+            StatisticsIntervalMs = 100,
+        };
         return new ConsumerBuilder<Ignore, byte[]>(config).SetStatisticsHandler((_, json) =>
         {
             using var statistics = JsonDocument.Parse(json);
@@ -74,6 +82,7 @@ public sealed class RackTests
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = cluster.Brokers }).Build();
         // The node may not have the topic in its metadata yet.
-        return await Eventually.GetAsync(() => admin.GetMetadata(topic, TimeLimit).Topics.Single().Partitions.SingleOrDefault()?.Leader ?? -1, leader => leader > 0);
+        return await Eventually.GetAsync(
+            () => admin.GetMetadata(topic, TimeLimit).Topics.Single().Partitions.SingleOrDefault()?.Leader ?? -1, leader => leader > 0);
     }
 }

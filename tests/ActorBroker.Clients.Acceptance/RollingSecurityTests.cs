@@ -17,7 +17,8 @@ public sealed class RollingSecurityTests : IAsyncLifetime, IDisposable
     private const int Partitions = 3;
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(90);
     private readonly TemporaryFolder _folder = new();
-    private readonly (int Old, int Closed, int Akka)[] _ports = [.. Enumerable.Range(0, 3).Select(_ => (FreePorts.Take(), FreePorts.Take(), FreePorts.Take()))];
+    private readonly (int Old, int Closed, int Akka)[] _ports =
+        [.. Enumerable.Range(0, 3).Select(_ => (FreePorts.Take(), FreePorts.Take(), FreePorts.Take()))];
     private readonly List<BrokerNode> _nodes = [];
     private readonly ConcurrentQueue<int> _read = new();
     private int _written;
@@ -40,7 +41,9 @@ public sealed class RollingSecurityTests : IAsyncLifetime, IDisposable
         {
             await admin.CreateTopicAsync(new NewTopic(Topic, Partitions, 3));
             await admin.SetPasswordAsync("app", "pencil");
-            await admin.AddAccessAsync([.. new[] { ResourceKind.Topic, ResourceKind.Group }.Select(kind => new AccessRule(kind, Topic, false, "User:app", "*", AccessOperation.All, true))]);
+            await admin.AddAccessAsync(
+                [.. new[] { ResourceKind.Topic, ResourceKind.Group }.Select(
+                    kind => new AccessRule(kind, Topic, false, "User:app", "*", AccessOperation.All, true))]);
         }
 
         await UnderLoadAsync(new() { ["bootstrap.servers"] = OldBrokers }, () => RestartAllAsync(round: 1));
@@ -75,12 +78,16 @@ public sealed class RollingSecurityTests : IAsyncLifetime, IDisposable
         return (await anonymous.ProduceBatchAsync(Topic, 0, KafkaRequests.Batch("of a stranger"))).ErrorCode;
     }
 
-    /// <summary>Runs a change while one producer and one consumer, which reads from the beginning, keep working. An error of either fails the test.</summary>
+    /// <summary>Runs a change while one producer and one consumer, which reads from the beginning, keep working. An error of either fails
+    /// the test.</summary>
     private async Task UnderLoadAsync(Dictionary<string, string> settings, Func<Task> change)
     {
         (settings["reconnect.backoff.max.ms"], settings["retry.backoff.max.ms"], settings["log_level"]) = ("100", "100", "0");
-        using var producer = new ProducerBuilder<Null, int>(new ProducerConfig(settings.ToDictionary()) { EnableIdempotence = true, MessageTimeoutMs = (int)TimeLimit.TotalMilliseconds }).Build();
-        using var consumer = new ConsumerBuilder<Null, int>(new ConsumerConfig(settings.ToDictionary()) { GroupId = Topic, EnableAutoCommit = false, FetchErrorBackoffMs = 50 }).Build();
+        using var producer = new ProducerBuilder<Null, int>(
+            new ProducerConfig(settings.ToDictionary()) { EnableIdempotence = true, MessageTimeoutMs = (int)TimeLimit.TotalMilliseconds })
+                .Build();
+        using var consumer = new ConsumerBuilder<Null, int>(
+            new ConsumerConfig(settings.ToDictionary()) { GroupId = Topic, EnableAutoCommit = false, FetchErrorBackoffMs = 50 }).Build();
         _read.Clear();
         consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new Confluent.Kafka.TopicPartitionOffset(Topic, partition, 0)));
         var changing = change();
@@ -93,7 +100,8 @@ public sealed class RollingSecurityTests : IAsyncLifetime, IDisposable
             for (; !changing.IsCompleted; _written += RecordsAtOnce)
             {
                 await Task.WhenAll(Enumerable.Range(_written, RecordsAtOnce).Select(
-                    number => producer.ProduceAsync(new Confluent.Kafka.TopicPartition(Topic, number % Partitions), new Message<Null, int> { Value = number })));
+                    number => producer.ProduceAsync(
+                        new Confluent.Kafka.TopicPartition(Topic, number % Partitions), new Message<Null, int> { Value = number })));
                 Read();
             }
         }

@@ -10,7 +10,8 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Unmodified clients against a secured node: with TLS, each with a different mechanism, and with a correct and a wrong password.</summary>
+/// <summary>Unmodified clients against a secured node: with TLS, each with a different mechanism, and with a correct and a wrong
+/// password.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNode>
 {
@@ -27,7 +28,8 @@ public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNod
         var client = (ScriptDriver)await ClientDrivers.RequireAsync(name);
         var topic = $"app-{name}-{mechanism}";
 
-        await client.AdministerAsync(closed.Node.Broker, "action=create", $"topic={topic}", "partitions=1", Authentication(SecuredNode.Password));
+        await client.AdministerAsync(
+            closed.Node.Broker, "action=create", $"topic={topic}", "partitions=1", Authentication(SecuredNode.Password));
 
         var topics = await client.AdministerAsync(closed.Node.Broker, "action=list", Authentication(SecuredNode.Password));
         Assert.Contains($"topic {topic}", topics);
@@ -57,7 +59,8 @@ public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNod
             (new(closed.MutualBroker, "SSL", closed.Certificate("App@services", hours: -1)), "^(?!ok$)"),
             (new(closed.MutualBroker, "SSL", closed.Certificate("app", hours: 1)), "^(?!ok$)"),    // no rule fits
         ];
-        var tried = all.Where(each => (client, each.Login.Mechanism) != ("kcat", "OAUTHBEARER")).ToArray();    // it cannot be handed a token
+        // It cannot be handed a token.
+        var tried = all.Where(each => (client, each.Login.Mechanism) != ("kcat", "OAUTHBEARER")).ToArray();
 
         var outcomes = await attempts.RunAsync(client, [.. tried.Select(each => each.Login)]);
 
@@ -72,11 +75,13 @@ public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNod
         var file = closed.Certificate("node", hours: -1, "127.0.0.1");
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
         {
-            Config = $$"""broker { kafka.listeners.tls { host = "127.0.0.1", protocol = ssl }, security { certificate = "{{file}}", certificate-key = "{{file}}" } }""",
+            Config = $$"""broker { kafka.listeners.tls { host = "127.0.0.1", protocol = ssl }, security { certificate = "{{file}}", """
+                + $$"""certificate-key = "{{file}}" } }""",
         });
         using var admin = new BrokerAdmin(node.Bootstrap);
         await admin.CreateTopicAsync(new NewTopic("t", 1));
-        var (attempts, authentication) = (new AuthenticationAttempts(closed, "t"), new Authentication($"127.0.0.1:{node.Advertised[1].Port}", "SSL", closed.Certificate("app", hours: 1)));
+        var (attempts, authentication) = (new AuthenticationAttempts(closed, "t"),
+            new Authentication($"127.0.0.1:{node.Advertised[1].Port}", "SSL", closed.Certificate("app", hours: 1)));
 
         Assert.All(await AttemptAsync(), outcome => Assert.Matches("certificate has expired|certificate verify failed", outcome[0]));
         File.Move(closed.Certificate("node", hours: 1, "127.0.0.1"), file, overwrite: true);
@@ -90,17 +95,23 @@ public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNod
     public async Task Revoked_permissions_stop_a_running_producer_and_consumer()
     {
         var topic = await CreateTopicAsync();
-        var settings = new AuthenticationAttempts(closed, topic).SettingsOf(new Authentication(closed.Node.Broker, "PLAIN", SecuredNode.Password));
+        var settings = new AuthenticationAttempts(closed, topic)
+            .SettingsOf(new Authentication(closed.Node.Broker, "PLAIN", SecuredNode.Password));
         using var admin = closed.Administrator();
         using var producer = new ProducerBuilder<Null, string>(settings).Build();
-        using var consumer = new ConsumerBuilder<Null, string>(settings.Append(new("group.id", "app")).Append(new("enable.auto.commit", "false"))).Build();
+        using var consumer = new ConsumerBuilder<Null, string>(
+            settings.Append(new("group.id", "app")).Append(new("enable.auto.commit", "false"))).Build();
         consumer.Assign(new Confluent.Kafka.TopicPartitionOffset(topic, 0, 0));
         await producer.ProduceAsync(topic, new() { Value = "before" });
         Assert.Equal("before", consumer.Consume(TimeLimit).Message.Value);
 
-        await admin.AddAccessAsync([.. new[] { AccessOperation.Read, AccessOperation.Write }.Select(what => new AccessRule(ResourceKind.Topic, topic, false, $"User:{SecuredNode.User}", "*", what, false))]);
+        await admin.AddAccessAsync(
+            [.. new[] { AccessOperation.Read, AccessOperation.Write }.Select(
+                what => new AccessRule(ResourceKind.Topic, topic, false, $"User:{SecuredNode.User}", "*", what, false))]);
 
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, (await Assert.ThrowsAnyAsync<KafkaException>(() => producer.ProduceAsync(topic, new() { Value = "after" }))).Error.Code);
+        Assert.Equal(
+            ErrorCode.TopicAuthorizationFailed,
+            (await Assert.ThrowsAnyAsync<KafkaException>(() => producer.ProduceAsync(topic, new() { Value = "after" }))).Error.Code);
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, Assert.ThrowsAny<KafkaException>(() => consumer.Consume(TimeLimit)).Error.Code);
     }
 
@@ -111,7 +122,9 @@ public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNod
         var attempts = new AuthenticationAttempts(closed, topic);
         string[] files =
         [
-            attempts.FileOf(new Authentication(closed.Node.Broker, "OAUTHBEARER", ""), $"sasl.oauthbearer.token.endpoint.url=file://{closed.Write(closed.Token() + "\n")}"),
+            attempts.FileOf(
+                new Authentication(closed.Node.Broker, "OAUTHBEARER", ""),
+                $"sasl.oauthbearer.token.endpoint.url=file://{closed.Write(closed.Token() + "\n")}"),
             attempts.FileOf(new Authentication(closed.MutualBroker, "SSL", closed.Certificate("app@services", hours: 1))),
         ];
 
@@ -122,11 +135,20 @@ public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNod
     public async Task Kcat_gets_a_descriptive_error()
     {
         await ClientDrivers.RequireAsync("kcat");
-        string[] authentication = ["-b", closed.Node.Broker, "-X", "security.protocol=SASL_SSL", "-X", $"ssl.ca.location={closed.Authority}", "-X", "sasl.mechanism=SCRAM-SHA-256", "-X", $"sasl.username={SecuredNode.User}"];
+        string[] authentication =
+        [
+            "-b", closed.Node.Broker, "-X", "security.protocol=SASL_SSL", "-X", $"ssl.ca.location={closed.Authority}", "-X",
+            "sasl.mechanism=SCRAM-SHA-256", "-X", $"sasl.username={SecuredNode.User}",
+        ];
 
-        Assert.Contains("1 brokers", await RunAsync([.. authentication, "-X", $"sasl.password={SecuredNode.Password}", "-L"]), StringComparison.Ordinal);
-        Assert.Contains("wrong user or password", await RunAsync([.. authentication, "-X", "sasl.password=guess", "-L"]), StringComparison.Ordinal);
-        Assert.Contains("Topic authorization failed", await RunAsync([.. authentication, "-X", $"sasl.password={SecuredNode.Password}", "-L", "-t", "secret"]), StringComparison.Ordinal);
+        Assert.Contains(
+            "1 brokers", await RunAsync([.. authentication, "-X", $"sasl.password={SecuredNode.Password}", "-L"]),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "wrong user or password", await RunAsync([.. authentication, "-X", "sasl.password=guess", "-L"]), StringComparison.Ordinal);
+        Assert.Contains(
+            "Topic authorization failed", await RunAsync(
+                [.. authentication, "-X", $"sasl.password={SecuredNode.Password}", "-L", "-t", "secret"]), StringComparison.Ordinal);
 
         static async Task<string> RunAsync(string[] arguments) => (await ChildProcess.RunAsync("kcat", arguments, TimeLimit)).Output;
     }
@@ -140,11 +162,15 @@ public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNod
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/health/ready")).StatusCode);
         Assert.Equal("""{"status":"ok"}""", await http.GetStringAsync("/health"));
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("/metrics")).StatusCode);
-        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{SecuredNode.User}:{SecuredNode.Password}")));
+        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
+            "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{SecuredNode.User}:{SecuredNode.Password}")));
         Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("/metrics")).StatusCode);
         using (var admin = closed.Administrator())
         {
-            await admin.AddAccessAsync([new(ResourceKind.Cluster, AccessRule.ClusterName, false, $"User:{SecuredNode.User}", "127.0.0.1", AccessOperation.Describe, true)]);
+            await admin.AddAccessAsync(
+                [new(
+                    ResourceKind.Cluster, AccessRule.ClusterName, false, $"User:{SecuredNode.User}", "127.0.0.1", AccessOperation.Describe,
+                    true)]);
         }
 
         Assert.Contains("actorbroker_", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);

@@ -30,7 +30,9 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         var node = await fixture.NodeAsync();
         var topic = $"committed-{name}";
         await node.CreateTopicAsync(topic, Partitions);
-        KafkaRecord[] sent = [.. Enumerable.Range(0, 500).Select(i => KafkaRecord.ToSend(topic, i % Partitions, Encoding.UTF8.GetBytes($"key {i % 7}"), Encoding.UTF8.GetBytes($"{i}")))];
+        KafkaRecord[] sent =
+            [.. Enumerable.Range(0, 500).Select(
+                i => KafkaRecord.ToSend(topic, i % Partitions, Encoding.UTF8.GetBytes($"key {i % 7}"), Encoding.UTF8.GetBytes($"{i}")))];
 
         await producer.ProduceAsync(node.Broker, sent, new ProduceOptions(IsIdempotent: true, TransactionalId: name), new AckLog());
 
@@ -40,7 +42,8 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         }
     }
 
-    /// <summary>A pipeline reads, writes and commits its offsets in transactions, while the node is killed and instances occasionally crash mid-transaction.</summary>
+    /// <summary>A pipeline reads, writes and commits its offsets in transactions, while the node is killed and instances occasionally crash
+    /// mid-transaction.</summary>
     [SkippableFact]
     public async Task A_pipeline_writes_each_record_exactly_once_whatever_is_killed()
     {
@@ -49,13 +52,18 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var node = await NodeProcess.StartAsync();
         await node.CreateTopicAsync("input", Partitions);
         await node.CreateTopicAsync("output", Partitions);
-        KafkaRecord[] input = [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("input", i % Partitions, null, Encoding.UTF8.GetBytes($"{i}")))];
+        KafkaRecord[] input =
+            [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("input", i % Partitions, null, Encoding.UTF8.GetBytes($"{i}")))];
         await ClientDrivers.ConfluentNet.ProduceAsync(node.Broker, input, new ProduceOptions(IsIdempotent: true), new AckLog());
 
         var (written, instances) = (0, 0);
         var working = Task.Run(() =>
         {
-            for (var random = new Random(1); written < Count; instances++) written += Work(node.Broker, Count - written, giveUpAfter: random.Next(200, 900));
+            for (var random = new Random(1); written < Count; instances++)
+            {
+                written += Work(node.Broker, Count - written, giveUpAfter: random.Next(200, 900));
+            }
+
         });
         for (var kill = 0; kill < 3 && !working.IsCompleted; kill++)
         {
@@ -68,7 +76,9 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         await working.WaitAsync(TimeLimit * 2);
         Assert.True(instances > 2);
         var output = await ClientDrivers.ConfluentNet.ConsumeAsync(node.Broker, ["output"]);
-        Assert.Equal(Enumerable.Range(0, Count), output.Select(record => int.Parse(Encoding.UTF8.GetString(record.Value!), CultureInfo.InvariantCulture)).Order());
+        Assert.Equal(
+            Enumerable.Range(0, Count),
+            output.Select(record => int.Parse(Encoding.UTF8.GetString(record.Value!), CultureInfo.InvariantCulture)).Order());
     }
 
     /// <summary>Runs one instance, until it abandons a transaction or fails.</summary>
@@ -87,7 +97,8 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
             ReconnectBackoffMaxMs = 500,
         }).SetPartitionsRevokedHandler((_, _) => read.Clear()).Build();    // uncommitted records are delivered again
         var sending = Task.CompletedTask;
-        var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker, TransactionalId = "pipeline", ReconnectBackoffMaxMs = 500 }).Build();
+        var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = broker, TransactionalId = "pipeline", ReconnectBackoffMaxMs = 500 }).Build();
         try
         {
             producer.InitTransactions(TimeLimit);
@@ -97,12 +108,19 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
                 read.Clear();
                 while (read.Count < 50 && committed + read.Count < left && consumer.Consume(TimeLimit) is { } next) read.Add(next);
                 producer.BeginTransaction();
-                foreach (var record in read) producer.Produce(new TopicPartition("output", record.Partition), new Message<Null, string> { Value = record.Message.Value });
+                foreach (var record in read)
+                {
+                    producer.Produce(
+                        new TopicPartition("output", record.Partition), new Message<Null, string> { Value = record.Message.Value });
+                }
+
                 producer.Flush(TimeLimit);
                 if (committed + read.Count > giveUpAfter) break;
-                var positions = read.GroupBy(record => record.TopicPartition).Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
+                var positions = read.GroupBy(record => record.TopicPartition)
+                    .Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
                 var group = consumer.ConsumerGroupMetadata;
-                sending = Task.Factory.StartNew(() => producer.SendOffsetsToTransaction(positions, group, TimeLimit), TaskCreationOptions.LongRunning);
+                sending = Task.Factory.StartNew(
+                    () => producer.SendOffsetsToTransaction(positions, group, TimeLimit), TaskCreationOptions.LongRunning);
                 if (Task.WaitAny([sending], HungAfter) < 0) break;
                 sending.GetAwaiter().GetResult();
                 producer.CommitTransaction(TimeLimit);

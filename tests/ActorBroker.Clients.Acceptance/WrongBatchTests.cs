@@ -7,7 +7,8 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>A librdkafka batch, altered with the mistakes that other clients make. Unreadable batches are refused, missing fields are filled in, and later requests still succeed.</summary>
+/// <summary>A librdkafka batch, altered with the mistakes that other clients make. Unreadable batches are refused, missing fields are
+/// filled in, and later requests still succeed.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class WrongBatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
@@ -37,7 +38,9 @@ public sealed class WrongBatchTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal(0, await ProduceAsync(node, good));
         var read = await KcatDriver.RunAsync("-b", node.Broker, "-q", "-C", "-t", "wrong", "-o", "beginning", "-e", "-f", @"%o\n");
         var records = BinaryPrimitives.ReadInt32BigEndian(good.AsSpan(RecordsAt - sizeof(int)));
-        Assert.Equal(Enumerable.Range(0, 2 * records).Select(offset => offset.ToString(CultureInfo.InvariantCulture)), read.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal(
+            Enumerable.Range(0, 2 * records).Select(offset => offset.ToString(CultureInfo.InvariantCulture)),
+            read.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
     /// <summary>The batch of a real client, moved in time.</summary>

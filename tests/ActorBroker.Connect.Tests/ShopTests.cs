@@ -6,7 +6,8 @@ using Npgsql;
 
 namespace ActorBroker.Connect.Tests;
 
-/// <summary>Replicates a shop's database to a search table and a lake, while the worker, the node and the database are killed in turn: once each, or ACTORBROKER_CONNECT_KILLS times in total.</summary>
+/// <summary>Replicates a shop's database to a search table and a lake, while the worker, the node and the database are killed in turn: once
+/// each, or ACTORBROKER_CONNECT_KILLS times in total.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
@@ -24,9 +25,11 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
         INSERT INTO orders (id, title, body) SELECT i, 'apples', repeat(md5(i::text), CASE WHEN i % 5 = 0 THEN 100 ELSE 1 END) FROM generate_series(1, 2000) i
         """;
 
-    private static readonly string[] SchemaChanges = ["ADD tint text DEFAULT 'red', DROP doomed", "RENAME tint TO colour", "ALTER amount TYPE numeric USING amount + 0.5"];
+    private static readonly string[] SchemaChanges =
+        ["ADD tint text DEFAULT 'red', DROP doomed", "RENAME tint TO colour", "ALTER amount TYPE numeric USING amount + 0.5"];
     private static readonly string[] Columns = ["id", "version", "title", "body", "colour", "amount"];
-    private static readonly int Kills = int.Parse(Environment.GetEnvironmentVariable("ACTORBROKER_CONNECT_KILLS") ?? "3", CultureInfo.InvariantCulture);
+    private static readonly int Kills = int.Parse(
+        Environment.GetEnvironmentVariable("ACTORBROKER_CONNECT_KILLS") ?? "3", CultureInfo.InvariantCulture);
 
     [SkippableFact]
     public async Task Search_table_and_lake_equal_the_database_and_no_row_ever_reverts()
@@ -37,7 +40,8 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
         string[][] programs =
         [
             ["connect", "--bootstrap", $"127.0.0.1:{port}", "--set", $"actorbroker.connect.folders=[\"{bed.Folder}\"]"],
-            ["--data", $"{bed.Folder}/data", "--kafka-port", $"{port}", "--akka-port", "0", "--http-port", "0", "--set", "actorbroker.connect.enabled=off"],
+            ["--data", $"{bed.Folder}/data", "--kafka-port", $"{port}", "--akka-port", "0", "--http-port", "0", "--set",
+                "actorbroker.connect.enabled=off"],
         ];
         var processes = Array.ConvertAll(programs, NodeProcess.Start);
         using var end = new CancellationTokenSource();
@@ -62,7 +66,8 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
                     await server.StartAsync();
                 }
 
-                await database.BecomesAsync("t", $"SELECT max(version) > {await database.RunAsync("SELECT nextval('versions')")} FROM search");
+                await database.BecomesAsync(
+                    "t", $"SELECT max(version) > {await database.RunAsync("SELECT nextval('versions')")} FROM search");
                 if (kill < SchemaChanges.Length) await database.RunAsync($"ALTER TABLE orders {SchemaChanges[kill]}");
             }
 
@@ -86,16 +91,24 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
     {
         var select = $"SELECT {string.Join(", ", Columns)} FROM";
         await database.BecomesAsync("0", "SELECT id FROM search WHERE _search @@ 'figs'");
-        await database.BecomesAsync("0", $"SELECT count(*) FROM (({select} orders EXCEPT {select} search) UNION ({select} search EXCEPT {select} orders)) differing");
-        Assert.Empty(await database.RunAsync("SELECT id, version, content FROM seen WHERE place = 'search' EXCEPT SELECT id, version, content FROM seen WHERE place = 'orders'"));
+        await database.BecomesAsync(
+            "0",
+            $"SELECT count(*) FROM (({select} orders EXCEPT {select} search) UNION ({select} search EXCEPT {select} orders)) differing");
+        Assert.Empty(
+            await database.RunAsync(
+                "SELECT id, version, content FROM seen WHERE place = 'search' EXCEPT SELECT id, version, content FROM seen WHERE place = "
+                    + "'orders'"));
         Assert.Empty(await database.RunAsync(
-            "SELECT * FROM (SELECT id, version, lag(version) OVER (PARTITION BY id ORDER BY number) FROM seen WHERE place = 'search') steps WHERE version < lag"));
+            "SELECT * FROM (SELECT id, version, lag(version) OVER (PARTITION BY id ORDER BY number) FROM seen WHERE place = 'search') "
+                + "steps WHERE version < lag"));
 
         var equal = DateTimeOffset.UtcNow;
         await bed.StatusAsync(lake, status => status is { Lag.Amount: 0 } && status.Time > equal);
         var records = await bed.ReadAsync("shop.public.orders", 1);
         Assert.Distinct(records.Select(record => record.Value).OfType<string>());
-        await Eventually.GetAsync(async () => (await Batches.ParquetAsync($"{bed.Folder}/lake")).Count, count => count == records.Count, ConnectHarness.TimeLimit);
+        await Eventually.GetAsync(
+            async () => (await Batches.ParquetAsync($"{bed.Folder}/lake")).Count, count => count == records.Count,
+            ConnectHarness.TimeLimit);
         SortedDictionary<long, Dictionary<string, object>> rows = [];
         foreach (var row in await Batches.ParquetAsync($"{bed.Folder}/lake"))
         {
@@ -110,8 +123,10 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
             rows.Values.Select(row => string.Join('|', Columns.Select(name => row[name] is decimal exact ? $"{exact:G29}" : row[name]))));
     }
 
-    /// <summary>Runs short transactions on half of the rows, and on the other half long ones that the short ones overtake. Some are rolled back.</summary>
-    private static Task ChangeAsync(TestDatabase database, CancellationToken end) => Task.WhenAll(Enumerable.Range(0, 2).Select(async half =>
+    /// <summary>Runs short transactions on half of the rows, and on the other half long ones that the short ones overtake. Some are rolled
+    /// back.</summary>
+    private static Task ChangeAsync(TestDatabase database, CancellationToken end) =>
+        Task.WhenAll(Enumerable.Range(0, 2).Select(async half =>
     {
         var random = new Random(half);
         while (!end.IsCancellationRequested)
@@ -130,5 +145,6 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
         int Id() => (2 * random.Next(1, 1200)) + half;
     }));
 
-    private static async Task<bool> TryAsync(TestDatabase database, string sql) => await Record.ExceptionAsync(() => database.RunAsync(sql)) is not NpgsqlException;
+    private static async Task<bool> TryAsync(TestDatabase database, string sql) =>
+        await Record.ExceptionAsync(() => database.RunAsync(sql)) is not NpgsqlException;
 }

@@ -45,7 +45,8 @@ internal static class Program
         });
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{name}: {run.Tried} inputs in {seconds:0.0} s, {run.Tried / seconds:0} /s, longest {run.Longest.TotalMilliseconds:0} ms, growth {run.Growth / 1024} KiB, {findings.Count} findings"));
+            $"{name}: {run.Tried} inputs in {seconds:0.0} s, {run.Tried / seconds:0} /s, longest {run.Longest.TotalMilliseconds:0} ms, "
+                + $"growth {run.Growth / 1024} KiB, {findings.Count} findings"));
         foreach (var finding in findings)
         {
             Console.WriteLine(finding);

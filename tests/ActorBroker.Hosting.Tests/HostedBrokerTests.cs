@@ -21,7 +21,8 @@ public sealed class HostedBrokerTests
     {
         using var host = Application(
             akka => akka.WithActorBroker().WithActorBrokerClient(),
-            services => services.AddSingleton<RoundTripService>().AddHostedService(provider => provider.GetRequiredService<RoundTripService>()));
+            services => services.AddSingleton<RoundTripService>()
+                .AddHostedService(provider => provider.GetRequiredService<RoundTripService>()));
         await host.StartAsync();
 
         Assert.Equal("three apples", await host.Services.GetRequiredService<RoundTripService>().Read.WaitAsync(TimeLimit));
@@ -33,7 +34,9 @@ public sealed class HostedBrokerTests
     {
         using var host = Application(akka => akka.WithActorBroker().WithActorBrokerClient());
         var checks = host.Services.GetRequiredService<HealthCheckService>();
-        Assert.Contains("it is starting", (await checks.CheckHealthAsync(check => check.Name == "actorbroker.node")).Entries.Single().Value.Description, StringComparison.Ordinal);
+        Assert.Contains(
+            "it is starting", (await checks.CheckHealthAsync(check => check.Name == "actorbroker.node")).Entries.Single().Value.Description,
+            StringComparison.Ordinal);
 
         await host.StartAsync();
         var node = await NodeOf(host);
@@ -123,7 +126,8 @@ public sealed class HostedBrokerTests
         await host.StopAsync();
     }
 
-    private static Task<BrokerNode> NodeOf(IHost host) => host.Services.GetRequiredService<ActorSystem>().GetBrokerNodeAsync().WaitAsync(TimeLimit);
+    private static Task<BrokerNode> NodeOf(IHost host) =>
+        host.Services.GetRequiredService<ActorSystem>().GetBrokerNodeAsync().WaitAsync(TimeLimit);
 
     private static IHost Application(Action<AkkaConfigurationBuilder> configure, Action<IServiceCollection>? add = null)
     {

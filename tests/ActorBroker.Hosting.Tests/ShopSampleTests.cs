@@ -15,7 +15,8 @@ public sealed class ShopSampleTests
     public async Task Sample_takes_orders_and_stops_cleanly_on_SIGTERM()
     {
         var folder = Directory.CreateTempSubdirectory("actorbroker-shop-").FullName;
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Samples.Shop.dll"), "--urls", "http://127.0.0.1:0"])
+        var start = new ProcessStartInfo(
+            "dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Samples.Shop.dll"), "--urls", "http://127.0.0.1:0"])
         {
             WorkingDirectory = folder,
             RedirectStandardOutput = true,

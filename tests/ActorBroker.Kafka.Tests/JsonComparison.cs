@@ -17,7 +17,8 @@ internal static class JsonComparison
                 continue;
             }
 
-            var property = message.GetType().GetProperty(member.Name, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase);
+            var property = message.GetType()
+                .GetProperty(member.Name, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase);
             Assert.True(property is not null, $"{path}: {message.GetType().Name} has no {member.Name}");
             AssertEqual(member.Value, property.GetValue(message), $"{path}.{member.Name}");
         }
@@ -44,7 +45,9 @@ internal static class JsonComparison
                 Assert.True(Guid.Parse(expected.GetString()!) == id, $"{path}: {id}, expected {expected}");
                 break;
             case IList list:
-                Assert.True(expected.ValueKind == JsonValueKind.Array && expected.GetArrayLength() == list.Count, $"{path}: {list.Count} elements, expected {expected}");
+                Assert.True(
+                    expected.ValueKind == JsonValueKind.Array && expected.GetArrayLength() == list.Count,
+                    $"{path}: {list.Count} elements, expected {expected}");
                 for (var i = 0; i < list.Count; i++)
                 {
                     AssertEqual(expected[i], list[i], $"{path}[{i}]");

@@ -58,7 +58,9 @@ public sealed class MessagePropertyTests
             var before = GC.GetAllocatedBytesForCurrentThread();
             Decode(frame);
             var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-            Assert.True(allocated <= (100L * frame.Length) + (64 * 1024), $"seed {Seed}, input {i}: {allocated} bytes for a frame of {frame.Length}: {Convert.ToHexString(frame)}");
+            Assert.True(
+                allocated <= (100L * frame.Length) + (64 * 1024),
+                $"seed {Seed}, input {i}: {allocated} bytes for a frame of {frame.Length}: {Convert.ToHexString(frame)}");
         }
     }
 

@@ -15,6 +15,7 @@ internal static class SourceFolder
             folder = folder.Parent;
         }
 
-        return folder?.FullName ?? throw new InvalidOperationException($"ActorBroker.sln is not above {AppContext.BaseDirectory}: run the tests from the source tree.");
+        return folder?.FullName ?? throw new InvalidOperationException(
+            $"ActorBroker.sln is not above {AppContext.BaseDirectory}: run the tests from the source tree.");
     }
 }

@@ -28,7 +28,8 @@ public sealed class Vector : IXunitSerializable
     public override string ToString() => Name;
 
     internal static IEnumerable<Vector> InFolder(string prefix) =>
-        Directory.EnumerateDirectories(Path.Combine(SourceFolder.OfTests, "Vectors"), prefix + "*").Order(StringComparer.Ordinal).Select(path => Named(Path.GetFileName(path)));
+        Directory.EnumerateDirectories(Path.Combine(SourceFolder.OfTests, "Vectors"), prefix + "*").Order(StringComparer.Ordinal)
+            .Select(path => Named(Path.GetFileName(path)));
 
     private static TheoryData<Vector> All(string prefix)
     {

@@ -22,7 +22,8 @@ public sealed class VectorTests
         Assert.Equal(expectedHeader.GetProperty("CorrelationId").GetInt32(), header.CorrelationId);
         Assert.Equal(expectedHeader.GetProperty("ClientId").GetString(), header.ClientId);
         Assert.Equal(expected.GetProperty("requestHeaderVersion").GetInt16(), ApiVersions.RequestHeaderVersion(header.Key, header.Version));
-        Assert.Equal(expected.GetProperty("responseHeaderVersion").GetInt16(), ApiVersions.ResponseHeaderVersion(header.Key, header.Version));
+        Assert.Equal(
+            expected.GetProperty("responseHeaderVersion").GetInt16(), ApiVersions.ResponseHeaderVersion(header.Key, header.Version));
 
         var body = RequestDecoder.Decode(header, ref reader);
         Assert.Equal(WireError.None, reader.Error);

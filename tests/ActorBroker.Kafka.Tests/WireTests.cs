@@ -18,7 +18,9 @@ public sealed class WireTests
         writer.WriteInt64(42);
         writer.PatchFirstInt32(writer.Length - 4);
 
-        Assert.Contains(writer.Segments, segment => System.Runtime.InteropServices.MemoryMarshal.TryGetArray(segment, out var array) && ReferenceEquals(array.Array, block));
+        Assert.Contains(
+            writer.Segments, segment =>
+                System.Runtime.InteropServices.MemoryMarshal.TryGetArray(segment, out var array) && ReferenceEquals(array.Array, block));
         var reader = new WireReader(writer.ToArray());
         Assert.Equal(writer.Length - 4, reader.ReadInt32());
         Assert.Equal("before", reader.ReadString(isFlexible: false));

@@ -10,7 +10,8 @@ public sealed class LogFixture
     public const string Folder = "/data/topic-0";
 
     public static readonly LogSettings Small = new(
-        SegmentBytes: 4096, SegmentAge: TimeSpan.FromDays(7), IndexIntervalBytes: 256, BatchBytesMax: 4096, ProducerExpiry: TimeSpan.FromHours(1));
+        SegmentBytes: 4096, SegmentAge: TimeSpan.FromDays(7), IndexIntervalBytes: 256, BatchBytesMax: 4096,
+        ProducerExpiry: TimeSpan.FromHours(1));
 
     public LogFixture() => Disk = new MemoryDisk { Clock = Clock };
 

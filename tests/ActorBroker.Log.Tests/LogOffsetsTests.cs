@@ -47,9 +47,13 @@ public sealed class LogOffsetsTests
     {
         Assert.Equal("SegmentBytes", Assert.Throws<ArgumentOutOfRangeException>(() => Small with { SegmentBytes = 60 }).ParamName);
         Assert.Equal("SegmentAge", Assert.Throws<ArgumentOutOfRangeException>(() => Small with { SegmentAge = TimeSpan.Zero }).ParamName);
-        Assert.Equal("IndexIntervalBytes", Assert.Throws<ArgumentOutOfRangeException>(() => Small with { IndexIntervalBytes = -1 }).ParamName);
+        Assert.Equal(
+            "IndexIntervalBytes", Assert.Throws<ArgumentOutOfRangeException>(() => Small with { IndexIntervalBytes = -1 }).ParamName);
         Assert.Equal("BatchBytesMax", Assert.Throws<ArgumentOutOfRangeException>(() => Small with { BatchBytesMax = 0 }).ParamName);
-        Assert.Equal("ProducerExpiry", Assert.Throws<ArgumentOutOfRangeException>(() => Small with { ProducerExpiry = TimeSpan.Zero }).ParamName);
-        Assert.Equal((1 << 30, 4096, (1 << 20) + 12), (LogSettings.Default.SegmentBytes, LogSettings.Default.IndexIntervalBytes, LogSettings.Default.BatchBytesMax));
+        Assert.Equal(
+            "ProducerExpiry", Assert.Throws<ArgumentOutOfRangeException>(() => Small with { ProducerExpiry = TimeSpan.Zero }).ParamName);
+        Assert.Equal(
+            (1 << 30, 4096, (1 << 20) + 12),
+            (LogSettings.Default.SegmentBytes, LogSettings.Default.IndexIntervalBytes, LogSettings.Default.BatchBytesMax));
     }
 }

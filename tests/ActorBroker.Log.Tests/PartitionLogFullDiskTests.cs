@@ -8,7 +8,8 @@ public sealed class PartitionLogFullDiskTests
 {
     private readonly LogFixture _fixture = new();
 
-    [Theory, InlineData(DiskOperation.Write, ".log", 0), InlineData(DiskOperation.Write, ".log", 150), InlineData(DiskOperation.Delete, ".checkpoint", 0)]
+    [Theory, InlineData(DiskOperation.Write, ".log", 0), InlineData(DiskOperation.Write, ".log", 150), InlineData(
+        DiskOperation.Delete, ".checkpoint", 0)]
     public void Records_from_before_a_failed_append_can_be_read(DiskOperation operation, string nameEnding, int bytesWritten)
     {
         var log = _fixture.Written(4);

@@ -38,7 +38,9 @@ public sealed class PartitionLogReadTests
         log.Flush();
 
         Assert.True(_fixture.Disk.ListFiles(Folder).Count(name => name.EndsWith(".log", StringComparison.Ordinal)) > 2);
-        Assert.Equal([At(0), At(1), At(100), At(100), At(100), At(101)], ((long[])[0, 1, 2, 50, 100, 101]).Select(from => log.SkipEmpty(At(from), At(101))));
+        Assert.Equal(
+            [At(0), At(1), At(100), At(100), At(100), At(101)],
+            ((long[])[0, 1, 2, 50, 100, 101]).Select(from => log.SkipEmpty(At(from), At(101))));
         Assert.Equal([At(1), At(60), At(60), At(60)], ((long[])[1, 2, 59, 60]).Select(from => log.SkipEmpty(At(from), At(60))));
     }
 

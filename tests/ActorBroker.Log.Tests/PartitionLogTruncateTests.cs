@@ -107,7 +107,8 @@ public sealed class PartitionLogTruncateTests
         Assert.Equal((At(100), At(100)), (log.Offsets.Start, log.Offsets.End));
     }
 
-    [Theory, InlineData(0), InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(7), InlineData(9)]
+    [Theory, InlineData(0), InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(
+        7), InlineData(9)]
     public void A_crash_while_starting_over_leaves_the_old_log_or_the_new_one(int deletions)
     {
         var log = _fixture.Written(17);

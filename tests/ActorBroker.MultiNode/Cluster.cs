@@ -14,7 +14,8 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>The timeout for operations that take a moment on an idle machine.</summary>
     public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
-    /// <summary>A setting for specs in which no node may be downed. On a busy machine, the default of 15 s can pass before the spec continues.</summary>
+    /// <summary>A setting for specs in which no node may be downed. On a busy machine, the default of 15 s can pass before the spec
+    /// continues.</summary>
     public const string NoDowning = "akka.cluster.split-brain-resolver.stable-after = 60s";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -25,7 +26,8 @@ internal sealed class Cluster : IAsyncDisposable
     private Cluster(int nodes, string config, bool hasSteppedClocks)
     {
         (Config, HasSteppedClocks) = (config, hasSteppedClocks);
-        Nodes = [.. Enumerable.Range(1, nodes).Select(id => new ClusterNode(this, id, FormattableString.Invariant($"node-{id}"), _folder.Path))];
+        Nodes = [.. Enumerable.Range(1, nodes)
+            .Select(id => new ClusterNode(this, id, FormattableString.Invariant($"node-{id}"), _folder.Path))];
     }
 
     public Conductor Conductor { get; } = Conductor.Start();
@@ -38,7 +40,8 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>HOCON of all nodes.</summary>
     public string Config { get; }
 
-    /// <summary>Whether nodes keep the event history, as the node program does. If not, the cluster has only the partitions that the spec creates.</summary>
+    /// <summary>Whether nodes keep the event history, as the node program does. If not, the cluster has only the partitions that the spec
+    /// creates.</summary>
     public bool KeepsEvents { get; set; }
 
     /// <summary>Whether each node's wall clock can be set.</summary>
@@ -48,7 +51,8 @@ internal sealed class Cluster : IAsyncDisposable
     public ClusterNode this[int id] => Nodes[id - 1];
 
     /// <summary>Runs a spec on a new cluster. On failure, writes the last lines of each node's output to the test output.</summary>
-    public static async Task RunAsync(int nodes, ITestOutputHelper output, Func<Cluster, Task> spec, string config = "", bool hasSteppedClocks = false)
+    public static async Task RunAsync(
+        int nodes, ITestOutputHelper output, Func<Cluster, Task> spec, string config = "", bool hasSteppedClocks = false)
     {
         await using var cluster = new Cluster(nodes, config, hasSteppedClocks);
         try
@@ -143,7 +147,8 @@ internal sealed class Cluster : IAsyncDisposable
                         failing.Add(node.Role);
                     }
                 }
-                catch (Exception cause) when (cause is MultiNodeException or BrokerException or IOException or System.Net.Sockets.SocketException)
+                catch (Exception cause)
+                    when (cause is MultiNodeException or BrokerException or IOException or System.Net.Sockets.SocketException)
                 {
                     failing.Add($"{node.Role} ({cause.Message})");
                 }
@@ -160,7 +165,8 @@ internal sealed class Cluster : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                throw new MultiNodeException($"{what}: not so on {string.Join(", ", failing)} after {(timeout ?? TimeLimit).TotalSeconds} s");
+                throw new MultiNodeException(
+                    $"{what}: not so on {string.Join(", ", failing)} after {(timeout ?? TimeLimit).TotalSeconds} s");
             }
         }
     }
@@ -175,7 +181,9 @@ internal sealed class Cluster : IAsyncDisposable
         }
         catch (MultiNodeException cause)
         {
-            throw new MultiNodeException($"{cause.Message}\n{string.Join('\n', seen.Select(pair => $"node {pair.Key} sees {JsonSerializer.Serialize(pair.Value)}"))}", cause);
+            throw new MultiNodeException(
+                $"{cause.Message}\n"
+                    + $"{string.Join('\n', seen.Select(pair => $"node {pair.Key} sees {JsonSerializer.Serialize(pair.Value)}"))}", cause);
         }
     }
 
@@ -196,17 +204,21 @@ internal sealed class Cluster : IAsyncDisposable
     public Task AwaitSameImagesAsync()
     {
         var first = Nodes.First(node => node.IsUp);
-        return AwaitAllAsync(async node => JsonSerializer.Serialize(await node.ImageAsync()) == JsonSerializer.Serialize(await first.ImageAsync()), "all see the same");
+        return AwaitAllAsync(
+            async node => JsonSerializer.Serialize(await node.ImageAsync()) == JsonSerializer.Serialize(await first.ImageAsync()),
+            "all see the same");
     }
 
-    /// <summary>Waits until these nodes are metadata voters, so that a minority of them may fail. Nodes become members before they become voters.</summary>
+    /// <summary>Waits until these nodes are metadata voters, so that a minority of them may fail. Nodes become members before they become
+    /// voters.</summary>
     public Task AwaitVotersAsync(params int[] ids)
     {
         IEnumerable<int> voters = [.. ids.Order()];
         return AwaitAllAsync(async node => voters.SequenceEqual(await node.VotersAsync()), $"the votes are with {string.Join(", ", ids)}");
     }
 
-    /// <summary>Asserts that an action causes no metadata election. A busy machine has occasional unrelated elections, so the action is retried after one; a real cause triggers one every time.</summary>
+    /// <summary>Asserts that an action causes no metadata election. A busy machine has occasional unrelated elections, so the action is
+    /// retried after one; a real cause triggers one every time.</summary>
     /// <param name="act">Receives the number of earlier attempts.</param>
     public async Task AssertNoElectionAsync(Func<int, Task> act)
     {
@@ -225,7 +237,8 @@ internal sealed class Cluster : IAsyncDisposable
     public Task AwaitMembersAsync(params int[] ids)
     {
         IEnumerable<string> members = [.. ids.Select(id => this[id].AkkaAddress).Order(StringComparer.Ordinal)];
-        return AwaitAllAsync(async node => members.SequenceEqual(await node.MembersAsync()), $"the members are {string.Join(", ", ids)} alone");
+        return AwaitAllAsync(
+            async node => members.SequenceEqual(await node.MembersAsync()), $"the members are {string.Join(", ", ids)} alone");
     }
 
     public async ValueTask DisposeAsync()

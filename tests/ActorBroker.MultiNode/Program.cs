@@ -9,12 +9,14 @@ namespace ActorBroker.MultiNode;
 /// <summary>The entry point of the processes that specs start. Each plays one role.</summary>
 internal static class Program
 {
-    private const string Usage = "usage: dotnet exec ActorBroker.MultiNode.dll --role NAME --conductor PORT --play broker|echo --config FILE [--clock stepped]";
+    private const string Usage =
+        "usage: dotnet exec ActorBroker.MultiNode.dll --role NAME --conductor PORT --play broker|echo --config FILE [--clock stepped]";
 
     public static async Task<int> Main(string[] args)
     {
         var words = args.Chunk(2).Where(pair => pair.Length == 2).ToDictionary(pair => pair[0], pair => pair[1]);
-        if (!words.TryGetValue("--role", out var role) || !words.TryGetValue("--conductor", out var port) || !words.TryGetValue("--play", out var play))
+        if (!words.TryGetValue("--role", out var role) || !words.TryGetValue("--conductor", out var port)
+            || !words.TryGetValue("--play", out var play))
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
@@ -25,7 +27,9 @@ internal static class Program
         switch (play)
         {
             case "broker" when words.TryGetValue("--config", out var config):
-                return await BrokerRole.RunAsync(agent, await File.ReadAllTextAsync(config), words.ContainsKey("--clock") ? new SteppedClock() : null, () => RunCommandsAsync(agent));
+                return await BrokerRole.RunAsync(
+                    agent, await File.ReadAllTextAsync(config), words.ContainsKey("--clock") ? new SteppedClock() : null,
+                    () => RunCommandsAsync(agent));
             case "echo" when words.TryGetValue("--config", out var config):
                 return await EchoRole.RunAsync(agent, await File.ReadAllTextAsync(config), () => RunCommandsAsync(agent));
             default:

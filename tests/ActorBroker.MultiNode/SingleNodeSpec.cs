@@ -26,7 +26,8 @@ public sealed class SingleNodeSpec(ITestOutputHelper output)
         await cluster.RestartAsync(1);
 
         await cluster.AwaitImagesAsync(
-            image => image.Node(1)?.Status == "Online" && image.Topic("orders")!.Partitions.All(partition => partition.Leader == 1), "node 1 leads orders");
+            image => image.Node(1)?.Status == "Online" && image.Topic("orders")!.Partitions.All(partition => partition.Leader == 1),
+            "node 1 leads orders");
         await using var again = await cluster[1].ConnectAsync();
         Assert.Equal(["a", "b"], await again.ConsumeAsync("orders", 0));
         Assert.Equal(["c"], await again.ConsumeAsync("orders", 1));

@@ -49,7 +49,8 @@ public sealed class SmokeTests
     /// <summary>Writes one record to each partition. The group reads just these, since it has committed all earlier ones.</summary>
     private static async Task RoundTripAsync(BrokerNode node, string value)
     {
-        using var system = ActorSystem.Create("smoke", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
+        using var system = ActorSystem.Create(
+            "smoke", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
         using var limit = new CancellationTokenSource(Cluster.TimeLimit);
         var client = BrokerClient.Get(system);
         await using var producer = client.CreateProducer<string, string>();

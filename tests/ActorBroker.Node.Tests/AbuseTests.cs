@@ -7,14 +7,16 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>Greedy clients against a node process: its memory stays bounded, and other clients are served. The full-size version is <c>abuse</c> in tests/ActorBroker.Benchmarks.</summary>
+/// <summary>Greedy clients against a node process: its memory stays bounded, and other clients are served. The full-size version is
+/// <c>abuse</c> in tests/ActorBroker.Benchmarks.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class AbuseTests
 {
     private const long MoreBytesMax = 150L << 20;
     private const int Partitions = 4;
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
-    private static readonly string[] Settings = ["send-timeout=2s", "request-receive-timeout=2s", "reply-bytes-total-max=16m", "in-flight-bytes-total-max=16m"];
+    private static readonly string[] Settings =
+        ["send-timeout=2s", "request-receive-timeout=2s", "reply-bytes-total-max=16m", "in-flight-bytes-total-max=16m"];
 
     [SkippableFact]
     public async Task Abusive_clients_exhaust_neither_the_memory_nor_the_time_of_a_node()
@@ -22,7 +24,8 @@ public sealed class AbuseTests
         Skip.IfNot(OperatingSystem.IsLinux(), "needs /proc: run it on Linux");
         using var end = new CancellationTokenSource(TimeLimit * 2);
         using var node = NodeProcess.Start(
-            ["--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1", .. Settings.SelectMany(setting => new[] { "--set", $"broker.kafka.{setting}" })]);
+            ["--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1",
+                .. Settings.SelectMany(setting => new[] { "--set", $"broker.kafka.{setting}" })]);
         var port = int.Parse((await node.ReadyAsync())["kafka"].Split(':')[^1], CultureInfo.InvariantCulture);
         await FillAsync(port, end.Token);
         var before = node.ResidentBytesMax;
@@ -48,7 +51,11 @@ public sealed class AbuseTests
 
     private static async Task FillAsync(int port, CancellationToken end)
     {
-        var request = new CreateTopicsRequest { Topics = [new() { Name = "t", NumPartitions = Partitions, ReplicationFactor = 1 }], TimeoutMs = 30_000 };
+        var request = new CreateTopicsRequest
+        {
+            Topics = [new() { Name = "t", NumPartitions = Partitions, ReplicationFactor = 1 }],
+            TimeoutMs = 30_000,
+        };
         Assert.Equal(0, (await KafkaClient.AskOnceAsync<CreateTopicsResponse>(port, request, end)).Topics[0].ErrorCode);
         for (var i = 0; i < 32; i++)
         {
@@ -81,7 +88,8 @@ public sealed class AbuseTests
     /// <summary>Repeatedly fetches 2 GB and reads no response.</summary>
     private static async Task<Socket> AddNonReadingAsync(List<Socket> connections, int port, CancellationToken end)
     {
-        var topic = (await KafkaClient.AskOnceAsync<MetadataResponse>(port, new MetadataRequest { Topics = [new() { Name = "t" }] }, end)).Topics[0];
+        var topic = (await KafkaClient.AskOnceAsync<MetadataResponse>(
+            port, new MetadataRequest { Topics = [new() { Name = "t" }] }, end)).Topics[0];
         var fetch = KafkaClient.Frame(new FetchRequest
         {
             MaxWaitMs = 500,
@@ -94,7 +102,14 @@ public sealed class AbuseTests
                 {
                     TopicId = topic.TopicId,
                     Topic = "t",
-                    Partitions = [.. Enumerable.Range(0, Partitions).Select(number => new FetchRequest.FetchPartition { Partition = number, PartitionMaxBytes = int.MaxValue, CurrentLeaderEpoch = -1 })],
+                    Partitions =
+                        [.. Enumerable.Range(0, Partitions).Select(
+                            number => new FetchRequest.FetchPartition
+                            {
+                                Partition = number,
+                                PartitionMaxBytes = int.MaxValue,
+                                CurrentLeaderEpoch = -1,
+                            })],
                 },
             ],
         });

@@ -219,7 +219,8 @@ public sealed class FullDiskTests : IDisposable
 
     private static async Task<(int ExitCode, string Errors)> FailToStartAsync(SmallDisk disk)
     {
-        using var node = NodeProcess.Start("--data", Path.Combine(disk.Path, "data"), "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
+        using var node = NodeProcess.Start(
+            "--data", Path.Combine(disk.Path, "data"), "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
         return await node.EndAsync();
     }
 
@@ -267,7 +268,8 @@ public sealed class FullDiskTests : IDisposable
 
     private async Task CreateAsync(KafkaClient client, string topic)
     {
-        var request = new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }] };
+        var request =
+            new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }] };
         Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync<CreateTopicsResponse>(request, _timeout.Token)).Topics[0].ErrorCode);
     }
 
@@ -294,7 +296,11 @@ public sealed class FullDiskTests : IDisposable
     private async Task<long> EndOfAsync(KafkaClient client)
     {
         const long Latest = -1;
-        var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = Latest }] }] };
+        var request = new ListOffsetsRequest
+        {
+            ReplicaId = -1,
+            Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = Latest }] }],
+        };
         var found = (await client.AskAsync<ListOffsetsResponse>(request, _timeout.Token)).Topics[0].Partitions[0];
         Assert.Equal(ErrorCode.None, (ErrorCode)found.ErrorCode);
         return found.Offset;

@@ -37,9 +37,15 @@ public sealed class KillSoakTests
         stream.Take(Batch(0, 1));
         Assert.Equal(1, stream.Next);
 
-        Assert.Contains("offset 2 came where 1 must follow", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(2, 2))).Message, StringComparison.Ordinal);
-        Assert.Contains("offset 0 came where 1 must follow", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(0, 1))).Message, StringComparison.Ordinal);
-        Assert.Contains("record 1 of that producer", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(1, 0))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "offset 2 came where 1 must follow", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(2, 2))).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "offset 0 came where 1 must follow", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(0, 1))).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "record 1 of that producer", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(1, 0))).Message,
+            StringComparison.Ordinal);
 
         var damaged = Batch(1, 2);
         damaged[^1] ^= 1;

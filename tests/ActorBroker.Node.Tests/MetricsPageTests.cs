@@ -42,7 +42,8 @@ public sealed class MetricsPageTests : IDisposable
     [Fact]
     public void A_histogram_has_its_own_bounds_and_counts_up_to_each()
     {
-        var times = _meter.CreateHistogram("request.duration", "s", "Times.", tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 1] });
+        var times = _meter.CreateHistogram(
+            "request.duration", "s", "Times.", tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 1] });
         foreach (var time in new[] { 0.05, 0.1, 0.5, 3 })
         {
             times.Record(time, new KeyValuePair<string, object?>("request", "Fetch"));

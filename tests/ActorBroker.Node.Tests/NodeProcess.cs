@@ -41,10 +41,12 @@ internal sealed class NodeProcess : IDisposable
     }
 
     /// <summary>Whether it has loaded an assembly whose name contains this text; null if the system cannot report that.</summary>
-    public bool? HasLoaded(string name) => OperatingSystem.IsLinux() ? File.ReadAllText($"/proc/{_process.Id}/maps").Contains(name, StringComparison.Ordinal) : null;
+    public bool? HasLoaded(string name) =>
+        OperatingSystem.IsLinux() ? File.ReadAllText($"/proc/{_process.Id}/maps").Contains(name, StringComparison.Ordinal) : null;
 
     /// <summary>Starts the program; the arguments may say {folder} for a new empty folder.</summary>
-    public static NodeProcess Start(params string[] arguments) => StartIn(Directory.CreateTempSubdirectory("actorbroker-node-").FullName, arguments);
+    public static NodeProcess Start(params string[] arguments) =>
+        StartIn(Directory.CreateTempSubdirectory("actorbroker-node-").FullName, arguments);
 
     public static NodeProcess StartIn(string folder, params string[] arguments) => StartIn(folder, [], arguments);
 
@@ -131,8 +133,13 @@ internal sealed class NodeProcess : IDisposable
     {
         const string Status = "/proc/self/status";
         const ulong InterruptBit = 1 << 1;
-        var mask = File.Exists(Status) ? File.ReadLines(Status).FirstOrDefault(line => line.StartsWith("SigIgn:", StringComparison.Ordinal)) : null;
-        return mask is not null && (ulong.Parse(mask["SigIgn:".Length..].Trim(), System.Globalization.NumberStyles.HexNumber, System.Globalization.CultureInfo.InvariantCulture) & InterruptBit) != 0;
+        var mask = File.Exists(Status)
+            ? File.ReadLines(Status).FirstOrDefault(line => line.StartsWith("SigIgn:", StringComparison.Ordinal))
+            : null;
+        return mask is not null
+            && (ulong.Parse(
+                mask["SigIgn:".Length..].Trim(), System.Globalization.NumberStyles.HexNumber,
+                System.Globalization.CultureInfo.InvariantCulture) & InterruptBit) != 0;
     }
 
     public void Dispose()

@@ -15,7 +15,8 @@ public sealed class NodeProgramTests
     [InlineData("INT")]
     public async Task Node_reports_readiness_and_stops_cleanly_on_a_signal(string signal)
     {
-        using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--node-id", "7");
+        using var node = NodeProcess.Start(
+            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--node-id", "7");
 
         var ready = await node.ReadyAsync();
         Assert.Equal("7", ready["node"]);
@@ -49,9 +50,11 @@ public sealed class NodeProgramTests
     {
         const string Plain = "^([0-9-]{10}T[0-9:.]{12}Z INFO  [a-z]+ {2,}[A-Z]|ready node=|stopped node=)";
         var (first, second) = (FreePorts.Take(), FreePorts.Take());
-        using var kept = new Folder();    // the second may have a vote by the time that it leaves: one of two is no majority without its data
+        // The second may have a vote by the time that it leaves: one of two is no majority without its data.
+        using var kept = new Folder();
         NodeProcess Start(int id, int port) => NodeProcess.Start(
-            "--data", Path.Combine(kept.Path, $"node-{id}"), "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port", $"{port}",
+            "--data", Path.Combine(kept.Path, $"node-{id}"), "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port",
+            $"{port}",
             "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{first}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{second}");
         using var one = Start(1, first);
         await one.AwaitLineAsync($"Waiting for a node of the cluster: 127.0.0.1:{second}");
@@ -81,15 +84,19 @@ public sealed class NodeProgramTests
     {
         var (port, missing) = (FreePorts.Take(), FreePorts.Take());
         using var node = NodeProcess.Start(
-            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{missing}");
+            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed",
+            $"akka.tcp://ActorBroker@127.0.0.1:{missing}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         await node.AwaitLineAsync("Waiting for a node of the cluster");
         await Eventually.TrueAsync(() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(open => open.Port == port));
 
-        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (await StatusAsync("/health/live"), await StatusAsync("/health/ready")));
+        Assert.Equal(
+            (HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable),
+            (await StatusAsync("/health/live"), await StatusAsync("/health/ready")));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync("/health"));
 
-        using var seed = NodeProcess.Start("--data", "{folder}/data", "--node-id", "2", "--kafka-port", "0", "--akka-port", $"{missing}", "--http-port", "-1");
+        using var seed = NodeProcess.Start(
+            "--data", "{folder}/data", "--node-id", "2", "--kafka-port", "0", "--akka-port", $"{missing}", "--http-port", "-1");
         await node.ReadyAsync();
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (await StatusAsync("/health/live"), await StatusAsync("/health/ready")));
@@ -109,7 +116,9 @@ public sealed class NodeProgramTests
     [InlineData("GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")]
     public async Task Idle_or_stalled_connections_are_evicted_for_a_health_check_and_an_active_change_is_not(string request)
     {
-        using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--set", "broker.http.connections-max=1");
+        using var node = NodeProcess.Start(
+            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--set",
+            "broker.http.connections-max=1");
         var address = new Uri($"http://{(await node.ReadyAsync())["http"]}/health");
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var holder = new TcpClient { ReceiveBufferSize = 1024 };
@@ -122,7 +131,9 @@ public sealed class NodeProgramTests
 
         // The node requests the body once it processes the request.
         using var busy = new TcpClient(address.Host, address.Port);
-        await busy.GetStream().WriteAsync("POST /topics/t HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n"u8.ToArray());
+        await busy.GetStream().WriteAsync(
+            ("POST /topics/t HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"u8
+                + "Content-Type: application/json\r\nContent-Length: 9\r\n\r\n"u8).ToArray());
         using var response = new StreamReader(busy.GetStream());
         Assert.Equal("HTTP/1.1 100 Continue", await response.ReadLineAsync(timeout.Token));
         Assert.False(await IsToldAsync());
@@ -144,7 +155,9 @@ public sealed class NodeProgramTests
     public async Task The_settings_file_of_the_folder_is_read()
     {
         using var folder = new Folder();
-        await File.WriteAllTextAsync(Path.Combine(folder.Path, "broker.hocon"), "broker { node-id = 3, kafka.port = 0, http.port = -1, data-dir = mine }\nakka.remote.dot-netty.tcp.port = 0");
+        await File.WriteAllTextAsync(
+            Path.Combine(folder.Path, "broker.hocon"),
+            "broker { node-id = 3, kafka.port = 0, http.port = -1, data-dir = mine }\nakka.remote.dot-netty.tcp.port = 0");
         using var node = NodeProcess.StartIn(folder.Path);
 
         var ready = await node.ReadyAsync();
@@ -159,8 +172,11 @@ public sealed class NodeProgramTests
     {
         using var folder = new Folder();
         Directory.CreateDirectory(Path.Combine(folder.Path, "conf", "parts"));
-        await File.WriteAllTextAsync(Path.Combine(folder.Path, "conf", "main.hocon"), "include \"parts/ports.hocon\"\nbroker.data-dir = inc");
-        await File.WriteAllTextAsync(Path.Combine(folder.Path, "conf", "parts", "ports.hocon"), "broker { node-id = 5, kafka.port = 0, http.port = -1 }\nakka.remote.dot-netty.tcp.port = 0");
+        await File.WriteAllTextAsync(
+            Path.Combine(folder.Path, "conf", "main.hocon"), "include \"parts/ports.hocon\"\nbroker.data-dir = inc");
+        await File.WriteAllTextAsync(
+            Path.Combine(folder.Path, "conf", "parts", "ports.hocon"),
+            "broker { node-id = 5, kafka.port = 0, http.port = -1 }\nakka.remote.dot-netty.tcp.port = 0");
         using var node = NodeProcess.StartIn(folder.Path, "--config", "conf/main.hocon");
 
         Assert.Equal("5", (await node.ReadyAsync())["node"]);
@@ -204,7 +220,8 @@ public sealed class NodeProgramTests
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         using var node = NodeProcess.Start(
-            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{FreePorts.Take()}");
+            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed",
+            $"akka.tcp://ActorBroker@127.0.0.1:{FreePorts.Take()}");
 
         var (exitCode, errors) = await node.EndAsync();
 
@@ -233,7 +250,8 @@ public sealed class NodeProgramTests
     {
         using var first = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
         await first.ReadyAsync();
-        using var second = NodeProcess.StartIn(first.Folder, "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
+        using var second = NodeProcess.StartIn(
+            first.Folder, "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
 
         var (exitCode, errors) = await second.EndAsync();
 
@@ -268,12 +286,14 @@ public sealed class NodeProgramTests
         Assert.Contains("nowhere.hocon cannot be read", (await missing.EndAsync()).Errors, StringComparison.Ordinal);
 
         using var folder = new Folder();
-        using (var one = NodeProcess.StartIn(folder.Path, "--data", "{folder}/data", "--node-id", "1", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1"))
+        using (var one = NodeProcess.StartIn(
+            folder.Path, "--data", "{folder}/data", "--node-id", "1", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1"))
         {
             await one.ReadyAsync();
             one.Signal("TERM");
             await one.EndAsync();
-            using var other = NodeProcess.StartIn(folder.Path, "--data", "{folder}/data", "--node-id", "2", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
+            using var other = NodeProcess.StartIn(
+                folder.Path, "--data", "{folder}/data", "--node-id", "2", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
             Assert.Contains("belongs to another node", (await other.EndAsync()).Errors, StringComparison.Ordinal);
         }
     }

@@ -12,7 +12,8 @@ namespace ActorBroker.Node.Tests;
 /// <param name="Attributes">The string attributes of the span and of its resource.</param>
 internal sealed record ReceivedSpan(string Name, string Trace, string Parent, IReadOnlyDictionary<string, string> Attributes);
 
-/// <summary>Takes traces as a collector does, by OTLP over gRPC or over HTTP. The numbers are those of opentelemetry/proto/trace/v1/trace.proto.</summary>
+/// <summary>Takes traces as a collector does, by OTLP over gRPC or over HTTP. The numbers are those of
+/// opentelemetry/proto/trace/v1/trace.proto.</summary>
 internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private const int GrpcHeadBytes = 5;
@@ -56,8 +57,11 @@ internal sealed class OtlpReceiver : IAsyncDisposable
             var shared = resource[1].SelectMany(each => Fields(each)[1]);
             foreach (var span in resource[2].SelectMany(scope => Fields(scope)[2]).Select(Fields))
             {
-                var attributes = shared.Concat(span[9]).Select(Fields).ToDictionary(pair => Text(pair[1]), pair => Text(Fields(pair[2].Single())[1]));
-                _spans.Enqueue(new ReceivedSpan(Text(span[5]), Convert.ToHexStringLower(span[1].Single()), Convert.ToHexStringLower(span[4].Single()), attributes));
+                var attributes = shared.Concat(span[9]).Select(Fields)
+                    .ToDictionary(pair => Text(pair[1]), pair => Text(Fields(pair[2].Single())[1]));
+                _spans.Enqueue(
+                    new ReceivedSpan(
+                        Text(span[5]), Convert.ToHexStringLower(span[1].Single()), Convert.ToHexStringLower(span[4].Single()), attributes));
             }
         }
 

@@ -11,7 +11,8 @@ public sealed class TraceExportTests
 {
     private const string Producer = "b7ad6b7169203331";
 
-    /// <summary>The sampler uses the first eight bytes, little-endian. Every ratio above 0 samples one of these IDs, and only ratio 1 samples the other.</summary>
+    /// <summary>The sampler uses the first eight bytes, little-endian. Every ratio above 0 samples one of these IDs, and only ratio 1
+    /// samples the other.</summary>
     private const string Low = "01000000000000000100000000000000";
     private const string High = "7fffffffffffff7f7fffffffffffff7f";
 
@@ -22,12 +23,17 @@ public sealed class TraceExportTests
         using var node = NodeProcess.Start(
             "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--node-id", "7",
             "--set", $"broker.traces.endpoint={receiver.Address}", "--set", "broker.traces.sample-ratio=0.5");
-        await using var client = await KafkaClient.ConnectAsync("127.0.0.1", int.Parse((await node.ReadyAsync())["kafka"].Split(':')[1], CultureInfo.InvariantCulture));
+        await using var client = await KafkaClient.ConnectAsync(
+            "127.0.0.1", int.Parse((await node.ReadyAsync())["kafka"].Split(':')[1], CultureInfo.InvariantCulture));
         await WriteAndReadAsync(client, High, Low);
 
         var spans = await Eventually.GetAsync(() => receiver.Spans.ToArray(), spans => spans.Length >= 2);
-        Assert.Equal([("append orders", Low, Producer), ("deliver orders", Low, Producer)], spans.Select(span => (span.Name, span.Trace, span.Parent)));
-        Assert.Equal(("actorbroker", "7", "test"), (spans[1].Attributes["service.name"], spans[1].Attributes["service.instance.id"], spans[1].Attributes["messaging.client.id"]));
+        Assert.Equal(
+            [("append orders", Low, Producer), ("deliver orders", Low, Producer)],
+            spans.Select(span => (span.Name, span.Trace, span.Parent)));
+        Assert.Equal(
+            ("actorbroker", "7", "test"),
+            (spans[1].Attributes["service.name"], spans[1].Attributes["service.instance.id"], spans[1].Attributes["messaging.client.id"]));
         Assert.DoesNotContain(node.Lines, line => line.Contains("Spans are lost", StringComparison.Ordinal));
         Assert.NotEqual(false, node.HasLoaded("OpenTelemetry"));
 
@@ -40,14 +46,17 @@ public sealed class TraceExportTests
     public async Task Spans_are_exported_by_http_too_and_flushed_at_shutdown()
     {
         await using var receiver = await OtlpReceiver.StartAsync(isGrpc: false);
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.traces.endpoint={receiver.Address}", "broker.traces.protocol=http"] });
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { Set = [$"broker.traces.endpoint={receiver.Address}", "broker.traces.protocol=http"] });
         await using var client = await KafkaClient.ConnectAsync(node);
         using (TraceExport.Start(TraceSettings.Read(node.System.Settings.Config)!, node))
         {
             await WriteAndReadAsync(client, High);
         }
 
-        await Eventually.GetAsync(() => receiver.Spans.Select(span => (span.Name, span.Trace)).ToArray(), spans => spans is [("append orders", High), ("deliver orders", High)]);
+        await Eventually.GetAsync(
+            () => receiver.Spans.Select(span => (span.Name, span.Trace)).ToArray(),
+            spans => spans is [("append orders", High), ("deliver orders", High)]);
     }
 
     [Theory]
@@ -57,7 +66,8 @@ public sealed class TraceExportTests
     [InlineData("protocol = json", "grpc")]
     public void Invalid_settings_are_named(string setting, string message)
     {
-        var config = ConfigurationFactory.ParseString($"broker.traces {{ endpoint = \"http://127.0.0.1:4317\", protocol = grpc, sample-ratio = 1, {setting} }}");
+        var config = ConfigurationFactory.ParseString(
+            $"broker.traces {{ endpoint = \"http://127.0.0.1:4317\", protocol = grpc, sample-ratio = 1, {setting} }}");
 
         Assert.Contains(message, Assert.Throws<SettingsException>(() => TraceSettings.Read(config)).Message, StringComparison.Ordinal);
     }
@@ -68,7 +78,9 @@ public sealed class TraceExportTests
         var batch = new BatchWriter();
         foreach (var trace in traces)
         {
-            batch.Add(1_700_000_000_000, NullableBytes.Null, "three apples"u8, [new("traceparent", Encoding.ASCII.GetBytes($"00-{trace}-{Producer}-01"))]);
+            batch.Add(
+                1_700_000_000_000, NullableBytes.Null, "three apples"u8,
+                [new("traceparent", Encoding.ASCII.GetBytes($"00-{trace}-{Producer}-01"))]);
         }
 
         await client.CreateTopicAsync("orders");

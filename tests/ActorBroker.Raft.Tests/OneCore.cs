@@ -32,7 +32,9 @@ internal static class OneCore
     }
 
     public static RaftEffect[] Acknowledge(RaftCore core, ReplicaId from, long end, long? requested = null) =>
-        Step(core, new AppendResponse(from, One, core.Epoch, AppendOutcome.Matched, requested ?? end, end, EpochHistory.None, 0), keep: true);
+        Step(
+            core, new AppendResponse(from, One, core.Epoch, AppendOutcome.Matched, requested ?? end, end, EpochHistory.None, 0),
+            keep: true);
 
     /// <summary>Completes all reads, and returns the appends that were sent.</summary>
     public static List<AppendRequest> ReadAll(RaftCore core)
@@ -79,7 +81,8 @@ internal static class OneCore
         where T : RaftMessage => Assert.Single(effects.OfType<Send>().Select(send => send.Message).OfType<T>());
 
     public static VoteResponse Vote(RaftCore core, ReplicaId candidate, int epoch, int lastEpoch = EpochHistory.None, long end = 0) =>
-        Sent<VoteResponse>(Step(core, new VoteRequest(candidate, core.Self, epoch, epoch, lastEpoch, end, IsPreVote: false, IsTransfer: false)));
+        Sent<VoteResponse>(
+            Step(core, new VoteRequest(candidate, core.Self, epoch, epoch, lastEpoch, end, IsPreVote: false, IsTransfer: false)));
 
     public static AppendRequest Append(int epoch, long from, int prevEpoch, long end, int entriesEpoch) =>
         new(One, Two, epoch, from, prevEpoch, end, entriesEpoch, ImmutableArray<MembershipAt>.Empty, 0, 0, 0);

@@ -76,7 +76,10 @@ public sealed class PowerLossTests
         Drain(core);
         Step(core, lost with { Outcome = AppendOutcome.Matched, RequestOffset = 5, EndOffset = 5 });
         core.Announce();
-        Assert.Equal((5, 1), (core.EndHeldBy(2), Drain(core).OfType<Send>().Select(send => (AppendRequest)send.Message).Single(request => request.To == Two).RegainedAfter));
+        Assert.Equal(
+            (5, 1),
+            (core.EndHeldBy(2),
+                Drain(core).OfType<Send>().Select(send => (AppendRequest)send.Message).Single(request => request.To == Two).RegainedAfter));
     }
 
     [Fact]
@@ -98,7 +101,8 @@ public sealed class PowerLossTests
         var core = Core(Two);
         var membership = new MembershipAt(1, 1, new Membership([One, Two]));
 
-        var effects = Step(core, Append(epoch: 1, from: 0, prevEpoch: EpochHistory.None, end: 2, entriesEpoch: 1) with { Memberships = [membership] });
+        var effects = Step(
+            core, Append(epoch: 1, from: 0, prevEpoch: EpochHistory.None, end: 2, entriesEpoch: 1) with { Memberships = [membership] });
 
         Assert.Contains(new AppendReceived(0, 2, 1, BringsMembership: true), effects);
     }

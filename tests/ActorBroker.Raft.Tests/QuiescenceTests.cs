@@ -88,8 +88,10 @@ public sealed class QuiescenceTests
         Assert.False(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 2 })).IsQuiet);
         Assert.True(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiet);
 
-        var ahead = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 4, [new(1, 0)]));    // has a record that its leader never had
-        Assert.True(Sent<AppendResponse>(Step(ahead, last with { Epoch = 2, FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiet);
+        // Has a record that its leader never had.
+        var ahead = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 4, [new(1, 0)]));
+        Assert.True(
+            Sent<AppendResponse>(Step(ahead, last with { Epoch = 2, FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiet);
     }
 
     [Fact]
@@ -132,10 +134,12 @@ public sealed class QuiescenceTests
         for (var i = 0; i < ticks; i++)
         {
             core.Tick();
-            foreach (var request in Drain(core).OfType<Send>().Select(send => send.Message).OfType<AppendRequest>().Where(request => followers.Contains(request.To)))
+            foreach (var request in Drain(core).OfType<Send>().Select(send => send.Message).OfType<AppendRequest>()
+                .Where(request => followers.Contains(request.To)))
             {
                 response = new AppendResponse(
-                    request.To, One, core.Epoch, AppendOutcome.Matched, request.FromOffset, request.FromOffset, EpochHistory.None, request.SentAt, IsQuiet: request.IsLast);
+                    request.To, One, core.Epoch, AppendOutcome.Matched, request.FromOffset, request.FromOffset, EpochHistory.None,
+                    request.SentAt, IsQuiet: request.IsLast);
                 Step(core, response);
             }
         }

@@ -14,7 +14,8 @@ public sealed class RaftCoreTests
         var effects = Step(core, new VoteRequest(One, Two, 1, 1, EpochHistory.None, 0, IsPreVote: false, IsTransfer: false));
 
         var vote = Array.FindIndex(effects, effect => effect is Send { Message: VoteResponse { IsGranted: true } });
-        var stored = Array.FindIndex(effects, effect => effect is PersistHardState { State: { Epoch: 1, Vote: { } voted } } && voted == One);
+        var stored = Array.FindIndex(
+            effects, effect => effect is PersistHardState { State: { Epoch: 1, Vote: { } voted } } && voted == One);
         Assert.InRange(stored, 0, vote - 1);
     }
 
@@ -115,7 +116,8 @@ public sealed class RaftCoreTests
         var core = Core(Two);
         var next = new MembershipAt(0, 1, new Membership([One, Two]));
 
-        var received = Step(core, Append(epoch: 1, from: 0, prevEpoch: EpochHistory.None, end: 1, entriesEpoch: 1) with { Memberships = [next] });
+        var received = Step(
+            core, Append(epoch: 1, from: 0, prevEpoch: EpochHistory.None, end: 1, entriesEpoch: 1) with { Memberships = [next] });
         var stored = Array.FindIndex(received, effect => effect is PersistHardState persist && persist.State.Memberships.Contains(next));
         Assert.InRange(stored, 0, Array.FindIndex(received, effect => effect is AppendReceived) - 1);
         Assert.Equal(next, core.Membership);
@@ -168,7 +170,8 @@ public sealed class RaftCoreTests
 
         var effects = Step(core, new InstallRequest(One, Two, 3, 10, [new(1, 0), new(2, 6)], there, 0));
         var stored = effects.OfType<PersistHardState>().Last().State;
-        Assert.True(Array.FindIndex(effects, effect => effect is StartOver) > Array.FindLastIndex(effects, effect => effect is PersistHardState));
+        Assert.True(
+            Array.FindIndex(effects, effect => effect is StartOver) > Array.FindLastIndex(effects, effect => effect is PersistHardState));
 
         var before = Core(Two, stored, new LogState(0, 4, [new(1, 0)]));
         Assert.Equal((Group, 4), (before.Membership.Membership, before.LogEnd));
@@ -329,7 +332,10 @@ public sealed class RaftCoreTests
         for (var i = 0; i < 2; i++)
         {
             core.Tick();
-            if (Drain(core).OfType<Send>().Select(send => send.Message).OfType<AppendRequest>().FirstOrDefault() is { } heartbeat) sentAt = heartbeat.SentAt;
+            if (Drain(core).OfType<Send>().Select(send => send.Message).OfType<AppendRequest>().FirstOrDefault() is { } heartbeat)
+            {
+                sentAt = heartbeat.SentAt;
+            }
         }
 
         Step(core, new AppendResponse(Two, One, core.Epoch, AppendOutcome.Matched, 0, 0, EpochHistory.None, sentAt));
@@ -358,7 +364,8 @@ public sealed class RaftCoreTests
         Assert.False(core.HasLedSince(core.MarkLeadership()));
     }
 
-    /// <summary>The normal heartbeat queues behind the records in flight, which may take longer than the follower's election timeout.</summary>
+    /// <summary>The normal heartbeat queues behind the records in flight, which may take longer than the follower's election
+    /// timeout.</summary>
     [Fact]
     public void Extra_heartbeat_may_overtake_records_in_flight()
     {
@@ -370,7 +377,8 @@ public sealed class RaftCoreTests
         while (sent.Count == 0)
         {
             core.Tick();
-            sent.AddRange(Drain(core).OfType<Send>().Select(send => send.Message).OfType<AppendRequest>().Where(request => request.To == Two));
+            sent.AddRange(
+                Drain(core).OfType<Send>().Select(send => send.Message).OfType<AppendRequest>().Where(request => request.To == Two));
         }
 
         Assert.Equal([(0, true), (2, false)], sent.Select(request => (request.FromOffset, request.MayOvertake)));
@@ -407,7 +415,8 @@ public sealed class RaftCoreTests
         Assert.Throws<InvariantException>(Core(Two, appointed).LeadOn);
         Assert.Throws<InvariantException>(Core(One).LeadOn);
         Assert.Throws<InvariantException>(leader.LeadOn);
-        Assert.Throws<InvariantException>(Core(One, appointed, new LogState(0, 1, [new(4, 0)])).LeadOn);    // it has already led this epoch, and may have lost a record
+        // It has already led this epoch, and may have lost a record.
+        Assert.Throws<InvariantException>(Core(One, appointed, new LogState(0, 1, [new(4, 0)])).LeadOn);
     }
 
     /// <summary>A response may echo a tick from before the restart.</summary>

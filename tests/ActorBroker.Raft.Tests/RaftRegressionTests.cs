@@ -13,7 +13,8 @@ public sealed class RaftRegressionTests
         Acknowledge(core, Two, 0);
         core.Propose(3);
         var read = Assert.Single(Drain(core).OfType<ReadEntries>());
-        Step(core, new AppendResponse(Two, One, core.Epoch, AppendOutcome.Matched, 2, 2, EpochHistory.None, 0));    // it already had these records
+        // It already had these records.
+        Step(core, new AppendResponse(Two, One, core.Epoch, AppendOutcome.Matched, 2, 2, EpochHistory.None, 0));
 
         Assert.False(core.EntriesRead(read.ReadId, 3, 100));
 
@@ -30,7 +31,8 @@ public sealed class RaftRegressionTests
 
         Assert.Equal(ChangeOutcome.Accepted, ChangeAfter(Two, 3, ChangeKind.AddLearner));
         Assert.Equal(ChangeOutcome.NotCaughtUp, ChangeAfter(Two, 4, ChangeKind.Promote));
-        Step(core, new AppendResponse(four, One, core.Epoch, AppendOutcome.Diverged, 4, 0, EpochHistory.None, 0));    // its log is still empty
+        // Its log is still empty.
+        Step(core, new AppendResponse(four, One, core.Epoch, AppendOutcome.Diverged, 4, 0, EpochHistory.None, 0));
         Assert.Equal(ChangeOutcome.NotCaughtUp, ChangeAfter(four, 3, ChangeKind.Promote));
         Assert.Equal(ChangeOutcome.Accepted, ChangeAfter(four, 4, ChangeKind.Promote));
 

@@ -4,12 +4,14 @@ using ActorBroker.Raft.Tests.Simulation;
 
 namespace ActorBroker.Raft.Tests;
 
-/// <summary>Scripts with the expected trace under each command. RAFT_TRANSCRIPTS=write regenerates the traces; review the diff afterwards.</summary>
+/// <summary>Scripts with the expected trace under each command. RAFT_TRANSCRIPTS=write regenerates the traces; review the diff
+/// afterwards.</summary>
 public sealed class TranscriptTests
 {
     private const string Rule = "----";
 
-    public static TheoryData<string> All => [.. Directory.GetFiles(Folder(), "*.txt").Select(path => Path.GetFileNameWithoutExtension(path)).Order(StringComparer.Ordinal)];
+    public static TheoryData<string> All =>
+        [.. Directory.GetFiles(Folder(), "*.txt").Select(path => Path.GetFileNameWithoutExtension(path)).Order(StringComparer.Ordinal)];
 
     [Theory]
     [MemberData(nameof(All))]

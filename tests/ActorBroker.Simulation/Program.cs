@@ -96,7 +96,8 @@ internal static class Program
         var bug = Enum.Parse<InjectedBug>(words.GetValueOrDefault("--lie", nameof(InjectedBug.None)), ignoreCase: true);
         var found = 0;
         var (began, seconds) = (TimeProvider.System.GetTimestamp(), Number(words, "--seconds", int.MaxValue));
-        for (var seed = first; seed < first + Number(words, "--runs", 1) && (bug == InjectedBug.None || found == 0) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
+        for (var seed = first; seed < first + Number(words, "--runs", 1) && (bug == InjectedBug.None || found == 0)
+            && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
         {
             using var trace = new Trace(words.GetValueOrDefault("--trace"));
             var run = Scenarios.TryGetValue(words.GetValueOrDefault("--scenario", "faults"), out var create)

@@ -18,9 +18,12 @@ public sealed class SimulationTests(ITestOutputHelper output)
     /// <summary>Each injected fault, with the first seed that shows it: a change of the code can make that a later one.</summary>
     private static readonly (InjectedBug Lie, int Nodes, int FirstSeed)[] InjectedBugs =
     [
-        (InjectedBug.UnflushedRecords, 1, 2), (InjectedBug.UnflushedRecords, 3, 3), (InjectedBug.UnflushedVotes, 3, 4), (InjectedBug.ForgottenEpochs, 3, 1),
-        (InjectedBug.CutLogs, 3, 1), (InjectedBug.EarlyAcknowledgements, 3, 1), (InjectedBug.StaleLeaders, 3, 11), (InjectedBug.EarlyTombstones, 3, 5),
-        (InjectedBug.ForgottenCommits, 3, 1), (InjectedBug.DirtyReads, 3, 1), (InjectedBug.UnstableEnds, 3, 2), (InjectedBug.EarlyRevocations, 3, 1),
+        (InjectedBug.UnflushedRecords, 1, 2), (InjectedBug.UnflushedRecords, 3, 3), (InjectedBug.UnflushedVotes, 3, 4),
+        (InjectedBug.ForgottenEpochs, 3, 1),
+        (InjectedBug.CutLogs, 3, 1), (InjectedBug.EarlyAcknowledgements, 3, 1), (InjectedBug.StaleLeaders, 3, 11),
+        (InjectedBug.EarlyTombstones, 3, 5),
+        (InjectedBug.ForgottenCommits, 3, 1), (InjectedBug.DirtyReads, 3, 1), (InjectedBug.UnstableEnds, 3, 2),
+        (InjectedBug.EarlyRevocations, 3, 1),
         (InjectedBug.ForgottenPositions, 3, 1), (InjectedBug.ForgottenDelays, 1, 1),
     ];
 

@@ -2,7 +2,8 @@ using ActorBroker.Objects;
 
 namespace ActorBroker.Backup;
 
-/// <summary>Keeps two commands from changing one backup. Each writes a lease object, and proceeds only if it then sees no other recent one. The object is rewritten while the command runs, so the lease of a killed command expires.</summary>
+/// <summary>Keeps two commands from changing one backup. Each writes a lease object, and proceeds only if it then sees no other recent one.
+/// The object is rewritten while the command runs, so the lease of a killed command expires.</summary>
 internal sealed class BucketLease(IObjectStore store, string folder, TimeProvider clock) : IDisposable
 {
     private static readonly TimeSpan Duration = TimeSpan.FromMinutes(2);

@@ -3,10 +3,12 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Administration;
 
-/// <summary>A snapshot of the cluster's metrics. ActorBroker nodes report theirs in one response each; other brokers provide only offsets.</summary>
+/// <summary>A snapshot of the cluster's metrics. ActorBroker nodes report theirs in one response each; other brokers provide only
+/// offsets.</summary>
 /// <param name="Metrics">The metrics of the nodes that reported them.</param>
 /// <param name="Unresponsive">The nodes that are not offline but did not respond, with the error.</param>
-/// <param name="Ends">The known end offsets: of all partitions with a leader if there are no metrics, otherwise at least of those that groups read.</param>
+/// <param name="Ends">The known end offsets: of all partitions with a leader if there are no metrics, otherwise at least of those that
+/// groups read.</param>
 /// <param name="Timestamp">The clock's timestamp when the metrics arrived.</param>
 internal sealed record ClusterSample(
     ClusterState State,
@@ -20,10 +22,12 @@ internal sealed record ClusterSample(
     private const int GroupsAtOnce = 16;
 
     /// <summary>The consumer lag in records, or null if the partition's end offset is unknown.</summary>
-    public long? LagOf(PositionFigures position) => Ends.TryGetValue(position.Partition, out var end) ? Math.Max(0, end - position.Offset) : null;
+    public long? LagOf(PositionFigures position) =>
+        Ends.TryGetValue(position.Partition, out var end) ? Math.Max(0, end - position.Offset) : null;
 
     /// <summary>Nodes that are offline or do not respond. Without a quorum, the metadata marks no node as offline.</summary>
-    public IEnumerable<NodeId> Absent => State.Cluster.Nodes.Where(node => node.IsFenced || Unresponsive.ContainsKey(node.Id)).Select(node => node.Id);
+    public IEnumerable<NodeId> Absent =>
+        State.Cluster.Nodes.Where(node => node.IsFenced || Unresponsive.ContainsKey(node.Id)).Select(node => node.Id);
 
     /// <summary>The partitions whose leader responds.</summary>
     public HashSet<TopicPartition> Reachable() => Reachable(State, Unresponsive);
@@ -54,7 +58,8 @@ internal sealed record ClusterSample(
     }
 
     /// <summary>The timeout per node, 5 s by default. It is short because the operator may be investigating an unresponsive node.</summary>
-    private static TimeSpan TimeoutOf(BrokerAdmin admin) => TimeSpan.FromSeconds(Math.Max(1, admin.Options.RequestTimeout.TotalSeconds / 6));
+    private static TimeSpan TimeoutOf(BrokerAdmin admin) =>
+        TimeSpan.FromSeconds(Math.Max(1, admin.Options.RequestTimeout.TotalSeconds / 6));
 
     private static HashSet<TopicPartition> Reachable(ClusterState state, IReadOnlyDictionary<NodeId, string> unresponsive) =>
     [
@@ -76,7 +81,8 @@ internal sealed record ClusterSample(
         return ends;
     }
 
-    private static async Task<(NodeId Node, NodeFigures? Figures, string? Silence)> AskAsync(BrokerAdmin admin, NodeId node, CancellationToken ct)
+    private static async Task<(NodeId Node, NodeFigures? Figures, string? Silence)> AskAsync(
+        BrokerAdmin admin, NodeId node, CancellationToken ct)
     {
         try
         {
@@ -88,12 +94,14 @@ internal sealed record ClusterSample(
         }
     }
 
-    private static async Task<List<PositionFigures>> CommittedOffsetsAsync(BrokerAdmin admin, IReadOnlyList<GroupSummary> groups, CancellationToken ct)
+    private static async Task<List<PositionFigures>> CommittedOffsetsAsync(
+        BrokerAdmin admin, IReadOnlyList<GroupSummary> groups, CancellationToken ct)
     {
         List<PositionFigures> positions = [];
         foreach (var chunk in groups.Chunk(GroupsAtOnce))
         {
-            var found = await Task.WhenAll(chunk.Select(group => admin.GroupOffsetsAsync(group.GroupId, timeout: TimeoutOf(admin), ct: ct).OrNullAsync()));
+            var found = await Task.WhenAll(
+                chunk.Select(group => admin.GroupOffsetsAsync(group.GroupId, timeout: TimeoutOf(admin), ct: ct).OrNullAsync()));
             foreach (var (group, offsets) in chunk.Zip(found))
             {
                 positions.AddRange(offsets?.Select(each => new PositionFigures(group.GroupId, each.Key, each.Value.Offset.Value)) ?? []);

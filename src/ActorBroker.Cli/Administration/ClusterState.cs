@@ -5,11 +5,14 @@ namespace ActorBroker.Cli.Administration;
 
 /// <summary>The cluster's metadata, gathered by several consecutive requests.</summary>
 /// <param name="Topics">Sorted by name, including internal topics.</param>
-internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<TopicDescription> Topics, IReadOnlyList<PartitionMove> Reassignments, IReadOnlySet<NodeId> Draining)
+internal sealed record ClusterState(
+    ClusterDescription Cluster, IReadOnlyList<TopicDescription> Topics, IReadOnlyList<PartitionMove> Reassignments,
+    IReadOnlySet<NodeId> Draining)
 {
     private const string LostTopicsSetting = "node.lost.topics";
 
-    /// <summary>Topics with partitions that stay offline until the operator accepts a loss, each with the nodes that have lost it.</summary>
+    /// <summary>Topics with partitions that stay offline until the operator accepts a loss, each with the nodes that have lost
+    /// it.</summary>
     public ILookup<string, NodeId> LostTopics { get; init; } = Array.Empty<NodeId>().ToLookup(_ => "");
 
     /// <summary>All nodes are of 1.2.0 or later, where a replica joins the ISR only when its leader has confirmed it.</summary>
@@ -24,14 +27,16 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
         Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (topic, partition));
 
     /// <summary>Partitions without a leader.</summary>
-    public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> Offline => Partitions.Where(each => each.Partition.Leader == NodeId.None);
+    public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> Offline =>
+        Partitions.Where(each => each.Partition.Leader == NodeId.None);
 
     /// <summary>Partitions that have a leader and a replica outside the ISR.</summary>
     public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> UnderReplicated =>
         Partitions.Where(each => each.Partition.Leader != NodeId.None && each.Partition.InSync.Length < each.Partition.Replicas.Length);
 
     /// <summary>Partitions with replication factor 1.</summary>
-    public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> SingleReplicas => Partitions.Where(each => each.Partition.Replicas.Length == 1);
+    public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> SingleReplicas =>
+        Partitions.Where(each => each.Partition.Replicas.Length == 1);
 
     /// <summary>Partitions that should have more replicas, but are already on every usable node.</summary>
     public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> LackingNodes
@@ -39,14 +44,18 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
         get
         {
             var wanted = Reassignments.Where(move => move.From.IsEmpty && move.To.IsEmpty).Select(move => move.Partition).ToHashSet();
-            return Partitions.Where(each => wanted.Contains(new TopicPartition(each.Topic.Name, each.Partition.Number)) && UsableNodes.All(node => each.Partition.Replicas.Contains(node)));
+            return Partitions.Where(
+                each => wanted.Contains(new TopicPartition(each.Topic.Name, each.Partition.Number))
+                    && UsableNodes.All(node => each.Partition.Replicas.Contains(node)));
         }
     }
 
     /// <summary>The nodes that can receive partitions.</summary>
-    public IEnumerable<NodeId> UsableNodes => Cluster.Nodes.Where(node => !node.IsFenced && !Draining.Contains(node.Id)).Select(node => node.Id);
+    public IEnumerable<NodeId> UsableNodes =>
+        Cluster.Nodes.Where(node => !node.IsFenced && !Draining.Contains(node.Id)).Select(node => node.Id);
 
-    public static Task<ClusterState> ReadAsync(BrokerAdmin admin, CancellationToken cancellationToken) => ReadAsync(admin, allowPartial: false, cancellationToken);
+    public static Task<ClusterState> ReadAsync(BrokerAdmin admin, CancellationToken cancellationToken) =>
+        ReadAsync(admin, allowPartial: false, cancellationToken);
 
     /// <param name="allowPartial">Omits reassignments and draining nodes, instead of failing, if they cannot be read.</param>
     public static async Task<ClusterState> ReadAsync(BrokerAdmin admin, bool allowPartial, CancellationToken cancellationToken)
@@ -54,10 +63,12 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
         var topics = await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken);
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var settings = await Optional(admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken));
-        var draining = settings?.Where(node => node.Value.Any(setting => setting is { Name: ClusterAdmin.DrainSetting, Value: "true" })).Select(node => node.Key);
+        var draining = settings?.Where(node => node.Value.Any(setting => setting is { Name: ClusterAdmin.DrainSetting, Value: "true" }))
+            .Select(node => node.Key);
         var moves = await Optional(admin.ListReassignmentsAsync(ct: cancellationToken)) ?? [];
         (NodeId Node, string Topics)[] lost = [.. settings?.SelectMany(
-            node => node.Value.Where(setting => setting.Name == LostTopicsSetting), (node, setting) => (node.Key, setting.Value ?? "")) ?? []];
+            node => node.Value.Where(setting => setting.Name == LostTopicsSetting), (node, setting) => (node.Key, setting.Value ?? ""))
+                ?? []];
         return new ClusterState(cluster, topics, moves, (draining ?? []).ToHashSet())
         {
             HasConfirmedIsrs = lost.Length > 0,
@@ -77,8 +88,10 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
 
     /// <summary>Counts the partitions that have a replica on one of the nodes, or whose Raft group has yet to remove one.</summary>
     public int CountOn(IReadOnlyCollection<NodeId> nodes) => Partitions
-        .Where(each => each.Partition.Replicas.Any(nodes.Contains)).Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number))
+        .Where(each => each.Partition.Replicas.Any(nodes.Contains))
+        .Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number))
         .Union(Reassignments.Where(move => move.From.Any(nodes.Contains)).Select(move => move.Partition)).Count();
 
-    public PartitionMove? ReassignmentOf(string topic, int partition) => Reassignments.FirstOrDefault(move => move.Partition == new TopicPartition(topic, partition));
+    public PartitionMove? ReassignmentOf(string topic, int partition) =>
+        Reassignments.FirstOrDefault(move => move.Partition == new TopicPartition(topic, partition));
 }

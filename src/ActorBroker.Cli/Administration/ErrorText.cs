@@ -11,10 +11,14 @@ internal static class ErrorText
     /// <summary>What went wrong, in one line that says what to do.</summary>
     public static string Of(Exception failure) => failure switch
     {
-        BrokerUnavailableException when failure.Message.Contains(BrokerUnavailableException.AuthenticationFailed, StringComparison.Ordinal) => $"{AsClause(failure.Message)}: see --client-config",
+        BrokerUnavailableException
+            when failure.Message.Contains(BrokerUnavailableException.AuthenticationFailed, StringComparison.Ordinal) =>
+                $"{AsClause(failure.Message)}: see --client-config",
         BrokerUnavailableException when failure.Message.Contains(TlsSocket.NoTls, StringComparison.Ordinal) =>
-            $"{AsClause(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the CA of the broker's certificate",
-        BrokerUnavailableException when failure.Message.Contains(KafkaConnection.ClosedWithoutResponse, StringComparison.Ordinal) => $"{AsClause(failure.Message)}: for TLS, see --client-config",
+            $"{AsClause(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the CA of the "
+                + "broker's certificate",
+        BrokerUnavailableException when failure.Message.Contains(KafkaConnection.ClosedWithoutResponse, StringComparison.Ordinal) =>
+            $"{AsClause(failure.Message)}: for TLS, see --client-config",
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.HandshakeTimedOut, StringComparison.Ordinal) =>
             $"{AsClause(failure.Message)}: if the broker is busy, raise --timeout; for TLS, see --client-config",
         BrokerUnavailableException => $"{AsClause(failure.Message)}: start the node, or name one that runs with --bootstrap HOST:PORT",
@@ -22,7 +26,8 @@ internal static class ErrorText
             $"{AsClause(failure.Message)}. To authenticate, see --client-config. "
             + "Or the node is waiting for the other nodes of its cluster: "
             + "start them; if most are gone for good, see `actorbroker-node force-new-quorum`",
-        BrokerTimeoutException { InnerException: BrokerException last } when KafkaErrors.Parse(last.Reason)?.Code == ErrorCode.NotController =>
+        BrokerTimeoutException { InnerException: BrokerException last }
+            when KafkaErrors.Parse(last.Reason)?.Code == ErrorCode.NotController =>
             $"{AsClause(failure.Message)}. There is no metadata leader, which needs a majority of the nodes: "
             + "start them; if they are gone for good, see `actorbroker-node force-new-quorum`",
         BrokerTimeoutException when failure.Message.Contains("no metadata leader", StringComparison.Ordinal) =>
@@ -59,7 +64,8 @@ internal static class ErrorText
 
     private static string? Sentence(ErrorCode error) => error switch
     {
-        ErrorCode.UnknownTopicOrPartition => "it does not exist: see `actorbroker topics list`, or create it with `actorbroker topics create`",
+        ErrorCode.UnknownTopicOrPartition =>
+            "it does not exist: see `actorbroker topics list`, or create it with `actorbroker topics create`",
         ErrorCode.TopicAlreadyExists => "it exists already: choose another name, or delete it with `actorbroker topics delete`",
         ErrorCode.InvalidTopicException => TopicNameRule.Refusal,
         ErrorCode.InvalidPartitions => "the number of partitions must be at least 1, and can only grow",
@@ -70,7 +76,8 @@ internal static class ErrorText
         ErrorCode.NotEnoughReplicas => "fewer replicas are in sync than min.insync.replicas asks for: start the missing brokers",
         ErrorCode.GroupIdNotFound => "no such group: see `actorbroker groups list`",
         ErrorCode.InvalidRecord => "the broker refuses a record: a compacted topic needs keys",
-        ErrorCode.OutOfOrderSequenceNumber => "the broker lost track of this producer: check the end of the topic, then produce the rest again",
+        ErrorCode.OutOfOrderSequenceNumber =>
+            "the broker lost track of this producer: check the end of the topic, then produce the rest again",
         _ => null,
     };
 }

@@ -26,8 +26,10 @@ internal sealed record OpenTransactions(int Count, IReadOnlyList<ActiveProducer>
         var still = suspects.Length == 0 ? [] : (await OpenAsync()).Select(IdentityOf).ToHashSet();
         return new OpenTransactions(open.Length, [.. suspects.Where(producer => still.Contains(IdentityOf(producer)))]);
 
-        async Task<ActiveProducer[]> OpenAsync() => [.. (await admin.ActiveProducersAsync(partitions, ct: ct)).Where(producer => producer.TransactionStart != Offset.None)];
+        async Task<ActiveProducer[]> OpenAsync() =>
+            [.. (await admin.ActiveProducersAsync(partitions, ct: ct)).Where(producer => producer.TransactionStart != Offset.None)];
     }
 
-    private static (TopicPartition, long, Offset) IdentityOf(ActiveProducer producer) => (producer.Partition, producer.ProducerId, producer.TransactionStart);
+    private static (TopicPartition, long, Offset) IdentityOf(ActiveProducer producer) =>
+        (producer.Partition, producer.ProducerId, producer.TransactionStart);
 }

@@ -11,13 +11,15 @@ internal sealed record StopSurvey(IReadOnlyList<StopObstacle> Obstacles, bool Ha
     private const string MinInSync = "min.insync.replicas";
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(3);
 
-    /// <remarks>Every node is asked for its own view. A node that has just died stays in every ISR until its failure is detected, and one that has just restarted may be the first to know that it has left them.</remarks>
+    /// <remarks>Every node is asked for its own view. A node that has just died stays in every ISR until its failure is detected, and one
+    /// that has just restarted may be the first to know that it has left them.</remarks>
     public static async Task<StopSurvey> TakeAsync(BrokerAdmin admin, NodeId node, CancellationToken ct)
     {
         var state = await ClusterState.ReadAsync(admin, ct);
         if (state.Cluster.Nodes.All(each => each.Id != node))
         {
-            throw new CliException($"there is no node {node}: the cluster has {Words.Nodes([.. state.Cluster.Nodes.Select(each => each.Id)])}");
+            throw new CliException(
+                $"there is no node {node}: the cluster has {Words.Nodes([.. state.Cluster.Nodes.Select(each => each.Id)])}");
         }
 
         if (state.Cluster.Controller == NodeId.None)
@@ -51,7 +53,9 @@ internal sealed record StopSurvey(IReadOnlyList<StopObstacle> Obstacles, bool Ha
     private static async Task<IEnumerable<ReplicaSet>> ReplicaSetsAsync(
         BrokerAdmin admin, ClusterState state, Dictionary<NodeId, IReadOnlyList<TopicDescription>> views, CancellationToken ct)
     {
-        var configs = state.Topics.Count == 0 ? null : await admin.DescribeConfigsAsync([.. state.Topics.Select(topic => topic.Name)], ct: ct);
+        var configs = state.Topics.Count == 0
+            ? null
+            : await admin.DescribeConfigsAsync([.. state.Topics.Select(topic => topic.Name)], ct: ct);
         var moves = state.Reassignments.ToDictionary(move => move.Partition);
         var outOfSync = views.Values.SelectMany(topics => topics)
             .SelectMany(topic => topic.Partitions.SelectMany(
@@ -64,7 +68,8 @@ internal sealed record StopSurvey(IReadOnlyList<StopObstacle> Obstacles, bool Ha
             return topic.Partitions.Select(partition =>
             {
                 var name = new TopicPartition(topic.Name, partition.Number);
-                NodeId[] inSync = [.. partition.InSync.Where(each => views.ContainsKey(each) && !outOfSync.Contains((name.Topic, name.Partition, each)))];
+                NodeId[] inSync =
+                    [.. partition.InSync.Where(each => views.ContainsKey(each) && !outOfSync.Contains((name.Topic, name.Partition, each)))];
                 var move = moves.GetValueOrDefault(name);
                 return new ReplicaSet(name, partition.Leader != NodeId.None, partition.Replicas, inSync, minInSync)
                 {

@@ -18,7 +18,9 @@ internal static class TopicQueries
         }
         catch (UnknownTopicOrPartitionException missing)
         {
-            throw new CliException($"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`", missing);
+            throw new CliException(
+                $"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`",
+                missing);
         }
     }
 
@@ -34,9 +36,11 @@ internal static class TopicQueries
 
     /// <summary>Offsets by partition; −1 where every record is older than the requested time.</summary>
     public static async Task<IReadOnlyDictionary<int, long>> OffsetsAsync(
-        this BrokerAdmin admin, string topic, IEnumerable<int> partitions, OffsetSpec spec, CancellationToken cancellationToken, TimeSpan? timeout = null)
+        this BrokerAdmin admin, string topic, IEnumerable<int> partitions, OffsetSpec spec, CancellationToken cancellationToken,
+        TimeSpan? timeout = null)
     {
-        var found = await admin.OffsetsAsync([.. partitions.Select(partition => new TopicPartition(topic, partition))], spec, timeout, cancellationToken);
+        var found = await admin.OffsetsAsync(
+            [.. partitions.Select(partition => new TopicPartition(topic, partition))], spec, timeout, cancellationToken);
         return found.ToDictionary(each => each.Key.Partition, each => each.Value.Offset.Value);
     }
 
@@ -51,7 +55,8 @@ internal static class TopicQueries
         }
         catch (BrokerException) when (partitions.Length > 1)
         {
-            var found = await Task.WhenAll(partitions.Select(partition => admin.AvailableOffsetsAsync(topic, [partition], spec, cancellationToken)));
+            var found = await Task.WhenAll(
+                partitions.Select(partition => admin.AvailableOffsetsAsync(topic, [partition], spec, cancellationToken)));
             return found.SelectMany(each => each).ToDictionary();
         }
         catch (BrokerException)

@@ -15,14 +15,20 @@ internal sealed class BenchLinks : IDisposable
     public IReadOnlyList<BenchLink> All => _all;
 
     /// <param name="perLeader">The number of connections to each leader.</param>
-    public static async Task<BenchLinks> OpenAsync(BrokerAdmin admin, TopicDescription topic, int perLeader, CancellationToken cancellationToken)
+    public static async Task<BenchLinks> OpenAsync(
+        BrokerAdmin admin, TopicDescription topic, int perLeader, CancellationToken cancellationToken)
     {
         var links = new BenchLinks();
         try
         {
             foreach (var led in topic.Partitions.GroupBy(partition => partition.Leader, partition => partition.Number))
             {
-                if (led.Key == NodeId.None) throw new CliException($"topic '{topic.Name}': a partition has no leader: see `actorbroker topics describe {topic.Name}`");
+                if (led.Key == NodeId.None)
+                {
+                    throw new CliException(
+                        $"topic '{topic.Name}': a partition has no leader: see `actorbroker topics describe {topic.Name}`");
+                }
+
                 var known = await admin.Brokers.ToNodeAsync(led.Key, cancellationToken);
                 int[] partitions = [.. led];
                 for (var i = 0; i < perLeader; i++)

@@ -25,7 +25,8 @@ internal sealed class BenchTopic : IAsyncDisposable
         return new BenchTopic(admin, name, isTemporary: false, mustDelete: false, warnings);
     }
 
-    /// <summary>Creates a topic and waits until its leaders serve it. If the broker does not support CreateTopics, metadata requests trigger auto-creation.</summary>
+    /// <summary>Creates a topic and waits until its leaders serve it. If the broker does not support CreateTopics, metadata requests
+    /// trigger auto-creation.</summary>
     /// <param name="partitions">Ignored with auto-creation.</param>
     /// <param name="mustKeep">Keeps the topic on disposal.</param>
     /// <param name="warnings">Receives warnings about unsupported requests and failed deletions.</param>
@@ -39,7 +40,10 @@ internal sealed class BenchTopic : IAsyncDisposable
         if (!mayDelete) await warnings.WriteLineAsync($"warning: this broker serves no DeleteTopics: topic '{topic.Name}' stays");
         try
         {
-            if (controller.Versions.Choose(ApiKey.CreateTopics) is { } version) await topic.CreateAsync(partitions, replicas, version, cancellationToken);
+            if (controller.Versions.Choose(ApiKey.CreateTopics) is { } version)
+            {
+                await topic.CreateAsync(partitions, replicas, version, cancellationToken);
+            }
             else await topic.AutoCreateAsync(partitions, cancellationToken);
             var info = await admin.AwaitTopicAsync(topic.Name, partitionsMin: 1, cancellationToken);
             await admin.OffsetsAsync(topic.Name, info.Numbers(), OffsetSpec.Earliest, cancellationToken);
@@ -52,7 +56,8 @@ internal sealed class BenchTopic : IAsyncDisposable
         }
     }
 
-    /// <summary>Deletes a temporary topic, and waits until it is gone from the metadata, so that the next run finds an idle broker.</summary>
+    /// <summary>Deletes a temporary topic, and waits until it is gone from the metadata, so that the next run finds an idle
+    /// broker.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!_mustDelete) return;
@@ -88,11 +93,17 @@ internal sealed class BenchTopic : IAsyncDisposable
             if (response.ErrorCode == 0 && response.Partitions.Count > 0)
             {
                 await _warnings.WriteLineAsync(
-                    $"warning: this broker serves no CreateTopics: topic '{Name}' was auto-created, with {Words.Count(response.Partitions.Count, "partition")} instead of {partitions}");
+                    $"warning: this broker serves no CreateTopics: topic '{Name}' was auto-created, with "
+                        + $"{Words.Count(response.Partitions.Count, "partition")} instead of {partitions}");
                 return;
             }
 
-            if (!await backoff.WaitAsync(cancellationToken)) throw new CliException($"topic '{Name}' was not created, neither by CreateTopics, which this broker does not serve, nor by auto-creation: {ErrorText.Of((ErrorCode)response.ErrorCode)}");
+            if (!await backoff.WaitAsync(cancellationToken))
+            {
+                throw new CliException(
+                    $"topic '{Name}' was not created, neither by CreateTopics, which this broker does not serve, nor by auto-creation: "
+                        + $"{ErrorText.Of((ErrorCode)response.ErrorCode)}");
+            }
         }
     }
 

@@ -17,7 +17,8 @@ internal static class BenchWorkers
         try
         {
 #pragma warning disable RS0030 // a load generator blocks on its connections
-            await Task.Factory.StartNew(() => work(token), token, TaskCreationOptions.LongRunning | TaskCreationOptions.DenyChildAttach, TaskScheduler.Default);
+            await Task.Factory.StartNew(
+                () => work(token), token, TaskCreationOptions.LongRunning | TaskCreationOptions.DenyChildAttach, TaskScheduler.Default);
 #pragma warning restore RS0030
         }
         catch (ConnectionException) when (token.IsCancellationRequested)

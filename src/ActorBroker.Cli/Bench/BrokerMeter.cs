@@ -41,8 +41,13 @@ internal sealed class BrokerMeter(IReadOnlyList<BrokerProcess> processes, TimePr
     private IEnumerable<Measurement> Measurements(RunResult result, TimeSpan broker, TimeSpan own)
     {
         yield return new Measurement("CPU S", "brokerCpuSeconds", broker.TotalSeconds, 2);
-        if (result.Bytes > 0) yield return new Measurement("CPU S/GB", "brokerCpuSecondsPerGigabyte", broker.TotalSeconds / result.Bytes * 1e9, 3);
-        yield return new Measurement("CPU S/M", "brokerCpuSecondsPerMillionRequests", broker.TotalSeconds / Math.Max(result.Requests, 1) * 1e6, 2);
+        if (result.Bytes > 0)
+        {
+            yield return new Measurement("CPU S/GB", "brokerCpuSecondsPerGigabyte", broker.TotalSeconds / result.Bytes * 1e9, 3);
+        }
+
+        yield return new Measurement(
+            "CPU S/M", "brokerCpuSecondsPerMillionRequests", broker.TotalSeconds / Math.Max(result.Requests, 1) * 1e6, 2);
         yield return new Measurement("OWN CPU S", "ownCpuSeconds", own.TotalSeconds, 2);
         yield return new Measurement("RSS MB", "brokerResidentMegabytes", ResidentBytes() / 1e6, 1);
         yield return new Measurement("PEAK MB", "brokerPeakResidentMegabytes", Interlocked.Read(ref _peakBytes) / 1e6, 1);

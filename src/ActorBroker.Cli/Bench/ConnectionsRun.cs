@@ -23,7 +23,9 @@ internal sealed class ConnectionsRun(BrokerAdmin admin, int count, int opening, 
         try
         {
             var load = start();
-            await BenchWorkers.RunAsync(Enumerable.Repeat<Func<CancellationToken, Task>>(token => OpenAsync(broker, load, token), Math.Min(opening, count)), cancellationToken);
+            await BenchWorkers.RunAsync(
+                Enumerable.Repeat<Func<CancellationToken, Task>>(token => OpenAsync(broker, load, token), Math.Min(opening, count)),
+                cancellationToken);
             var took = load.Elapsed;
             if (_open.Count == 0) throw new CliException($"none of {count} connections could be opened: {FirstFailure}");
             await Task.Delay(hold, admin.Options.Clock, cancellationToken);

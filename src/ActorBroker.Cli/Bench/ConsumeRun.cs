@@ -3,7 +3,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Reads a topic from its beginning to its end offsets at the start of the run, and counts records from the batch headers.</summary>
+/// <summary>Reads a topic from its beginning to its end offsets at the start of the run, and counts records from the batch
+/// headers.</summary>
 internal sealed class ConsumeRun(BrokerAdmin admin, string topic, ConsumeSettings settings)
 {
     /// <summary>The start and end offset of each partition.</summary>
@@ -25,8 +26,10 @@ internal sealed class ConsumeRun(BrokerAdmin admin, string topic, ConsumeSetting
         using var links = await BenchLinks.OpenAsync(admin, info, perLeader, cancellationToken);
         var load = start();
         ConsumeWorker[] workers = [];
-        workers = [.. links.All.Select(link => new ConsumeWorker(link.Connection, topic, settings, Groups(link, perLeader, positions), load, IsEnough))];
-        await BenchWorkers.RunAsync(links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, worker.Run)), cancellationToken);
+        workers = [.. links.All.Select(
+            link => new ConsumeWorker(link.Connection, topic, settings, Groups(link, perLeader, positions), load, IsEnough))];
+        await BenchWorkers.RunAsync(
+            links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, worker.Run)), cancellationToken);
         var took = load.Elapsed;
         var (requests, bytes) = (workers.Sum(worker => worker.Requests), workers.Sum(worker => worker.Bytes));
         return new RunResult([.. Measurement.OfThroughput(workers.Sum(worker => worker.Records), bytes, requests, took)], requests, bytes);
@@ -34,7 +37,8 @@ internal sealed class ConsumeRun(BrokerAdmin admin, string topic, ConsumeSetting
         bool IsEnough() => workers.Sum(worker => worker.Records) >= recordsMax;
     }
 
-    /// <summary>Distributes a leader's partitions over the in-flight slots of its connections. Every connection gets one before any gets two.</summary>
+    /// <summary>Distributes a leader's partitions over the in-flight slots of its connections. Every connection gets one before any gets
+    /// two.</summary>
     private IEnumerable<List<FetchPosition>> Groups(BenchLink link, int perLeader, Dictionary<int, FetchPosition> positions) =>
         from slot in Enumerable.Range(0, settings.InFlight)
         let worker = (slot * perLeader) + link.Number

@@ -4,11 +4,13 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Fetches partitions on one connection, and parses only the batch headers, in the receive buffer. Each group of partitions has one fetch in flight.</summary>
+/// <summary>Fetches partitions on one connection, and parses only the batch headers, in the receive buffer. Each group of partitions has
+/// one fetch in flight.</summary>
 /// <param name="groups">Non-empty groups of partitions.</param>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class ConsumeWorker(
-    RawConnection connection, string topic, ConsumeSettings settings, IEnumerable<List<FetchPosition>> groups, Workload load, Func<bool> isEnough)
+    RawConnection connection, string topic, ConsumeSettings settings, IEnumerable<List<FetchPosition>> groups, Workload load,
+    Func<bool> isEnough)
 {
     private const int ResponseBytesMax = 16 * ByteSizes.MiB;    // for all partitions together
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
@@ -55,7 +57,10 @@ internal sealed class ConsumeWorker(
     {
         foreach (var partition in response.Responses.SelectMany(one => one.Partitions))
         {
-            if (partition.Records is { Length: > 0 } bytes) Count(bytes.Span, positions.Find(position => position.Partition == partition.PartitionIndex)!);
+            if (partition.Records is { Length: > 0 } bytes)
+            {
+                Count(bytes.Span, positions.Find(position => position.Partition == partition.PartitionIndex)!);
+            }
         }
     }
 
@@ -63,14 +68,21 @@ internal sealed class ConsumeWorker(
     {
         var from = position.Next;
         var size = 0;
-        while (BatchView.ReadHeader(bytes[size..], RawConnection.FrameBytesMax, out var batch) == BatchError.None && batch.SizeInBytes <= bytes.Length - size)
+        while (BatchView.ReadHeader(bytes[size..], RawConnection.FrameBytesMax, out var batch) == BatchError.None
+            && batch.SizeInBytes <= bytes.Length - size)
         {
             if (!batch.IsControl) Interlocked.Add(ref _records, batch.RecordCount);
             size += batch.SizeInBytes;
             position.Next = Math.Max(position.Next, batch.NextOffset.Value);
         }
 
-        if (position.Next == from) throw new CliException($"topic '{topic}' partition {position.Partition}: what the broker sent for offset {from} holds no whole batch with it; look at the broker's log");
+        if (position.Next == from)
+        {
+            throw new CliException(
+                $"topic '{topic}' partition {position.Partition}: what the broker sent for offset {from} holds no whole batch with it; "
+                    + "look at the broker's log");
+        }
+
         Bytes += size;
     }
 
@@ -79,9 +91,14 @@ internal sealed class ConsumeWorker(
         foreach (var partition in response.Responses.SelectMany(one => one.Partitions))
         {
             var rest = (partition.Records ?? default).Span;
-            while (BatchView.Read(rest, RawConnection.FrameBytesMax, out var batch) is var error && error != BatchError.Incomplete && !rest.IsEmpty)
+            while (BatchView.Read(rest, RawConnection.FrameBytesMax, out var batch) is var error && error != BatchError.Incomplete
+                && !rest.IsEmpty)
             {
-                if (error != BatchError.None) throw new CliException($"topic '{topic}' partition {partition.PartitionIndex}: a batch is damaged ({error})");
+                if (error != BatchError.None)
+                {
+                    throw new CliException($"topic '{topic}' partition {partition.PartitionIndex}: a batch is damaged ({error})");
+                }
+
                 rest = rest[batch.SizeInBytes..];
             }
         }

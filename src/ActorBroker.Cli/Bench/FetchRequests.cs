@@ -9,12 +9,13 @@ internal static class FetchRequests
     /// <param name="maxWait">After this time, the broker returns an empty response.</param>
     /// <param name="responseBytesMax">The limit for all partitions together; a single batch may be larger.</param>
     /// <param name="partitionBytesMax">The limit per partition; a single batch may be larger.</param>
-    public static FetchRequest From(string topic, IEnumerable<FetchPosition> positions, TimeSpan maxWait, int responseBytesMax, int partitionBytesMax) => new()
-    {
-        MaxWaitMs = (int)maxWait.TotalMilliseconds,
-        MinBytes = 1,
-        MaxBytes = responseBytesMax,
-        Topics =
+    public static FetchRequest From(
+        string topic, IEnumerable<FetchPosition> positions, TimeSpan maxWait, int responseBytesMax, int partitionBytesMax) => new()
+        {
+            MaxWaitMs = (int)maxWait.TotalMilliseconds,
+            MinBytes = 1,
+            MaxBytes = responseBytesMax,
+            Topics =
         [
             new()
             {
@@ -27,5 +28,5 @@ internal static class FetchRequests
                 })],
             },
         ],
-    };
+        };
 }

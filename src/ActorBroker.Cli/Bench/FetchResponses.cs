@@ -17,8 +17,16 @@ internal static class FetchResponses
     {
         var reader = new WireReader(frame);
         var response = ResponseDecoder.Decode(ApiKey.Fetch, version, ref reader, out var actualId) as FetchResponse;
-        if (actualId != correlationId) throw new ConnectionException(broker, $"its response has correlation ID {actualId}, expected {correlationId}");
-        if (response is null || reader.Error != WireError.None) throw new ConnectionException(broker, $"its Fetch response in version {version} cannot be read ({reader.Error})");
+        if (actualId != correlationId)
+        {
+            throw new ConnectionException(broker, $"its response has correlation ID {actualId}, expected {correlationId}");
+        }
+
+        if (response is null || reader.Error != WireError.None)
+        {
+            throw new ConnectionException(broker, $"its Fetch response in version {version} cannot be read ({reader.Error})");
+        }
+
         KafkaErrors.ThrowIf(response.ErrorCode, $"Topic '{topic}'");
         foreach (var partition in response.Responses.SelectMany(one => one.Partitions))
         {

@@ -10,12 +10,14 @@ namespace ActorBroker.Cli.Bench;
 /// <param name="isOver">Checked after each response.</param>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class LatencyReceiver(
-    BenchLink link, TimeProvider clock, string topic, byte[] mark, IReadOnlyDictionary<int, long> ends, Action<TimeSpan> onReceived, Func<bool> isOver)
+    BenchLink link, TimeProvider clock, string topic, byte[] mark, IReadOnlyDictionary<int, long> ends, Action<TimeSpan> onReceived,
+    Func<bool> isOver)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
     private readonly RawConnection _connection = link.Connection;
     private readonly short _version = link.Connection.VersionOf(ApiKey.Fetch);
-    private readonly List<FetchPosition> _positions = [.. link.Partitions.Select(partition => new FetchPosition(partition, ends[partition], end: null))];
+    private readonly List<FetchPosition> _positions =
+        [.. link.Partitions.Select(partition => new FetchPosition(partition, ends[partition], end: null))];
 
     public void Run(CancellationToken cancellationToken)
     {

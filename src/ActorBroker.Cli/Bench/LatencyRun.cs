@@ -25,7 +25,8 @@ internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySetting
         using var sending = await BenchLinks.OpenAsync(admin, info, perLeader: 1, cancellationToken);
         using var receiving = await BenchLinks.OpenAsync(admin, info, perLeader: 1, cancellationToken);
         var receivers = receiving.All.Select(link => BenchWorkers.OnThread(
-            link.Connection, new LatencyReceiver(link, admin.Options.Clock, topic, _mark, ends, OnReceived, () => _allReceived.Task.IsCompleted).Run));
+            link.Connection,
+            new LatencyReceiver(link, admin.Options.Clock, topic, _mark, ends, OnReceived, () => _allReceived.Task.IsCompleted).Run));
         var took = TimeSpan.Zero;
         await BenchWorkers.RunAsync(
             [
@@ -34,7 +35,8 @@ internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySetting
                 {
                     var load = start();
                     LatencySender[] senders = [.. sending.All.Select(link => new LatencySender(link, admin, topic, settings, _mark, load))];
-                    await BenchWorkers.RunAsync(sending.All.Zip(senders, (link, sender) => BenchWorkers.OnThread(link.Connection, sender.Run)), token);
+                    await BenchWorkers.RunAsync(
+                        sending.All.Zip(senders, (link, sender) => BenchWorkers.OnThread(link.Connection, sender.Run)), token);
                     await WaitForAllAsync(senders.Sum(sender => sender.Records), token);
                     took = load.Elapsed;
                 },
@@ -67,7 +69,9 @@ internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySetting
         }
         catch (TimeoutException cause)
         {
-            throw new CliException($"topic '{topic}': {sent - Interlocked.Read(ref _received)} of {sent} records did not come back within {admin.Options.RequestTimeout.TotalSeconds} s", cause);
+            throw new CliException(
+                $"topic '{topic}': {sent - Interlocked.Read(ref _received)} of {sent} records did not come back within "
+                    + $"{admin.Options.RequestTimeout.TotalSeconds} s", cause);
         }
     }
 }

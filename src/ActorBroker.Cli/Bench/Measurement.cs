@@ -32,7 +32,9 @@ internal readonly record struct Measurement(string Head, string Name, double Val
     {
         foreach (var percent in percents)
         {
-            yield return new Measurement($"P{percent} MS", $"p{percent}Ms".Replace(".", "", StringComparison.Ordinal), times.Percentile(percent).TotalMilliseconds, 3);
+            yield return new Measurement(
+                $"P{percent} MS", $"p{percent}Ms".Replace(".", "", StringComparison.Ordinal), times.Percentile(percent).TotalMilliseconds,
+                3);
         }
 
         yield return new Measurement("MAX MS", "maxMs", times.Max.TotalMilliseconds, 3);

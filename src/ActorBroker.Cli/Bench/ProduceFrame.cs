@@ -65,7 +65,11 @@ internal sealed class ProduceFrame
         var isFlexible = ApiVersions.IsFlexible(ApiKey.Produce, version);
         var reader = new WireReader(response);
         var actualId = reader.ReadInt32();
-        if (actualId != correlationId) throw new ConnectionException(broker, $"its response has correlation ID {actualId}, expected {correlationId}");
+        if (actualId != correlationId)
+        {
+            throw new ConnectionException(broker, $"its response has correlation ID {actualId}, expected {correlationId}");
+        }
+
         if (isFlexible) reader.SkipTags();
         var topics = reader.ReadArrayCount(isFlexible, 1);
         var nameBytes = isFlexible ? (int)reader.ReadUnsignedVarInt() - 1 : reader.ReadInt16();
@@ -74,8 +78,13 @@ internal sealed class ProduceFrame
         var partitions = reader.ReadArrayCount(isFlexible, 1);
         var partition = reader.ReadInt32();
         var error = (ErrorCode)reader.ReadInt16();
-        if (reader.Error != WireError.None || topics != 1 || partitions != 1) throw new ConnectionException(broker, $"its Produce response in version {version} cannot be read ({reader.Error})");
-        KafkaErrors.ThrowIf((short)error, $"Topic '{topic}' partition {partition}", error == ErrorCode.None ? null : DetailOf(response, version));
+        if (reader.Error != WireError.None || topics != 1 || partitions != 1)
+        {
+            throw new ConnectionException(broker, $"its Produce response in version {version} cannot be read ({reader.Error})");
+        }
+
+        KafkaErrors.ThrowIf(
+            (short)error, $"Topic '{topic}' partition {partition}", error == ErrorCode.None ? null : DetailOf(response, version));
     }
 
     private static string? DetailOf(ReadOnlyMemory<byte> response, short version)

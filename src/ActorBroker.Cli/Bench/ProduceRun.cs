@@ -16,10 +16,14 @@ internal sealed class ProduceRun(BrokerAdmin admin, string topic, ProduceSetting
         var times = new LatencyHistogram();
         var load = start();
         ProduceWorker[] workers = [.. links.All.Select(link => new ProduceWorker(link, admin, topic, settings, batch, load, times))];
-        await BenchWorkers.RunAsync(links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, worker.Run)), cancellationToken);
-        await BenchWorkers.RunAsync(links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, _ => worker.Drain())), cancellationToken);
+        await BenchWorkers.RunAsync(
+            links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, worker.Run)), cancellationToken);
+        await BenchWorkers.RunAsync(
+            links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, _ => worker.Drain())), cancellationToken);
         var took = load.Elapsed;
         var (requests, bytes) = (workers.Sum(worker => worker.Requests), workers.Sum(worker => worker.Bytes));
-        return new RunResult([.. Measurement.OfThroughput(workers.Sum(worker => worker.Records), bytes, requests, took), .. Measurement.OfTimes(times, 50, 99, 99.9)], requests, bytes);
+        return new RunResult(
+            [.. Measurement.OfThroughput(workers.Sum(worker => worker.Records), bytes, requests, took),
+                .. Measurement.OfTimes(times, 50, 99, 99.9)], requests, bytes);
     }
 }

@@ -8,4 +8,5 @@ namespace ActorBroker.Cli.Bench;
 /// <param name="BatchBytes">Size of a whole batch before compression, at most; one record always fits.</param>
 /// <param name="Connections">Per leader.</param>
 /// <param name="InFlight">Requests in flight per connection.</param>
-internal sealed record ProduceSettings(short Acks, int RecordBytes, int BatchBytes, int Connections, int InFlight, CompressionCodec Codec = CompressionCodec.None);
+internal sealed record ProduceSettings(
+    short Acks, int RecordBytes, int BatchBytes, int Connections, int InFlight, CompressionCodec Codec = CompressionCodec.None);

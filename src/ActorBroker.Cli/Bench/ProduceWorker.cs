@@ -4,7 +4,8 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Sends one batch repeatedly on one connection, round-robin to the partitions. The frames are adjacent in memory, so that those that are due together take one send.</summary>
+/// <summary>Sends one batch repeatedly on one connection, round-robin to the partitions. The frames are adjacent in memory, so that those
+/// that are due together take one send.</summary>
 internal sealed class ProduceWorker : RequestPipeline
 {
     private const int RingBytesMax = 256 * ByteSizes.KiB;    // fits a core's cache; a larger frame fills the ring alone
@@ -21,7 +22,8 @@ internal sealed class ProduceWorker : RequestPipeline
     private int _stagedTo;
     private long _nextPartition;
 
-    public ProduceWorker(BenchLink link, BrokerAdmin admin, string topic, ProduceSettings settings, BenchBatch batch, Workload load, LatencyHistogram times)
+    public ProduceWorker(
+        BenchLink link, BrokerAdmin admin, string topic, ProduceSettings settings, BenchBatch batch, Workload load, LatencyHistogram times)
         : base(link.Connection, admin.Options.Clock, load, settings.InFlight, times)
     {
         (_link, _clock, _topic, _settings, _timeout) = (link, admin.Options.Clock, topic, settings, admin.Options.RequestTimeout);
@@ -87,7 +89,8 @@ internal sealed class ProduceWorker : RequestPipeline
     {
         Send();
         var batch = BenchBatch.Of(_settings.RecordBytes, records, _clock.GetUtcNow(), _settings.Codec);
-        Connection.Send(new ProduceFrame(_version, _topic, _settings.Acks, _timeout, batch.Bytes).Patched(CorrelationOf(number), partition));
+        Connection.Send(
+            new ProduceFrame(_version, _topic, _settings.Acks, _timeout, batch.Bytes).Patched(CorrelationOf(number), partition));
         Bytes += batch.Bytes.Length;
     }
 }

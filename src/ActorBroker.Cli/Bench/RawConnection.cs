@@ -11,7 +11,8 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>A blocking connection: one thread sends and then waits for the responses, without tasks or thread pool wake-ups. Received data stays in one buffer, which grows to the largest frame.</summary>
+/// <summary>A blocking connection: one thread sends and then waits for the responses, without tasks or thread pool wake-ups. Received data
+/// stays in one buffer, which grows to the largest frame.</summary>
 /// <remarks>Not thread-safe, except for disposal, which ends a blocked call with a <see cref="ConnectionException"/>.</remarks>
 internal sealed class RawConnection : IDisposable
 {
@@ -36,7 +37,8 @@ internal sealed class RawConnection : IDisposable
 
     /// <summary>Connects. Versions are those that another connection to this broker agreed on.</summary>
     /// <exception cref="ConnectionException">The connection fails or times out.</exception>
-    public static RawConnection Open(BrokerAddress broker, BrokerVersions versions, AdminOptions options, CancellationToken cancellationToken)
+    public static RawConnection Open(
+        BrokerAddress broker, BrokerVersions versions, AdminOptions options, CancellationToken cancellationToken)
     {
 #pragma warning disable RS0030 // a load generator blocks on its connections
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
@@ -58,7 +60,9 @@ internal sealed class RawConnection : IDisposable
         {
             socket.Dispose();
             cancellationToken.ThrowIfCancellationRequested();
-            throw new ConnectionException(broker, limit.IsCancellationRequested ? $"no connection within {options.ConnectTimeout.TotalSeconds} s" : failure.Message, failure);
+            throw new ConnectionException(
+                broker, limit.IsCancellationRequested ? $"no connection within {options.ConnectTimeout.TotalSeconds} s" : failure.Message,
+                failure);
         }
     }
 
@@ -69,7 +73,10 @@ internal sealed class RawConnection : IDisposable
         try
         {
             if (security.UsesTls) StartTls(security);
-            if (security.Mechanism is not null) await SaslClient.RunAsync(request => Task.FromResult(Request(request)), security, cancellationToken);
+            if (security.Mechanism is not null)
+            {
+                await SaslClient.RunAsync(request => Task.FromResult(Request(request)), security, cancellationToken);
+            }
         }
         catch (Exception failure) when (failure is IOException or AuthenticationException or ConnectionLostException)
         {
@@ -78,7 +85,8 @@ internal sealed class RawConnection : IDisposable
     }
 
     /// <exception cref="CliException">The broker does not support the API.</exception>
-    public short VersionOf(ApiKey key) => _versions.Choose(key) ?? throw new CliException($"broker {Broker} does not serve {key} in a version known here");
+    public short VersionOf(ApiKey key) =>
+        _versions.Choose(key) ?? throw new CliException($"broker {Broker} does not serve {key} in a version known here");
 
     /// <summary>Sends whole frames.</summary>
     public void Send(ReadOnlySpan<byte> frames)
@@ -110,7 +118,8 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    /// <summary>Takes the next response, without its length prefix, if it is completely buffered. Valid until <see cref="Receive"/>.</summary>
+    /// <summary>Takes the next response, without its length prefix, if it is completely buffered. Valid until
+    /// <see cref="Receive"/>.</summary>
     public bool TryTake(out ReadOnlyMemory<byte> frame)
     {
         frame = default;
@@ -158,7 +167,8 @@ internal sealed class RawConnection : IDisposable
         RequestEncoder.Encode(writer, version, 0, CommandLine.Name, request);
         Send(writer.ToArray());
         var reader = new WireReader(Receive());
-        return ResponseDecoder.Decode(request.Api, version, ref reader, out _) ?? throw new ConnectionException(Broker, $"its response to {request.Api} cannot be read");
+        return ResponseDecoder.Decode(request.Api, version, ref reader, out _)
+            ?? throw new ConnectionException(Broker, $"its response to {request.Api} cannot be read");
     }
 
     private void ReceiveMore()
@@ -185,7 +195,9 @@ internal sealed class RawConnection : IDisposable
             ? FirstBufferBytes / 2
             : FrameReader.LengthBytes + BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_begin));
         if (_begin + frameBytes <= _buffer.Length && _end < _buffer.Length) return;
-        var target = frameBytes <= _buffer.Length ? _buffer : new byte[(int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)frameBytes)];
+        var target = frameBytes <= _buffer.Length
+            ? _buffer
+            : new byte[(int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)frameBytes)];
         Buffer.BlockCopy(_buffer, _begin, target, 0, waiting);
         (_buffer, _begin, _end) = (target, 0, waiting);
     }
@@ -195,7 +207,8 @@ internal sealed class RawConnection : IDisposable
         _ when _isDisposed => new ConnectionException(Broker, "the connection was closed", failure),
         IOException { InnerException: SocketException cause } => Failed(cause),
         SocketException { SocketErrorCode: SocketError.TimedOut or SocketError.WouldBlock } =>
-            new ConnectionException(Broker, $"no response within {_timeout.TotalSeconds} s: raise --timeout, or look at the broker's log", failure),
+            new ConnectionException(
+                Broker, $"no response within {_timeout.TotalSeconds} s: raise --timeout, or look at the broker's log", failure),
         _ => new ConnectionException(Broker, failure.Message, failure),
     };
 }

@@ -1,6 +1,7 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Pipelines requests on one connection. It sends all due requests together, up to the in-flight limit, and then blocks for the responses, which come in order.</summary>
+/// <summary>Pipelines requests on one connection. It sends all due requests together, up to the in-flight limit, and then blocks for the
+/// responses, which come in order.</summary>
 /// <param name="inFlight">The maximum number of requests in flight.</param>
 /// <param name="times">Records each request's latency. With acks=0, it ends when the send completes.</param>
 /// <remarks>Not thread-safe. It allocates nothing per request.</remarks>

@@ -1,13 +1,15 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>The loads of the suite, in order. At scale 1, each transfers at most about 1 GB, because touching fresh page cache alone can halve a result.</summary>
+/// <summary>The loads of the suite, in order. At scale 1, each transfers at most about 1 GB, because touching fresh page cache alone can
+/// halve a result.</summary>
 internal static class SuiteLoads
 {
     private const int SmallBytes = 100;
     private const int RecordBytes = ByteSizes.KiB;
     private const int BatchBytes = 16 * ByteSizes.KiB;
     private const int LargeBatchBytes = 1_000_000;    // brokers accept a little over 1 MiB by default
-    private static readonly (string, string)[] Throughput = [("megabytesPerSecond", "MB/s"), ("brokerCpuSecondsPerGigabyte", "CPU s per GB"), Peak];
+    private static readonly (string, string)[] Throughput =
+        [("megabytesPerSecond", "MB/s"), ("brokerCpuSecondsPerGigabyte", "CPU s per GB"), Peak];
     private static readonly (string, string)[] Latency = [("p50Ms", "p50 ms"), ("p99Ms", "p99 ms")];
     private static readonly (string, string)[] RequestRate = [("requestsPerSecond", "requests/s"), Cpu, ("p999Ms", "p99.9 ms"), Peak];
 
@@ -60,7 +62,11 @@ internal static class SuiteLoads
     public static IReadOnlyList<SuiteLoad> Named(IReadOnlyCollection<string> names)
     {
         var unknown = names.FirstOrDefault(name => All.All(load => load.Name != name));
-        if (unknown is not null) throw new UsageException($"--loads '{unknown}' is not one of {string.Join(", ", All.Select(load => load.Name))}");
+        if (unknown is not null)
+        {
+            throw new UsageException($"--loads '{unknown}' is not one of {string.Join(", ", All.Select(load => load.Name))}");
+        }
+
         return names.Count == 0 ? All : [.. All.Where(load => names.Contains(load.Name))];
     }
 }

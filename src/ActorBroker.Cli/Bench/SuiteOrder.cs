@@ -1,9 +1,11 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>The order in which brokers take turns. A broker that writes right after another has deleted a topic gets memory that was already touched, which alone made batches of 1 MB 2.5 times as fast.</summary>
+/// <summary>The order in which brokers take turns. A broker that writes right after another has deleted a topic gets memory that was
+/// already touched, which alone made batches of 1 MB 2.5 times as fast.</summary>
 internal static class SuiteOrder
 {
-    /// <summary>Over 2 × <paramref name="peers"/> turns, each broker directly follows each other one equally often, and is first equally often.</summary>
+    /// <summary>Over 2 × <paramref name="peers"/> turns, each broker directly follows each other one equally often, and is first equally
+    /// often.</summary>
     /// <param name="turn">From 0.</param>
     /// <returns>0 … peers − 1, each once.</returns>
     /// <remarks>E. J. Williams, Experimental designs balanced for the estimation of residual effects of treatments, 1949.</remarks>

@@ -5,7 +5,8 @@ namespace ActorBroker.Cli.Bench;
 /// <summary>Runs the suite's loads against one broker, each with a fresh topic if it needs one.</summary>
 /// <param name="scale">The factor for the loads' sizes.</param>
 /// <param name="durationMax">The time limit of a run.</param>
-internal sealed class SuiteRunner(BrokerAdmin admin, BrokerMeter meter, double scale, TimeSpan durationMax, TextWriter warnings, CancellationToken cancellationToken)
+internal sealed class SuiteRunner(
+    BrokerAdmin admin, BrokerMeter meter, double scale, TimeSpan durationMax, TextWriter warnings, CancellationToken cancellationToken)
 {
     private const long BytesToRead = 1_000_000_000;
     private const int Rate = 1000;
@@ -19,7 +20,8 @@ internal sealed class SuiteRunner(BrokerAdmin admin, BrokerMeter meter, double s
     public async Task<RunResult> ProduceAsync(int recordBytes, int batchBytes, int inFlight, long records)
     {
         await using var topic = await NewTopicAsync();
-        return meter.Stop(await new ProduceRun(admin, topic.Name, new ProduceSettings(Acks: 1, recordBytes, batchBytes, Connections: 1, inFlight))
+        return meter.Stop(
+            await new ProduceRun(admin, topic.Name, new ProduceSettings(Acks: 1, recordBytes, batchBytes, Connections: 1, inFlight))
             .RunAsync(meter.Start(() => Load(Scaled(records), durationMax)), cancellationToken));
     }
 
@@ -40,8 +42,10 @@ internal sealed class SuiteRunner(BrokerAdmin admin, BrokerMeter meter, double s
     {
         await using var topic = await NewTopicAsync();
         var filling = new ProduceSettings(Acks: 1, RecordBytes, LargeBatchBytes, Connections: 1, InFlight: 5);
-        await new ProduceRun(admin, topic.Name, filling).RunAsync(() => Load(Scaled(BytesToRead / RecordBytes), duration: null), cancellationToken);
-        return meter.Stop(await new ConsumeRun(admin, topic.Name, new ConsumeSettings(Connections: 1, InFlight: 1, ByteSizes.MiB, MustCheck: false))
+        await new ProduceRun(admin, topic.Name, filling)
+            .RunAsync(() => Load(Scaled(BytesToRead / RecordBytes), duration: null), cancellationToken);
+        return meter.Stop(
+            await new ConsumeRun(admin, topic.Name, new ConsumeSettings(Connections: 1, InFlight: 1, ByteSizes.MiB, MustCheck: false))
             .RunAsync(meter.Start(() => Load(records: null, durationMax)), recordsMax: null, cancellationToken));
     }
 
@@ -66,8 +70,15 @@ internal sealed class SuiteRunner(BrokerAdmin admin, BrokerMeter meter, double s
     {
         const int OtherFiles = 300;
         var count = (int)Scaled(connections);
-        if (OpenFiles.Limit is { } limit && count + OtherFiles > limit) throw new CliException($"{count} connections need more than the {limit} open files that this process may have: see `ulimit -n`");
-        return meter.Stop(await new ConnectionsRun(admin, count, opening: 16, Hold).RunAsync(meter.Start(() => Load(count, duration: null)), cancellationToken));
+        if (OpenFiles.Limit is { } limit && count + OtherFiles > limit)
+        {
+            throw new CliException(
+                $"{count} connections need more than the {limit} open files that this process may have: see `ulimit -n`");
+        }
+
+        return meter.Stop(
+            await new ConnectionsRun(admin, count, opening: 16, Hold)
+                .RunAsync(meter.Start(() => Load(count, duration: null)), cancellationToken));
     }
 
     private async Task<RunResult> EndToEndAsync(BenchTopic topic, LatencySettings settings, int rate)

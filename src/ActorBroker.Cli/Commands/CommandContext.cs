@@ -21,17 +21,18 @@ internal sealed class CommandContext : IDisposable
         Output = new ByteOutput(io.Output) { Palette = io.OutputPalette };
         var (security, brokers) = ClientConfigFile.Read(isOffline ? "" : parsed.GetValue(SharedOptions.ClientConfig), io.Error);
         var isExplicit = parsed.GetResult(SharedOptions.Bootstrap) is { Implicit: false };
-        Admin = new BrokerAdmin(new AdminOptions(BootstrapAddresses.Parse(isExplicit || brokers is null ? parsed.GetValue(SharedOptions.Bootstrap)! : brokers))
-        {
-            ClientId = CommandLine.Name,
-            Security = security,
-            RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(SharedOptions.Timeout)),
+        Admin = new BrokerAdmin(
+            new AdminOptions(BootstrapAddresses.Parse(isExplicit || brokers is null ? parsed.GetValue(SharedOptions.Bootstrap)! : brokers))
+            {
+                ClientId = CommandLine.Name,
+                Security = security,
+                RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(SharedOptions.Timeout)),
 
-            // A fraction of the timeout, so that the other bootstrap addresses can be tried.
-            ConnectTimeout = TimeSpan.FromSeconds(Math.Max(5, parsed.GetValue(SharedOptions.Timeout) / 6)),
-            WaitsForBrokers = false,
-            Clock = io.Clock,
-        });
+                // A fraction of the timeout, so that the other bootstrap addresses can be tried.
+                ConnectTimeout = TimeSpan.FromSeconds(Math.Max(5, parsed.GetValue(SharedOptions.Timeout) / 6)),
+                WaitsForBrokers = false,
+                Clock = io.Clock,
+            });
     }
 
     public ParseResult Parsed { get; }

@@ -23,7 +23,9 @@ internal static class Opt
 
     public static Option<string> Choice(string name, string help, string byDefault, params string[] choices)
     {
-        var option = new Option<string>(name) { Description = help, HelpName = string.Join('|', choices), DefaultValueFactory = _ => byDefault };
+        var option = new Option<string>(
+            name)
+        { Description = help, HelpName = string.Join('|', choices), DefaultValueFactory = _ => byDefault };
         option.Validators.Add(result =>
         {
             if (result.Tokens.Count == 1 && !choices.Contains(result.Tokens[0].Value))
@@ -52,7 +54,9 @@ internal static class Opt
         CustomParser = result =>
         {
             var text = result.Tokens.Count == 1 ? result.Tokens[0].Value : "";
-            NodeId[] nodes = [.. text.Split(',').Select(each => new NodeId(int.TryParse(each, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1))];
+            NodeId[] nodes =
+                [.. text.Split(',').Select(
+                    each => new NodeId(int.TryParse(each, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1))];
             if (!nodes.Contains(NodeId.None)) return nodes;
             result.AddError($"{name} {text} is not a node ID or a comma-separated list of node IDs");
             return [];
@@ -60,7 +64,8 @@ internal static class Opt
     };
 
     /// <summary>A size in bytes, with an optional suffix k, m or g for KiB, MiB or GiB.</summary>
-    public static Option<long> Bytes(string name, string help, long min, long max, long byDefault) => WithDefault(name, help, "BYTES", Size, min, max, byDefault);
+    public static Option<long> Bytes(string name, string help, long min, long max, long byDefault) =>
+        WithDefault(name, help, "BYTES", Size, min, max, byDefault);
 
     /// <summary>Reads <c>k=v</c> pairs.</summary>
     /// <exception cref="UsageException">One has no equals sign.</exception>
@@ -76,13 +81,14 @@ internal static class Opt
     public static Dictionary<string, string> Settings(string option, string[]? texts) =>
         Pairs(option, texts).GroupBy(pair => pair.Key).ToDictionary(same => same.Key, same => same.Last().Value);
 
-    private static Option<long> WithDefault(string name, string help, string argument, Func<string, long?> read, long min, long max, long byDefault) => new(name)
-    {
-        Description = help,
-        HelpName = argument,
-        DefaultValueFactory = _ => byDefault,
-        CustomParser = result => Parse(result, name, read, min, max) ?? 0,
-    };
+    private static Option<long> WithDefault(
+        string name, string help, string argument, Func<string, long?> read, long min, long max, long byDefault) => new(name)
+        {
+            Description = help,
+            HelpName = argument,
+            DefaultValueFactory = _ => byDefault,
+            CustomParser = result => Parse(result, name, read, min, max) ?? 0,
+        };
 
     private static long? Parse(ArgumentResult result, string name, Func<string, long?> read, long min, long max)
     {
@@ -95,7 +101,8 @@ internal static class Opt
         return null;
     }
 
-    private static long? Plain(string text) => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : null;
+    private static long? Plain(string text) =>
+        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : null;
 
     private static long? Size(string text)
     {

@@ -13,17 +13,21 @@ internal sealed class WhyCommand
 {
     private readonly Option<string?> _since = Opt.Text("--since", $"From this time on. {Times.LocalHelp}", "TIME");
     private readonly Option<string?> _until = Opt.Text("--until", "Before this time.", "TIME");
-    private readonly Option<string?> _kinds = Opt.Text("--kind", $"Comma-separated event kinds: {string.Join(", ", EventKinds.All)}.", "KIND[,KIND]");
+    private readonly Option<string?> _kinds = Opt.Text(
+        "--kind", $"Comma-separated event kinds: {string.Join(", ", EventKinds.All)}.", "KIND[,KIND]");
     private readonly Option<long> _limit = Opt.Number("--limit", "Show only this many of the newest events.", "N", 1, 100_000, 50);
 
     public static Command Create(CliIo io) => new WhyCommand().All(io);
 
-    private Command All(CliIo io) => WithHistoryAction(io, new Command("why", "Show the cluster's event history, with the cause of each event.")
+    private Command All(CliIo io) =>
+        WithHistoryAction(io, new Command("why", "Show the cluster's event history, with the cause of each event.")
     {
         About(io, "group", "Membership changes, rebalances and assignments of a group.", name => new EventFilter { Group = name }),
         About(io, "partition", "Elections, ISR changes, reassignments and consumers of a partition, such as orders-3.", OfPartition),
         About(io, "topic", "Events of all partitions of a topic.", name => new EventFilter { Topic = name }),
-        About(io, "client", "Events of a client ID, member ID, user, address or transactional ID.", name => new EventFilter { Client = name }),
+        About(
+            io, "client", "Events of a client ID, member ID, user, address or transactional ID.",
+            name => new EventFilter { Client = name }),
         About(io, "node", "Outages and leadership changes of a node.", OfNode),
     }, _ => new EventFilter());
 
@@ -57,7 +61,8 @@ internal sealed class WhyCommand
 
             if (events.Count == 0)
             {
-                await io.Error.WriteLineAsync("no matching events in the cluster's history (which nodes keep unless broker.events.enabled is off)");
+                await io.Error.WriteLineAsync(
+                    "no matching events in the cluster's history (which nodes keep unless broker.events.enabled is off)");
             }
         });
     }
@@ -75,9 +80,11 @@ internal sealed class WhyCommand
     }
 
     private static EventFilter OfPartition(string name) =>
-        name.LastIndexOf('-') is > 0 and var dash && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        name.LastIndexOf('-') is > 0 and var dash
+            && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? new EventFilter { Topic = name[..dash], Partition = number }
-            : throw new UsageException($"'{name}' is not a partition, such as orders-3; for all partitions of a topic there is `{CommandLine.Name} why topic`");
+            : throw new UsageException(
+                $"'{name}' is not a partition, such as orders-3; for all partitions of a topic there is `{CommandLine.Name} why topic`");
 
     private static EventFilter OfNode(string name) => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var node)
         ? new EventFilter { Node = node }

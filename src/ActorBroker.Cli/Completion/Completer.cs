@@ -7,7 +7,9 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Completion;
 
-/// <summary><c>__complete WORD… :PREFIX</c> prints the completions of the prefix after the words, one per line, with a tab and a description. Without output, the shell offers files. Arguments and options named TOPIC, GROUP or NODE in the help are completed from the cluster that the words select.</summary>
+/// <summary><c>__complete WORD… :PREFIX</c> prints the completions of the prefix after the words, one per line, with a tab and a
+/// description. Without output, the shell offers files. Arguments and options named TOPIC, GROUP or NODE in the help are completed from the
+/// cluster that the words select.</summary>
 /// <remarks>The colon is needed because not every shell can pass an empty word.</remarks>
 internal static class Completer
 {
@@ -22,9 +24,12 @@ internal static class Completer
         var found = option is not null ? await ValuesAsync(option.HelpName, root, words[..^1], io, ct)
             : prefix.StartsWith('-') || (command.Subcommands.Count == 0 && argument is null) ? Described(OptionsOf(root, command))
             : command.Subcommands.Count > 0 ? Described(command.Subcommands)
-            : await ValuesAsync(argument!.Description == DeadLetterOptions.NameHelp ? DeadLetterOptions.NameHelp : argument.HelpName ?? argument.Name, root, words, io, ct);
+            : await ValuesAsync(
+                argument!.Description == DeadLetterOptions.NameHelp ? DeadLetterOptions.NameHelp : argument.HelpName ?? argument.Name, root,
+                words, io, ct);
         var output = new ByteOutput(io.Output);
-        foreach (var (name, about) in found.Where(each => each.Name.StartsWith(prefix, StringComparison.Ordinal) && each.Name == TextTable.Printable(each.Name)))
+        foreach (var (name, about) in found.Where(
+            each => each.Name.StartsWith(prefix, StringComparison.Ordinal) && each.Name == TextTable.Printable(each.Name)))
         {
             output.WriteLine(about is null ? name : $"{name}\t{about}");
         }
@@ -32,7 +37,8 @@ internal static class Completer
         await output.FlushAsync(ct);
     }
 
-    private static IEnumerable<Option> OptionsOf(RootCommand root, Command command) => command.Options.Union(root.Options.Where(option => option.Recursive));
+    private static IEnumerable<Option> OptionsOf(RootCommand root, Command command) =>
+        command.Options.Union(root.Options.Where(option => option.Recursive));
 
     private static IEnumerable<(string Name, string? About)> Described(IEnumerable<Symbol> symbols) =>
         symbols.Where(symbol => !symbol.Hidden).Select(symbol => (symbol.Name, symbol.Description?.Split(". ")[0].TrimEnd('.')));
@@ -44,17 +50,29 @@ internal static class Completer
         foreach (var word in words)
         {
             if (open is not null) open = null;
-            else if (word.StartsWith('-')) open = OptionsOf(root, command).FirstOrDefault(each => each.Arity.MinimumNumberOfValues > 0 && (each.Name == word || each.Aliases.Contains(word)));
-            else if (command.Subcommands.FirstOrDefault(each => each.Aliases.Append(each.Name).Contains(word)) is { } below) command = below;
+            else if (word.StartsWith('-'))
+            {
+                open = OptionsOf(root, command)
+                    .FirstOrDefault(each => each.Arity.MinimumNumberOfValues > 0 && (each.Name == word || each.Aliases.Contains(word)));
+            }
+            else if (command.Subcommands.FirstOrDefault(each => each.Aliases.Append(each.Name).Contains(word)) is { } below)
+            {
+                command = below;
+            }
             else arguments++;
         }
 
         return (command, open, arguments);
     }
 
-    private static async Task<IEnumerable<(string Name, string? About)>> ValuesAsync(string? kind, RootCommand root, string[] words, CliIo io, CancellationToken ct)
+    private static async Task<IEnumerable<(string Name, string? About)>> ValuesAsync(
+        string? kind, RootCommand root, string[] words, CliIo io, CancellationToken ct)
     {
-        if (kind?.Split('|') is [_, _, ..] choices) return choices.Where(choice => !choice.Any(char.IsUpper)).Select(choice => (choice, (string?)null));
+        if (kind?.Split('|') is [_, _, ..] choices)
+        {
+            return choices.Where(choice => !choice.Any(char.IsUpper)).Select(choice => (choice, (string?)null));
+        }
+
         try
         {
             using var context = new CommandContext(root.Parse(ClusterWords(words)), io, isOffline: false, ct);
@@ -75,14 +93,17 @@ internal static class Completer
         return [.. words.Where((word, at) => names.Contains(word.Split('=')[0]) || (at > 0 && names.Contains(words[at - 1])))];
     }
 
-    private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, TimeSpan timeout, CancellationToken ct) => kind switch
-    {
-        "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name),
-        DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
-        "partition" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).SelectMany(topic => topic.Partitions, (topic, partition) => $"{topic.Name}-{partition.Number}"),
-        "KIND[,KIND]" => EventKinds.All,
-        "GROUP" or "group" => (await admin.ListGroupsAsync(timeout, ct)).Select(group => group.GroupId),
-        "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(timeout, ct)).Nodes.Select(node => $"{node.Id}"),
-        _ => [],
-    };
+    private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, TimeSpan timeout, CancellationToken ct) =>
+        kind switch
+        {
+            "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name),
+            DeadLetterOptions.NameHelp =>
+                (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
+            "partition" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct))
+                .SelectMany(topic => topic.Partitions, (topic, partition) => $"{topic.Name}-{partition.Number}"),
+            "KIND[,KIND]" => EventKinds.All,
+            "GROUP" or "group" => (await admin.ListGroupsAsync(timeout, ct)).Select(group => group.GroupId),
+            "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(timeout, ct)).Nodes.Select(node => $"{node.Id}"),
+            _ => [],
+        };
 }

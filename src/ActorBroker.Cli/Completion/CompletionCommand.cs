@@ -59,11 +59,14 @@ internal static class CompletionCommand
     public static Command Create(CliIo io)
     {
         var scripts = new Dictionary<string, string> { ["bash"] = Bash, ["zsh"] = Zsh, ["fish"] = Fish, ["powershell"] = PowerShell };
-        var shell = new Argument<string>("SHELL") { Description = "As in: source <(actorbroker completion bash)", HelpName = string.Join('|', scripts.Keys) };
+        var shell = new Argument<string>(
+            "SHELL")
+        { Description = "As in: source <(actorbroker completion bash)", HelpName = string.Join('|', scripts.Keys) };
         var command = new Command("completion", "Print a shell completion script.") { shell };
 
         // No context is created: every new shell runs this, and it must work with an invalid client config.
-        command.SetAction(parsed => io.Output.Write(System.Text.Encoding.UTF8.GetBytes(scripts.TryGetValue(parsed.GetValue(shell)!, out var script)
+        command.SetAction(
+            parsed => io.Output.Write(System.Text.Encoding.UTF8.GetBytes(scripts.TryGetValue(parsed.GetValue(shell)!, out var script)
             ? $"{script.ReplaceLineEndings("\n")}\n"
             : throw new UsageException($"'{parsed.GetValue(shell)}' is not one of {string.Join(", ", scripts.Keys)}"))));
         return command;

@@ -40,8 +40,11 @@ internal static class ConnectCommand
 
     private static Command Delete(CliIo io)
     {
-        var (name, force) = (Name(), Opt.Flag("--force", "Skip the cleanup at the source. A leftover replication slot fills the database's disk."));
-        return new Command("delete", "Delete a connector, its offsets and its resources at the source. Its topics remain.") { name, force }.Does(io, async context =>
+        var (name, force) =
+            (Name(), Opt.Flag("--force", "Skip the cleanup at the source. A leftover replication slot fills the database's disk."));
+        return new Command(
+            "delete", "Delete a connector, its offsets and its resources at the source. Its topics remain.") { name, force }.Does(
+                io, async context =>
         {
             var admin = await ConnectorAdmin.OpenAsync(context);
             var connector = await admin.FindAsync(context.Get(name));
@@ -74,7 +77,11 @@ internal static class ConnectCommand
         var command = new Command("offsets", "Show or reset a connector's offsets.") { name, reset, ConnectorAdmin.Set };
         return command.AlsoNamed("positions").Does(io, async context =>
         {
-            if (!context.Get(reset) && context.Get(ConnectorAdmin.Set) is [_, ..]) throw new UsageException("--set changes settings, together with --reset; single offsets cannot be set");
+            if (!context.Get(reset) && context.Get(ConnectorAdmin.Set) is [_, ..])
+            {
+                throw new UsageException("--set changes settings, together with --reset; single offsets cannot be set");
+            }
+
             var admin = await ConnectorAdmin.OpenAsync(context);
             var connector = await admin.FindAsync(context.Get(name));
             if (context.Get(reset))
@@ -83,7 +90,8 @@ internal static class ConnectCommand
                 return;
             }
 
-            var offsets = (await admin.Catalog.ReadPositionsAsync(connector, ct: context.Cancellation)).OrderBy(each => each.Key, StringComparer.Ordinal).ToList();
+            var offsets = (await admin.Catalog.ReadPositionsAsync(connector, ct: context.Cancellation))
+                .OrderBy(each => each.Key, StringComparer.Ordinal).ToList();
             var table = new TextTable("OF", "POSITION");
             offsets.ForEach(each => table.Add(each.Key, each.Value));
             context.List(table, offsets, each => new() { ["of"] = each.Key, ["position"] = each.Value });

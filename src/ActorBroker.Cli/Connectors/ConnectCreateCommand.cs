@@ -10,7 +10,8 @@ namespace ActorBroker.Cli.Connectors;
 /// <summary><c>connect create FILE</c>, and <c>connect KIND</c> for the kinds that are built in.</summary>
 internal static class ConnectCreateCommand
 {
-    private static readonly Option<bool> Replace = Opt.Flag("--replace", "Replace the settings of an existing connector, keeping its offsets.");
+    private static readonly Option<bool> Replace = Opt.Flag(
+        "--replace", "Replace the settings of an existing connector, keeping its offsets.");
     private static readonly (string, string) Topics = ("topics", "Comma-separated topics to read; * is a wildcard.");
     private static readonly (string, string) TopicsOrAll = ("topics", "Comma-separated topics to copy; * is a wildcard. Default: all.");
     private static readonly (string, string) Topic = ("topic", "Topic to write to.");
@@ -29,10 +30,16 @@ internal static class ConnectCreateCommand
     [
         Kind(io, "postgres", "Capture changes (CDC) from PostgreSQL into the topics NAME.SCHEMA.TABLE.",
             [("from", "The database: 'Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}'."), .. PostgresOptions]),
-        Kind(io, "files", "Read CSV, JSON lines or logs into a topic.", ("from", "A file, folder or pattern in the worker's folder `connect`."), Topic),
+        Kind(
+            io, "files", "Read CSV, JSON lines or logs into a topic.",
+            ("from", "A file, folder or pattern in the worker's folder `connect`."), Topic),
         Kind(io, "http-poll", "Poll a JSON API into a topic.", ("from", "The URL."), Topic),
-        Kind(io, "mirror", "Mirror topics, settings and committed offsets from another cluster.", ("from", "Its bootstrap servers."), TopicsOrAll),
-        Kind(io, "sql", "Write topics to PostgreSQL or SQLite tables.", Topics, ("to", "sqlite:FILE, or 'Host=db;Database=search;Username=me'.")),
+        Kind(
+            io, "mirror", "Mirror topics, settings and committed offsets from another cluster.", ("from", "Its bootstrap servers."),
+            TopicsOrAll),
+        Kind(
+            io, "sql", "Write topics to PostgreSQL or SQLite tables.", Topics,
+            ("to", "sqlite:FILE, or 'Host=db;Database=search;Username=me'.")),
         Kind(io, "elasticsearch", "Index topics in Elasticsearch.", Topics, Server),
         Kind(io, "opensearch", "Index topics in OpenSearch.", Topics, Server),
         Kind(io, "lake", "Write topics to Parquet or JSON lines files.", Topics,
@@ -57,13 +64,16 @@ internal static class ConnectCreateCommand
             if (result.GetResult(tables) is null) result.AddError("Option '--tables' is required.");
         });
         return command.Does(io, async context => await (await ConnectorAdmin.OpenAsync(context)).CreateAsync(
-            new(context.Get(name) ?? kind, kind, options.Where(each => context.Get(each.Value) is not null).ToDictionary(each => each.Key, each => context.Get(each.Value))),
+            new(context.Get(name) ?? kind, kind,
+                options.Where(each => context.Get(each.Value) is not null).ToDictionary(each => each.Key, each => context.Get(each.Value))),
             context.Get(Replace)));
     }
 
     private static Command FromFile(CliIo io)
     {
-        var file = new Argument<string>("FILE") { Description = "HOCON, with a section for each connector: NAME { kind = …, its settings }." };
+        var file = new Argument<string>(
+            "FILE")
+        { Description = "HOCON, with a section for each connector: NAME { kind = …, its settings }." };
         return new Command("create", "Create the connectors that a file describes.") { file, Replace }.Does(io, async context =>
         {
             var connectors = Read(context.Get(file));
@@ -75,8 +85,12 @@ internal static class ConnectCreateCommand
     private static ConnectorDescription[] Read(string file)
     {
         var sections = new HoconDocument(HoconSource.Read(file, file), Config.Empty).Config.Root.GetObject().Items
-            .ToDictionary(each => each.Key, each => Flat("", each.Value).GroupBy(setting => setting.Key).ToDictionary(same => same.Key, same => same.Last().Value));
-        return sections.Count == 0 ? throw new CliException($"{file} describes no connector") : [.. sections.Select(section => section.Value.Remove("kind", out var kind)
+            .ToDictionary(
+                each => each.Key,
+                each => Flat("", each.Value).GroupBy(setting => setting.Key).ToDictionary(same => same.Key, same => same.Last().Value));
+        return sections.Count == 0
+            ? throw new CliException($"{file} describes no connector")
+            : [.. sections.Select(section => section.Value.Remove("kind", out var kind)
             ? new ConnectorDescription(section.Key, kind, section.Value)
             : throw new CliException($"{file}: {section.Key} is not a section with a kind, like {section.Key} {{ kind = postgres, … }}"))];
     }

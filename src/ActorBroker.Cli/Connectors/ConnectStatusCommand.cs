@@ -16,7 +16,9 @@ internal static class ConnectStatusCommand
         return new Command("status", "Show each connector's worker, lag and errors.") { name }.Does(io, async context =>
         {
             var admin = await ConnectorAdmin.OpenAsync(context);
-            var connectors = context.Get(name) is { } one ? [await admin.FindAsync(one)] : (await admin.Catalog.ListAsync(ct: context.Cancellation)).Values;
+            var connectors = context.Get(name) is { } one
+                ? [await admin.FindAsync(one)]
+                : (await admin.Catalog.ListAsync(ct: context.Cancellation)).Values;
             var statuses = await admin.Catalog.ReadStatusesAsync(context.Cancellation);
             var table = new TextTable("CONNECTOR", "KIND", "STATE", "WORKER", "LAG", "RECORDS", "DEAD LETTERS", "FAILURES");
             List<JsonObject> all = [];
@@ -24,10 +26,14 @@ internal static class ConnectStatusCommand
             foreach (var connector in connectors.OrderBy(connector => connector.Name, StringComparer.Ordinal))
             {
                 var status = ConnectorReports.CurrentStatus(connector, statuses, io.Clock);
-                var lag = status?.Lag is not { } behind ? "-" : behind.Unit == "bytes" ? Words.Size(behind.Amount) : $"{behind.Amount} {behind.Unit}";
-                table.Add(connector.Name, connector.Kind, Toned.State(StateOf(connector, status)), status?.Worker, lag, status?.Records, status?.DeadLetters, status?.Failures);
+                var lag = status?.Lag is not { } behind ? "-" : behind.Unit == "bytes" ? Words.Size(behind.Amount)
+                    : $"{behind.Amount} {behind.Unit}";
+                table.Add(
+                    connector.Name, connector.Kind, Toned.State(StateOf(connector, status)), status?.Worker, lag, status?.Records,
+                    status?.DeadLetters, status?.Failures);
                 all.Add(ToJson(connector, status));
-                errors.AddRange(new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(error => $"{connector.Name}: {error}"));
+                errors.AddRange(
+                    new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(error => $"{connector.Name}: {error}"));
             }
 
             context.List(table, all, json => json);

@@ -20,7 +20,8 @@ internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCa
 
     public ConnectorCatalog Catalog => catalog;
 
-    public static async Task<ConnectorAdmin> OpenAsync(CommandContext context) => new(context, new ConnectorCatalog(await context.ClientAsync(), Checked(context.Get(Group))));
+    public static async Task<ConnectorAdmin> OpenAsync(CommandContext context) =>
+        new(context, new ConnectorCatalog(await context.ClientAsync(), Checked(context.Get(Group))));
 
     public async Task<ConnectorDescription> FindAsync(string name) =>
         await TryFindAsync(name) ?? throw new CliException($"there is no connector {name}: `actorbroker connect status` lists them");
@@ -30,7 +31,11 @@ internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCa
     {
         if (await TryFindAsync(Checked(connector.Name)) is { } old)
         {
-            if (!mayReplace) throw new CliException($"there is a connector {old.Name} already: give another --name, or --replace its settings");
+            if (!mayReplace)
+            {
+                throw new CliException($"there is a connector {old.Name} already: give another --name, or --replace its settings");
+            }
+
             if (old.Kind != connector.Kind) throw new CliException($"{old} cannot change its kind: delete it first");
             await ChangeAsync(connector with { Lineage = old.Lineage });
         }
@@ -59,7 +64,11 @@ internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCa
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
         if (isUndone) await catalog.PutAsync(old, context.Cancellation);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);
-        if (error is not null) throw new CliException($"connector {old.Name} {(isUndone ? "is left as it was" : "is failing, and is being retried")}: {error}");
+        if (error is not null)
+        {
+            throw new CliException(
+                $"connector {old.Name} {(isUndone ? "is left as it was" : "is failing, and is being retried")}: {error}");
+        }
     }
 
     public async Task DeleteAsync(ConnectorDescription connector)
@@ -69,11 +78,18 @@ internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCa
         var isGone = false;
 
         // The first attempts may fail because the stopped run still holds the source.
-        await WaitAsync(async () => (isGone = await TryFindAsync(stored.Name) is null) || (status = await StatusAsync(stored))?.Failures > 2);
-        if (!isGone) throw new CliException($"connector {stored.Name} is deleted as soon as that can be done, or at once with --force: {status?.Error ?? "no worker has responded"}");
+        await WaitAsync(
+            async () => (isGone = await TryFindAsync(stored.Name) is null) || (status = await StatusAsync(stored))?.Failures > 2);
+        if (!isGone)
+        {
+            throw new CliException(
+                $"connector {stored.Name} is deleted as soon as that can be done, or at once with --force: "
+                    + $"{status?.Error ?? "no worker has responded"}");
+        }
     }
 
-    private static string Checked(string name) => ConnectorCatalog.ProblemWith(name) is { } problem ? throw new UsageException(problem) : name;
+    private static string Checked(string name) =>
+        ConnectorCatalog.ProblemWith(name) is { } problem ? throw new UsageException(problem) : name;
 
     [GeneratedRegex(@"(password|pwd|secret|secret-key|api-key|authorization)\s*=(?![^;]*\{(env|file):)", RegexOptions.IgnoreCase)]
     private static partial Regex InlineSecret();
@@ -87,9 +103,12 @@ internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCa
             else settings[name] = value;
         }
 
-        foreach (var (name, _) in settings.Where(each => old?.Settings.Contains(each) != true && InlineSecret().IsMatch($"{each.Key}={each.Value}")))
+        foreach (var (name, _) in settings.Where(
+            each => old?.Settings.Contains(each) != true && InlineSecret().IsMatch($"{each.Key}={each.Value}")))
         {
-            context.Io.Error.WriteLine($"warning: the secret in {name} is stored in a topic as it is; {{env:CONNECT_NAME}} or {{file:NAME}} would leave it with the workers");
+            context.Io.Error.WriteLine(
+                $"warning: the secret in {name} is stored in a topic as it is; {{env:CONNECT_NAME}} or {{file:NAME}} would leave it with "
+                    + "the workers");
         }
 
         return connector with { Settings = settings };
@@ -101,9 +120,17 @@ internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCa
         var stored = await catalog.PutAsync(connector, context.Cancellation);
         ConnectorStatus? status = null;
         await WaitAsync(async () => (status = await StatusAsync(stored)) is { State: not ConnectorState.Starting });
-        if (status is null) throw new CliException($"connector {stored.Name} is stored, but no worker has taken it: is one running (`actorbroker-node connect`, or a node with actorbroker.connect.enabled)?");
+        if (status is null)
+        {
+            throw new CliException(
+                $"connector {stored.Name} is stored, but no worker has taken it: is one running (`actorbroker-node connect`, or a node "
+                    + "with actorbroker.connect.enabled)?");
+        }
+
         if (status.State == ConnectorState.Failing) return (stored, status.Error);
-        context.Report($"connector {stored.Name} is {ConnectStatusCommand.StateOf(stored, status)} on {status.Worker}", ConnectStatusCommand.ToJson(stored, status));
+        context.Report(
+            $"connector {stored.Name} is {ConnectStatusCommand.StateOf(stored, status)} on {status.Worker}",
+            ConnectStatusCommand.ToJson(stored, status));
         await context.Output.FlushAsync(context.Cancellation);
         return (stored, null);
     }
@@ -117,8 +144,10 @@ internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCa
         }
     }
 
-    private async Task<ConnectorDescription?> TryFindAsync(string name) => (await catalog.ListAsync(ct: context.Cancellation)).GetValueOrDefault(name);
+    private async Task<ConnectorDescription?> TryFindAsync(string name) =>
+        (await catalog.ListAsync(ct: context.Cancellation)).GetValueOrDefault(name);
 
     private async Task<ConnectorStatus?> StatusAsync(ConnectorDescription connector) =>
-        (await catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(connector.Name) is { } status && status.Revision == connector.Revision ? status : null;
+        (await catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(connector.Name) is { } status
+            && status.Revision == connector.Revision ? status : null;
 }

@@ -12,7 +12,8 @@ internal sealed class DeadLetterOptions
 {
     public const string NameHelp = "A group, stream or connector, or its dead-letter topic.";
 
-    public Option<string?> Reason { get; } = Opt.Text("--reason", "Only dead letters whose reason contains this text, ignoring case.", "TEXT");
+    public Option<string?> Reason { get; } = Opt.Text(
+        "--reason", "Only dead letters whose reason contains this text, ignoring case.", "TEXT");
 
     public Option<string?> Key { get; } = Opt.Text("--key", "Only dead letters with this key.", "KEY");
 
@@ -28,20 +29,28 @@ internal sealed class DeadLetterOptions
 
     /// <exception cref="UsageException">The text is not a dead letter ID.</exception>
     public static DeadLetterId IdOf(string text) =>
-        DeadLetterId.Parse(text) ?? throw new UsageException($"'{text}' is not a dead letter ID: write PARTITION@OFFSET, as `actorbroker dead-letters list NAME` shows it");
+        DeadLetterId.Parse(text) ?? throw new UsageException(
+            $"'{text}' is not a dead letter ID: write PARTITION@OFFSET, as `actorbroker dead-letters list NAME` shows it");
 
-    /// <summary>Resolves a name to its dead-letter topic. If it has none, a topic of exactly that name is used, provided that its name marks it as a dead-letter topic, or that it is empty or begins with a dead letter. A stream's dead-letter topic can have any name.</summary>
+    /// <summary>Resolves a name to its dead-letter topic. If it has none, a topic of exactly that name is used, provided that its name
+    /// marks it as a dead-letter topic, or that it is empty or begins with a dead letter. A stream's dead-letter topic can have any
+    /// name.</summary>
     /// <exception cref="CliException">No topic matches, or two do.</exception>
     public static async Task<string> TopicAsync(CommandContext context, string name)
     {
-        var topics = (await context.Admin.ListTopicsAsync(ct: context.Cancellation)).Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal);
+        var topics = (await context.Admin.ListTopicsAsync(ct: context.Cancellation)).Select(topic => topic.Name)
+            .ToHashSet(StringComparer.Ordinal);
         return topics.Intersect([RetryTopics.DeadLettersOf(name), name + InternalNames.DeadLettersSuffix]).ToArray() switch
         {
             [var one] => one,
             [var one, var other] => throw new CliException($"there are {one} and {other}: name one of them"),
-            _ when !topics.Contains(name) => throw new CliException($"'{name}' has no dead-letter topic: see `actorbroker dead-letters list`"),
+            _ when !topics.Contains(name) =>
+                throw new CliException($"'{name}' has no dead-letter topic: see `actorbroker dead-letters list`"),
             _ when DeadLetterAdmin.IsDeadLetterTopic(name) || !await HasOtherRecordsAsync(context, name) => name,
-            _ => throw new CliException($"the records of topic '{name}' are not dead letters: name the group, stream or connector that reads it; see `actorbroker dead-letters list`"),
+            _ =>
+                throw new CliException(
+                    $"the records of topic '{name}' are not dead letters: name the group, stream or connector that reads it; see "
+                        + "`actorbroker dead-letters list`"),
         };
     }
 
@@ -54,6 +63,7 @@ internal sealed class DeadLetterOptions
     };
 
     private static async Task<bool> HasOtherRecordsAsync(CommandContext context, string topic) =>
-        await context.Admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { WithReplayed = true }, context.Cancellation).FirstOrDefaultAsync(context.Cancellation)
+        await context.Admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { WithReplayed = true }, context.Cancellation)
+            .FirstOrDefaultAsync(context.Cancellation)
             is { Origin: null, Time: null };
 }

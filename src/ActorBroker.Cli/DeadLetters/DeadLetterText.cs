@@ -13,7 +13,8 @@ internal static class DeadLetterText
     public static string? Of(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>Bytes that are not UTF-8 are shown in base64.</summary>
-    public static string? Of(byte[]? bytes) => bytes is null ? null : Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : $"base64:{Convert.ToBase64String(bytes)}";
+    public static string? Of(byte[]? bytes) =>
+        bytes is null ? null : Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : $"base64:{Convert.ToBase64String(bytes)}";
 
     /// <summary>Key, value and headers have the format of <c>consume --json</c>.</summary>
     public static JsonObject ToJson(DeadLetter letter)

@@ -17,14 +17,26 @@ internal static class DeadLettersListCommand
         var (name, selection) = (DeadLetterOptions.Name(ArgumentArity.ZeroOrOne), new DeadLetterOptions());
         var byReason = Opt.Flag("--by-reason", "Count the dead letters by reason.");
         var count = Opt.Number("--count", $"Maximum number to list. Default: {RowsByDefault}, or all with --json.", "N", 1, RowsMax);
-        var command = new Command("list", "List the dead-letter topics, or the records in one.") { name, selection.Reason, selection.Key, selection.Since, selection.Replayed, byReason, count };
+        var command = new Command(
+            "list", "List the dead-letter topics, or the records in one.")
+            {
+                name,
+                selection.Reason,
+                selection.Key,
+                selection.Since,
+                selection.Replayed,
+                byReason,
+                count,
+            };
         return command.Does(io, async context =>
         {
             var filter = selection.Filter(context);
             if (context.Get(name) is not { } given)
             {
                 var isNarrowed = filter != new DeadLetterFilter() || context.Get(byReason) || context.Get(count) is not null;
-                await (isNarrowed ? throw new UsageException("a name is required: give a group, stream or connector") : ListTopicsAsync(context));
+                await (isNarrowed
+                    ? throw new UsageException("a name is required: give a group, stream or connector")
+                    : ListTopicsAsync(context));
                 return;
             }
 
@@ -40,7 +52,9 @@ internal static class DeadLettersListCommand
         var topics = await context.Admin.ListDeadLetterTopicsAsync(context.Cancellation);
         var table = new TextTable("TOPIC", "COUNT", "REPLAYED");
         foreach (var topic in topics) table.Add(topic.Name, $"{topic.Count}{(topic.HasMore ? "+" : "")}", topic.Replayed);
-        context.List(table, topics, topic => new() { ["topic"] = topic.Name, ["letters"] = topic.Count, ["replayed"] = topic.Replayed, ["hasMore"] = topic.HasMore });
+        context.List(
+            table, topics, topic =>
+                new() { ["topic"] = topic.Name, ["letters"] = topic.Count, ["replayed"] = topic.Replayed, ["hasMore"] = topic.HasMore });
     }
 
     private static async Task ListReasonsAsync(CommandContext context, string topic, DeadLetterFilter filter)
@@ -48,7 +62,9 @@ internal static class DeadLettersListCommand
         var reasons = await context.Admin.DeadLetterReasonsAsync(topic, filter, context.Cancellation);
         var table = new TextTable("COUNT", "LAST", "REASON");
         foreach (var reason in reasons) table.Add(reason.Count, DeadLetterText.Of(reason.Last), reason.Reason);
-        context.List(table, reasons, reason => new() { ["reason"] = reason.Reason, ["letters"] = reason.Count, ["last"] = reason.Last?.ToUnixTimeMilliseconds() });
+        context.List(
+            table, reasons,
+            reason => new() { ["reason"] = reason.Reason, ["letters"] = reason.Count, ["last"] = reason.Last?.ToUnixTimeMilliseconds() });
         if (reasons.Sum(reason => reason.Count) == DeadLetterAdmin.CountedMax)
         {
             await context.Io.WarnAsync($"only the first {DeadLetterAdmin.CountedMax} dead letters are counted");
@@ -72,7 +88,9 @@ internal static class DeadLettersListCommand
         {
             if (++rows > count) break;
             var reason = $"{(letter.IsReplayed ? "(replayed) " : "")}{letter.Reason}";
-            table.Add(letter.Id, DeadLetterText.Of(letter.Time), Short(letter.Origin, 60), Short(DeadLetterText.Of(letter.Key), 30), letter.Attempts, Short(reason, 100));
+            table.Add(
+                letter.Id, DeadLetterText.Of(letter.Time), Short(letter.Origin, 60), Short(DeadLetterText.Of(letter.Key), 30),
+                letter.Attempts, Short(reason, 100));
         }
 
         table.WriteTo(context.Output);

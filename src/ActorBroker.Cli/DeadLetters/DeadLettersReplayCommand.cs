@@ -12,21 +12,27 @@ internal sealed class DeadLettersReplayCommand
 {
     private const int ValueBytesMax = 100 * ByteSizes.MiB;
     private readonly Argument<string> _name = DeadLetterOptions.Name(ArgumentArity.ExactlyOne);
-    private readonly Argument<string[]> _ids = new("ID") { Description = "PARTITION@OFFSET of dead letters, as shown by list.", Arity = ArgumentArity.ZeroOrMore };
+    private readonly Argument<string[]> _ids = new(
+        "ID")
+    { Description = "PARTITION@OFFSET of dead letters, as shown by list.", Arity = ArgumentArity.ZeroOrMore };
     private readonly DeadLetterOptions _selection = new();
     private readonly Option<bool> _all = Opt.Flag("--all", "All dead letters that have not been replayed.");
-    private readonly Option<string?> _to = Opt.Text("--to", "Target topic, visible to all its consumers. Default: the group's retry topic.", "TOPIC");
+    private readonly Option<string?> _to = Opt.Text(
+        "--to", "Target topic, visible to all its consumers. Default: the group's retry topic.", "TOPIC");
     private readonly Option<string?> _key = Opt.Text("--set-key", "Replace the key of a single dead letter.", "KEY");
     private readonly Option<string?> _value = Opt.Text("--set-value", "Replace the value of a single dead letter.", "VALUE");
-    private readonly Option<string?> _valueFile = Opt.Text("--set-value-from", "Replace the value with this file's contents; - is standard input.", "FILE");
-    private readonly Option<string[]> _headers = Opt.Many("--set-header", "Replace a header of a single dead letter; NAME= removes it.", "NAME=VALUE");
+    private readonly Option<string?> _valueFile = Opt.Text(
+        "--set-value-from", "Replace the value with this file's contents; - is standard input.", "FILE");
+    private readonly Option<string[]> _headers = Opt.Many(
+        "--set-header", "Replace a header of a single dead letter; NAME= removes it.", "NAME=VALUE");
 
     public static Command Create(CliIo io)
     {
         var it = new DeadLettersReplayCommand();
         return new Command("replay", "Replay dead letters, optionally edited.")
         {
-            it._name, it._ids, it._all, it._selection.Reason, it._selection.Key, it._selection.Since, it._selection.Replayed, it._to, it._key, it._value, it._valueFile, it._headers,
+            it._name, it._ids, it._all, it._selection.Reason, it._selection.Key, it._selection.Since, it._selection.Replayed, it._to,
+            it._key, it._value, it._valueFile, it._headers,
         }.Does(io, it.RunAsync);
     }
 
@@ -35,14 +41,24 @@ internal sealed class DeadLettersReplayCommand
         DeadLetterId[] ids = [.. (context.Get(_ids) ?? []).Select(DeadLetterOptions.IdOf).Distinct()];
         var filter = _selection.Filter(context);
         var isNarrowed = filter with { WithReplayed = false } != new DeadLetterFilter();
-        var isEdited = (context.Get(_key) ?? context.Get(_value) ?? context.Get(_valueFile)) is not null || context.Get(_headers) is [_, ..];
-        if (ids.Length > 0 == (isNarrowed || context.Get(_all))) throw new UsageException("no dead letters selected: give either their ids, or --all, --reason, --key or --since");
-        if (isEdited && ids.Length != 1) throw new UsageException("dead letters are edited one at a time: give one id");
-        if (context.Get(_value) is not null && context.Get(_valueFile) is not null) throw new UsageException("--set-value and --set-value-from: give one of them");
-
-        if (Opt.Pairs(_headers.Name, context.Get(_headers)).Select(header => header.Key).FirstOrDefault(name => !TextHeaders.IsApplicationHeader(new RecordHeader(name, null))) is { } taken)
+        var isEdited = (context.Get(_key) ?? context.Get(_value) ?? context.Get(_valueFile)) is not null
+            || context.Get(_headers) is [_, ..];
+        if (ids.Length > 0 == (isNarrowed || context.Get(_all)))
         {
-            throw new UsageException($"--set-header {taken}: a dead letter is replayed at once, and without the delay, retry and dead-letter headers");
+            throw new UsageException("no dead letters selected: give either their ids, or --all, --reason, --key or --since");
+        }
+
+        if (isEdited && ids.Length != 1) throw new UsageException("dead letters are edited one at a time: give one id");
+        if (context.Get(_value) is not null && context.Get(_valueFile) is not null)
+        {
+            throw new UsageException("--set-value and --set-value-from: give one of them");
+        }
+
+        if (Opt.Pairs(_headers.Name, context.Get(_headers)).Select(header => header.Key)
+            .FirstOrDefault(name => !TextHeaders.IsApplicationHeader(new RecordHeader(name, null))) is { } taken)
+        {
+            throw new UsageException(
+                $"--set-header {taken}: a dead letter is replayed at once, and without the delay, retry and dead-letter headers");
         }
 
         var topic = await DeadLetterOptions.TopicAsync(context, context.Get(_name));
@@ -50,24 +66,35 @@ internal sealed class DeadLettersReplayCommand
         foreach (var id in ids)
         {
             var letter = await DeadLettersShowCommand.FindAsync(context, topic, id);
-            if (letter.IsReplayed && !filter.WithReplayed) throw new CliException($"dead letter {id} was replayed before, so nothing was replayed: use --replayed to replay it again");
+            if (letter.IsReplayed && !filter.WithReplayed)
+            {
+                throw new CliException($"dead letter {id} was replayed before, so nothing was replayed: use --replayed to replay it again");
+            }
+
             if (isEdited) await context.Admin.ReplayDeadLetterAsync(await EditedAsync(context, letter), to, context.Cancellation);
         }
 
         var count = isEdited ? 1
-            : await context.Admin.ReplayDeadLettersAsync(topic, filter with { Ids = ids.Length > 0 ? ids : null }, to, new Counter(context.Io), context.Cancellation);
-        context.Report($"replayed {Words.Count(count, "dead letter")} of {topic} to {to}", new() { ["topic"] = topic, ["to"] = to, ["replayed"] = count });
+            : await context.Admin.ReplayDeadLettersAsync(
+                topic, filter with { Ids = ids.Length > 0 ? ids : null }, to, new Counter(context.Io), context.Cancellation);
+        context.Report(
+            $"replayed {Words.Count(count, "dead letter")} of {topic} to {to}",
+            new() { ["topic"] = topic, ["to"] = to, ["replayed"] = count });
     }
 
     private async Task<string> TargetAsync(CommandContext context, string topic)
     {
         if ((context.Get(_to) ?? DeadLetterAdmin.ReplayTopicOf(topic)) is { } to)
         {
-            return to == topic ? throw new UsageException($"--to {to} is the dead-letter topic itself: name another topic") : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
+            return to == topic
+                ? throw new UsageException($"--to {to} is the dead-letter topic itself: name another topic")
+                : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
         }
 
         var first = await context.Admin.ReadDeadLettersAsync(topic, ct: context.Cancellation).FirstOrDefaultAsync(context.Cancellation);
-        throw new UsageException($"only groups have a retry topic to replay to: give --to {first?.Source?.Topic ?? "TOPIC"}; all consumers of that topic will see the records");
+        throw new UsageException(
+            $"only groups have a retry topic to replay to: give --to {first?.Source?.Topic ?? "TOPIC"}; all consumers of that topic will "
+                + "see the records");
     }
 
     private async Task<DeadLetter> EditedAsync(CommandContext context, DeadLetter letter)
@@ -82,7 +109,8 @@ internal sealed class DeadLettersReplayCommand
             Headers =
             [
                 .. letter.Headers.Where(old => headers.All(header => header.Key != old.Key)),
-                .. headers.Where(header => header.Value.Length > 0).Select(header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value))),
+                .. headers.Where(header => header.Value.Length > 0)
+                    .Select(header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value))),
             ],
         };
     }
@@ -95,7 +123,10 @@ internal sealed class DeadLettersReplayCommand
         while (await (file ?? context.Io.Input).ReadAsync(piece, context.Cancellation) is > 0 and var count)
         {
             bytes.Write(piece, 0, count);
-            if (bytes.Length > ValueBytesMax) throw new CliException($"--set-value-from {path} has more than {Words.Size(ValueBytesMax)}: no topic takes that");
+            if (bytes.Length > ValueBytesMax)
+            {
+                throw new CliException($"--set-value-from {path} has more than {Words.Size(ValueBytesMax)}: no topic takes that");
+            }
         }
 
         return bytes.ToArray();

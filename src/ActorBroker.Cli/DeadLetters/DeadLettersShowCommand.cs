@@ -37,7 +37,10 @@ internal static class DeadLettersShowCommand
         Write("origin", letter.Origin);
         Write("group", letter.Group);
         Write("attempts", letter.Attempts?.ToString(System.Globalization.CultureInfo.InvariantCulture));
-        Write("written", letter.TimestampMs is >= 0 and < 253_402_300_800_000 ? DeadLetterText.Of(DateTimeOffset.FromUnixTimeMilliseconds(letter.TimestampMs)) : null);
+        Write(
+            "written", letter.TimestampMs is >= 0 and < 253_402_300_800_000
+                ? DeadLetterText.Of(DateTimeOffset.FromUnixTimeMilliseconds(letter.TimestampMs))
+                : null);
         Write("failed at", DeadLetterText.Of(letter.Time));
         Write("key", DeadLetterText.Of(letter.Key));
         foreach (var header in letter.Headers) Write("header", $"{header.Key}={DeadLetterText.Of(header.Value) ?? "null"}");

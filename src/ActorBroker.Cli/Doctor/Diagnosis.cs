@@ -19,15 +19,23 @@ internal static class Diagnosis
         var found = await Task.WhenAll(
             CheckAsync("settings of topics", async () =>
             {
-                if (load.State.Topics.Count > 0) configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
+                if (load.State.Topics.Count > 0)
+                {
+                    configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
+                }
+
                 return [];
             }),
             CheckAsync("disks", () => load.Metrics.Count > 0
                 ? Task.FromResult<IEnumerable<Finding>>([])
                 : throw new CliException("no node reports metrics to this client; an ActorBroker node does with Describe on the cluster")),
             CheckAsync("committed offsets", groups.OfCommittedOffsetsAsync),
-            CheckAsync("members of groups", () => load.Unresponsive.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not respond")),
-            CheckAsync("transactions", () => load.Unresponsive.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not respond")),
+            CheckAsync(
+                "members of groups",
+                () => load.Unresponsive.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not respond")),
+            CheckAsync(
+                "transactions",
+                () => load.Unresponsive.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not respond")),
             CheckAsync("share groups", new ShareChecks(admin, load, ct).FindAsync),
             CheckAsync("connectors", () => ConnectorChecks.FindAsync(client, load, admin.Options.Clock, ct)),
             CheckAsync("dead letters", deadLetters ?? groups.OfDeadLettersAsync));
@@ -43,7 +51,9 @@ internal static class Diagnosis
         }
         catch (Exception failure) when (failure is BrokerException or CliException)
         {
-            return [new Finding(Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again", "doctor")];
+            return [new Finding(
+                Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again",
+                "doctor")];
         }
     }
 }

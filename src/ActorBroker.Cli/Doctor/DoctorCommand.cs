@@ -33,8 +33,12 @@ internal static class DoctorCommand
     }
 
     /// <summary>The options of this call that select the cluster.</summary>
-    private static IEnumerable<string> OptionsOf(CommandContext context) => new Option[] { SharedOptions.Bootstrap, SharedOptions.ClientConfig }
-        .SelectMany(option => context.Parsed.GetResult(option) is { Implicit: false, Tokens: [.., var value] } ? [option.Name, value.Value] : Array.Empty<string>());
+    private static IEnumerable<string> OptionsOf(CommandContext context) =>
+        new Option[] { SharedOptions.Bootstrap, SharedOptions.ClientConfig }
+        .SelectMany(
+            option => context.Parsed.GetResult(option) is { Implicit: false, Tokens: [.., var value] }
+                ? [option.Name, value.Value]
+                : Array.Empty<string>());
 
     private static string NameOf(Severity severity) => severity.ToString().ToLowerInvariant();
 
@@ -59,10 +63,17 @@ internal static class DoctorCommand
         var (output, palette) = (context.Output, context.Output.Palette);
         foreach (var kind in findings.GroupBy(finding => (finding.Severity, finding.Check)))
         {
-            var tone = kind.Key.Severity switch { Severity.Problem => Tone.Bad, Severity.Warning => Tone.Warning, Severity.Advice => Tone.Faint };
+            var tone = kind.Key.Severity switch
+            {
+                Severity.Problem => Tone.Bad,
+                Severity.Warning => Tone.Warning,
+                Severity.Advice => Tone.Faint,
+            };
             foreach (var finding in kind.Take(ofAKindMax))
             {
-                output.WriteLine($"{palette.Paint(NameOf(finding.Severity).PadRight(Indent.Length), tone)}{palette.Paint(TextTable.Printable(finding.Text), Tone.Head)}");
+                output.WriteLine(
+                    $"{palette.Paint(NameOf(finding.Severity).PadRight(Indent.Length), tone)}"
+                        + $"{palette.Paint(TextTable.Printable(finding.Text), Tone.Head)}");
                 output.WriteLine($"{Indent}{TextTable.Printable(finding.Remedy)}:");
                 output.WriteLine($"{Indent}{palette.Paint(TextTable.Printable(finding.CommandLine(OptionsOf(context))), Tone.Command)}");
                 output.WriteLine();
@@ -71,11 +82,21 @@ internal static class DoctorCommand
             if (kind.Count() > ofAKindMax) output.WriteLine($"{Indent}… and {kind.Count() - ofAKindMax} more of this kind (--all)\n");
         }
 
-        var (problems, warnings) = (findings.Count(finding => finding.Severity == Severity.Problem), findings.Count(finding => finding.Severity == Severity.Warning));
-        var verdict = findings.Length == 0 ? "nothing to change" : $"{Words.Count(problems, "problem")}, {Words.Count(warnings, "warning")}";
-        if (findings.Count(finding => finding.Check == Diagnosis.NotChecked) is > 0 and var open) verdict += $", {Words.Count(open, "check")} not made";
+        var (problems, warnings) = (findings.Count(finding => finding.Severity == Severity.Problem),
+            findings.Count(finding => finding.Severity == Severity.Warning));
+        var verdict = findings.Length == 0
+            ? "nothing to change"
+            : $"{Words.Count(problems, "problem")}, {Words.Count(warnings, "warning")}";
+        if (findings.Count(finding => finding.Check == Diagnosis.NotChecked) is > 0 and var open)
+        {
+            verdict += $", {Words.Count(open, "check")} not made";
+        }
+
         var groups = load.Groups.Select(group => group.GroupId).Union(load.CommittedOffsets.Select(position => position.GroupId)).Count();
-        output.WriteLine($"{Words.Count(load.State.Cluster.Nodes.Length, "node")}, {Words.Count(load.State.Topics.Count(topic => !topic.IsInternal), "topic")}, "
-            + $"{(load.Unresponsive.Count > 0 ? "not all groups known" : Words.Count(groups, "group"))}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");
+        output.WriteLine(
+            $"{Words.Count(load.State.Cluster.Nodes.Length, "node")}, "
+                + $"{Words.Count(load.State.Topics.Count(topic => !topic.IsInternal), "topic")}, "
+            + $"{(load.Unresponsive.Count > 0 ? "not all groups known" : Words.Count(groups, "group"))}: "
+            + $"{palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");
     }
 }

@@ -18,13 +18,16 @@ internal enum Severity
 /// <param name="Text">The condition, and why it matters.</param>
 /// <param name="Remedy">What to do, leading to <paramref name="Command"/>.</param>
 /// <param name="Command">The arguments of the suggested <c>actorbroker</c> command.</param>
-internal sealed record Finding(Severity Severity, string Check, string Subject, string Text, string Remedy, params IReadOnlyList<string> Command)
+internal sealed record Finding(
+    Severity Severity, string Check, string Subject, string Text, string Remedy, params IReadOnlyList<string> Command)
 {
     /// <summary>The command, to be pasted into a shell. Names come from clients, so they are quoted against injection.</summary>
     /// <param name="options">The options that select the same cluster.</param>
-    public string CommandLine(IEnumerable<string> options) => string.Join(' ', Command.Concat(options).Select(Quoted).Prepend("actorbroker"));
+    public string CommandLine(IEnumerable<string> options) =>
+        string.Join(' ', Command.Concat(options).Select(Quoted).Prepend("actorbroker"));
 
-    private static string Quoted(string word) => word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_.,:=/@".Contains(letter))
+    private static string Quoted(string word) =>
+        word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_.,:=/@".Contains(letter))
         ? word
         : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

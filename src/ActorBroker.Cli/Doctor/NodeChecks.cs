@@ -16,26 +16,33 @@ internal static class NodeChecks
         var cluster = load.State.Cluster;
         if (cluster.Controller == NodeId.None)
         {
-            yield return new(Problem, "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
-                load.Absent.ToArray() is [_, ..] absent ? $"start {Words.Nodes(absent)} (if most are gone for good, see `actorbroker-node force-new-quorum`), and check again"
+            yield return new(
+                Problem, "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
+                load.Absent.ToArray() is [_, ..] absent
+                    ? $"start {Words.Nodes(absent)} (if most are gone for good, see `actorbroker-node force-new-quorum`), and check again"
                 : "all nodes respond: check again in a moment, and then see their logs", "doctor");
         }
 
         if (cluster.Nodes.Length == 2)
         {
-            yield return new(Advice, "two-nodes", "", "two nodes have no majority when one is down", "start a third one, and see it join", "cluster", "nodes");
+            yield return new(
+                Advice, "two-nodes", "", "two nodes have no majority when one is down", "start a third one, and see it join", "cluster",
+                "nodes");
         }
 
         if (security is { UsesTls: false, Mechanism: null } && cluster.Nodes.FirstOrDefault(node => !IsLocal(node.Host)) is { } open)
         {
-            yield return new(Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
-                "generate certificates and settings to secure it", ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
+            yield return new(
+                Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
+                "generate certificates and settings to secure it",
+                ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
         }
 
         foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(load, node))) yield return finding;
     }
 
-    private static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+    private static bool IsLocal(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     private static IEnumerable<Finding> OfNode(ClusterSample load, NodeDescription node)
     {
@@ -47,16 +54,23 @@ internal static class NodeChecks
         }
         else if (load.Unresponsive.TryGetValue(node.Id, out var failure))
         {
-            yield return new(Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
+            yield return new(
+                Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
                 "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
         }
         else if (load.State.Draining.Contains(node.Id) && !load.State.Partitions.Any(each => each.Partition.Replicas.Contains(node.Id)))
         {
-            yield return new(Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain", id, "--undo");
+            yield return new(
+                Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain",
+                id, "--undo");
         }
 
         if (!load.Metrics.TryGetValue(node.Id, out var metrics)) yield break;
-        if (metrics.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10)) yield return OfDisk(load, id, name, disk, metrics);
+        if (metrics.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10))
+        {
+            yield return OfDisk(load, id, name, disk, metrics);
+        }
+
         if (OfUploads(id, name, metrics) is { } uploads)
         {
             yield return uploads;
@@ -64,7 +78,8 @@ internal static class NodeChecks
 
         if (metrics.ClockProblem is { } clock)
         {
-            yield return new(Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
+            yield return new(
+                Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
         }
 
         foreach (var lost in OfLostObjects(metrics))
@@ -72,9 +87,11 @@ internal static class NodeChecks
             yield return lost;
         }
 
-        if (metrics.Disk?.IsFull != true && metrics.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var failed)
+        if (metrics.Disk?.IsFull != true
+            && metrics.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var failed)
         {
-            yield return new(Problem, "storage-error", id, $"{name} has taken {Words.Count(failed, "partition")} offline after a storage error",
+            yield return new(
+                Problem, "storage-error", id, $"{name} has taken {Words.Count(failed, "partition")} offline after a storage error",
                 "its log says which; fix the disk and restart it, or drain the node", "cluster", "drain", id, "--wait");
         }
     }
@@ -102,7 +119,8 @@ internal static class NodeChecks
 
     private static Finding OfDisk(ClusterSample load, string id, string name, DiskFigures disk, NodeFigures metrics)
     {
-        var text = $"{name} has {Words.Size(disk.FreeBytes)} of {Words.Size(disk.Bytes)} free{(disk.IsFull ? ", and refuses producers" : "")}";
+        var text =
+            $"{name} has {Words.Size(disk.FreeBytes)} of {Words.Size(disk.Bytes)} free{(disk.IsFull ? ", and refuses producers" : "")}";
         var (severity, check) = disk.IsFull ? (Problem, "disk-full") : (Warning, "disk-nearly-full");
         var own = load.State.Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name).ToHashSet();
         var largest = metrics.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
@@ -111,7 +129,8 @@ internal static class NodeChecks
         // Suggest deleting records only if that frees significant space.
         return bytes < disk.Bytes / 20
             ? new(severity, check, id, text, "no topic takes much of it: make room, or drain the node", "cluster", "drain", id, "--wait")
-            : new(severity, check, id, text, $"make room; or delete the older half of {largest!.Name}, which takes {Words.Size(bytes)} there",
+            : new(
+                severity, check, id, text, $"make room; or delete the older half of {largest!.Name}, which takes {Words.Size(bytes)} there",
                 "topics", "alter", largest.Name, "--config", $"retention.bytes={largest.Replicas.Max(replica => replica.Bytes) / 2}");
     }
 }

@@ -20,7 +20,12 @@ internal static class TopicChecks
         {
             // Nothing can be changed without a metadata leader, and the partition leaders are only the last known ones.
             var absent = load.Absent.ToHashSet();
-            foreach (var finding in state.Topics.SelectMany(topic => OfOffline(load, topic, partition => partition.Leader == NodeId.None || HasNoMajority(partition, absent)))) yield return finding;
+            foreach (var finding in state.Topics.SelectMany(
+                topic => OfOffline(load, topic, partition => partition.Leader == NodeId.None || HasNoMajority(partition, absent))))
+            {
+                yield return finding;
+            }
+
             yield break;
         }
 
@@ -29,25 +34,35 @@ internal static class TopicChecks
         foreach (var topic in state.Topics)
         {
             var minInSync = int.TryParse(Setting(topic, MinInSync), CultureInfo.InvariantCulture, out var number) ? number : 1;
-            foreach (var finding in OfAvailability(load, topic, minInSync, moving.Contains(topic.Name)).Concat(OfSettings(state, topic, minInSync))) yield return finding;
+            foreach (var finding in OfAvailability(load, topic, minInSync, moving.Contains(topic.Name))
+                .Concat(OfSettings(state, topic, minInSync)))
+            {
+                yield return finding;
+            }
+
             if (Setting(topic, DeliverySettingNames.RetryDelays) is { Length: > 0 } && RetryTopics.GroupOf(topic.Name) is { } group
                 && RetryTopics.DeadLettersOf(group) is var deadLetters && !names.Contains(deadLetters))
             {
-                yield return new(Problem, "no-dead-letter-topic", topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
+                yield return new(
+                    Problem, "no-dead-letter-topic", topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
                     "create it", "topics", "create", deadLetters, "--config", "retention.ms=-1");
             }
         }
 
         if (state.LackingNodes.Count() is > 0 and var lacking)
         {
-            yield return new(Warning, "too-few-nodes", "", $"{Words.Count(lacking, "partition")} cannot reach the replication factor with the available nodes",
+            yield return new(
+                Warning, "too-few-nodes", "",
+                $"{Words.Count(lacking, "partition")} cannot reach the replication factor with the available nodes",
                 "start another node, and watch the reassignment", "cluster", "describe");
         }
 
-        string? Setting(TopicDescription topic, string name) => configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
+        string? Setting(TopicDescription topic, string name) =>
+            configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
     }
 
-    private static bool HasNoMajority(PartitionDescription partition, HashSet<NodeId> absent) => 2 * partition.Replicas.Count(absent.Contains) >= partition.Replicas.Length;
+    private static bool HasNoMajority(PartitionDescription partition, HashSet<NodeId> absent) =>
+        2 * partition.Replicas.Count(absent.Contains) >= partition.Replicas.Length;
 
     private static IEnumerable<Finding> OfOffline(ClusterSample load, TopicDescription topic, Func<PartitionDescription, bool> isOffline)
     {
@@ -62,7 +77,9 @@ internal static class TopicChecks
         {
             var down = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
             yield return new(Problem, "offline", topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
-                down.Length > 0 ? $"start {Words.Nodes(down)}; the replicas are shown by" : "their nodes are online; if this persists, inspect the remaining replicas",
+                down.Length > 0
+                    ? $"start {Words.Nodes(down)}; the replicas are shown by"
+                    : "their nodes are online; if this persists, inspect the remaining replicas",
                 down.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
         }
     }
@@ -73,19 +90,26 @@ internal static class TopicChecks
         var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
         if (led.Count(partition => partition.InSync.Length < Math.Min(minInSync, partition.Replicas.Length)) is > 0 and var refusing)
         {
-            yield return new(Problem, "too-few-in-sync", topic.Name, $"{PartOf(topic, refusing)}: fewer than {minInSync} replicas are in sync, and producers with acks=all are refused",
-                "start the nodes that are down; or lower min.insync.replicas", "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
+            yield return new(
+                Problem, "too-few-in-sync", topic.Name,
+                $"{PartOf(topic, refusing)}: fewer than {minInSync} replicas are in sync, and producers with acks=all are refused",
+                "start the nodes that are down; or lower min.insync.replicas", "topics", "alter", topic.Name, "--config",
+                $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
         }
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
-            yield return new(isReassigning ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
+            yield return new(
+                isReassigning ? Advice : Warning, "under-replicated", topic.Name,
+                $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
                 "see which, and start its node if it is down", "topics", "describe", topic.Name);
         }
 
         if (!isReassigning && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader
             && partition.InSync.Contains(first) && CouldLead(first)) is > 0 and var other)
         {
-            yield return new(Advice, "leader-not-preferred", topic.Name, $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
+            yield return new(
+                Advice, "leader-not-preferred", topic.Name,
+                $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
                 "elect the preferred leaders now", "topics", "elect", topic.Name);
         }
 
@@ -99,7 +123,8 @@ internal static class TopicChecks
     private static IEnumerable<Finding> OfSettings(ClusterState state, TopicDescription topic, int minInSync)
     {
         var replicas = topic.Partitions.Select(partition => partition.Replicas.Length).DefaultIfEmpty(minInSync).Min();
-        string[] lower = ["topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, Math.Min(replicas - 1, (replicas / 2) + 1))}"];
+        string[] lower =
+            ["topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, Math.Min(replicas - 1, (replicas / 2) + 1))}"];
         if (minInSync > replicas)
         {
             yield return new(Problem, "min-in-sync-unreachable", topic.Name,
@@ -108,13 +133,17 @@ internal static class TopicChecks
         }
         else if (minInSync == replicas && replicas >= 3)
         {
-            yield return new(Warning, "min-in-sync-all", topic.Name, $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers",
+            yield return new(
+                Warning, "min-in-sync-all", topic.Name,
+                $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers",
                 "require only a majority", lower);
         }
 
         if (replicas < 3 && !topic.IsInternal && state.UsableNodes.Count() >= 3)
         {
-            yield return new(Warning, "few-replicas", topic.Name, $"{topic.Name} has {Words.Count(replicas, "replica")}: it does not survive the loss of a node",
+            yield return new(
+                Warning, "few-replicas", topic.Name,
+                $"{topic.Name} has {Words.Count(replicas, "replica")}: it does not survive the loss of a node",
                 "raise the replication factor to 3", "topics", "alter", topic.Name, "--replication-factor", "3", "--wait");
         }
     }

@@ -2,7 +2,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Input;
 
-/// <summary>Reads a librdkafka properties file, so that one file serves this tool, kcat and others, and no password appears on a command line.</summary>
+/// <summary>Reads a librdkafka properties file, so that one file serves this tool, kcat and others, and no password appears on a command
+/// line.</summary>
 internal static class ClientConfigFile
 {
     private const string Variable = "ACTORBROKER_CLIENT_CONFIG";
@@ -24,7 +25,8 @@ internal static class ClientConfigFile
     ];
 
     /// <param name="path">Null for the file that the environment names, if any.</param>
-    /// <param name="warnings">Receives warnings about misspelled properties. Other unknown ones are assumed to be for other programs.</param>
+    /// <param name="warnings">Receives warnings about misspelled properties. Other unknown ones are assumed to be for other
+    /// programs.</param>
     /// <exception cref="CliException">The file cannot be read, or is inconsistent.</exception>
     /// <returns>The security settings, and the bootstrap servers if the file has them.</returns>
     public static (ClientSecurity Security, string? Brokers) Read(string? path, TextWriter? warnings = null)
@@ -104,7 +106,8 @@ internal static class ClientConfigFile
     /// <summary>The file is read for each authentication, because an external process replaces the token before it expires.</summary>
     private static Func<CancellationToken, Task<string>>? TokenOf(Dictionary<string, string> settings) =>
         (settings.GetValueOrDefault("sasl.mechanism") ?? settings.GetValueOrDefault("sasl.mechanisms")) != "OAUTHBEARER" ? null
-        : Uri.TryCreate(settings.GetValueOrDefault(TokenAddress), UriKind.Absolute, out var address) && address.IsFile && File.Exists(address.LocalPath)
+        : Uri.TryCreate(settings.GetValueOrDefault(TokenAddress), UriKind.Absolute, out var address) && address.IsFile
+            && File.Exists(address.LocalPath)
             ? async cancel => (await File.ReadAllTextAsync(address.LocalPath, cancel)).Trim()
             : throw new ArgumentException($"authentication with OAUTHBEARER needs a file with a token: {TokenAddress}=file:///PATH");
 }

@@ -2,7 +2,8 @@ using System.Text;
 
 namespace ActorBroker.Cli.Input;
 
-/// <summary>Reads a password from the terminal without echo, or from the first line of standard input. Other users could see it on a command line.</summary>
+/// <summary>Reads a password from the terminal without echo, or from the first line of standard input. Other users could see it on a
+/// command line.</summary>
 internal static class PasswordInput
 {
     private const int LengthMax = 1000;
@@ -18,7 +19,9 @@ internal static class PasswordInput
 
         var password = io.IsTyped ? Typed() : await FirstLineAsync(io.Input, cancellation);
         if (io.IsTyped) await io.Error.WriteLineAsync();
-        return password.Length > 0 ? password : throw new CliException($"there is no password for {user}: type it, or send it as the first line of the standard input");
+        return password.Length > 0
+            ? password
+            : throw new CliException($"there is no password for {user}: type it, or send it as the first line of the standard input");
     }
 
     private static string Typed()

@@ -16,9 +16,14 @@ internal sealed class RecordParser(string? keySeparator, string? nullMark)
     {
         if (_separator is null) return (null, OrNull(line));
         var at = line.Span.IndexOf(_separator);
-        if (at < 0) throw new CliException($"line {lineNumber} has no key separator '{keySeparator}': every line must be KEY{keySeparator}VALUE");
+        if (at < 0)
+        {
+            throw new CliException($"line {lineNumber} has no key separator '{keySeparator}': every line must be KEY{keySeparator}VALUE");
+        }
+
         return (OrNull(line[..at]), OrNull(line[(at + _separator.Length)..]));
     }
 
-    private ReadOnlyMemory<byte>? OrNull(ReadOnlyMemory<byte> bytes) => _nullMark is not null && bytes.Span.SequenceEqual(_nullMark) ? (ReadOnlyMemory<byte>?)null : bytes;
+    private ReadOnlyMemory<byte>? OrNull(ReadOnlyMemory<byte> bytes) =>
+        _nullMark is not null && bytes.Span.SequenceEqual(_nullMark) ? (ReadOnlyMemory<byte>?)null : bytes;
 }

@@ -31,7 +31,8 @@ internal sealed class RowReader(Stream input, TextFormat format, TextOptions opt
     }
 
     /// <summary>An object with some fields of the current row, like the keys of the file source.</summary>
-    public byte[] KeyOf(string[] fields) => JsonText.BytesOf(new JsonObject(fields.Distinct().Select(name => new KeyValuePair<string, JsonNode?>(
+    public byte[] KeyOf(string[] fields) =>
+        JsonText.BytesOf(new JsonObject(fields.Distinct().Select(name => new KeyValuePair<string, JsonNode?>(
         name, _row[name]?.DeepClone() ?? throw new CliException($"row {Number} has no field {name}, which --key names")))));
 
     /// <returns>Whether any input was used.</returns>

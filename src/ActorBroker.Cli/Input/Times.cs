@@ -18,15 +18,20 @@ internal static class Times
     public static DateTimeOffset? Local(string option, string? text, DateTimeOffset now) =>
         text is null ? null : Parse(option, text, now, DateTimeStyles.AssumeLocal, MillisecondsMin);
 
-    /// <summary>Parses <c>--timestamp</c> into Unix milliseconds. Small numbers are allowed, because a record may have any timestamp.</summary>
+    /// <summary>Parses <c>--timestamp</c> into Unix milliseconds. Small numbers are allowed, because a record may have any
+    /// timestamp.</summary>
     /// <exception cref="UsageException">The text is not a time.</exception>
-    public static long Timestamp(string text, DateTimeOffset now) => Parse("--timestamp", text, now, DateTimeStyles.AssumeUniversal, 0).ToUnixTimeMilliseconds();
+    public static long Timestamp(string text, DateTimeOffset now) =>
+        Parse("--timestamp", text, now, DateTimeStyles.AssumeUniversal, 0).ToUnixTimeMilliseconds();
 
     private static DateTimeOffset Parse(string option, string text, DateTimeOffset now, DateTimeStyles zone, long millisecondsMin)
     {
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms))
         {
-            if (ms >= millisecondsMin && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) return DateTimeOffset.FromUnixTimeMilliseconds(ms);
+            if (ms >= millisecondsMin && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+            {
+                return DateTimeOffset.FromUnixTimeMilliseconds(ms);
+            }
         }
         else if (DeliveryTimes.TryParseDuration(text, out var agoMs))
         {
@@ -37,6 +42,8 @@ internal static class Times
             return time;
         }
 
-        throw new UsageException($"{option} '{text}' is neither a duration, such as 10m, nor a time, such as 14:03, 2026-01-31T12:00:00Z or milliseconds since 1970");
+        throw new UsageException(
+            $"{option} '{text}' is neither a duration, such as 10m, nor a time, such as 14:03, 2026-01-31T12:00:00Z or milliseconds since "
+                + "1970");
     }
 }

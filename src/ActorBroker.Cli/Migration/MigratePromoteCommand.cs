@@ -77,7 +77,8 @@ internal static class MigratePromoteCommand
     }
 
     /// <summary>Consumers need the schemas of the last records.</summary>
-    private static async Task AwaitSchemasAsync(CommandContext context, BrokerAdmin source, ConnectorAdmin connectors, ConnectorDescription link)
+    private static async Task AwaitSchemasAsync(
+        CommandContext context, BrokerAdmin source, ConnectorAdmin connectors, ConnectorDescription link)
     {
         var (topic, ct) = (link.Settings.GetValueOrDefault("schemas", MigrateCommand.SchemasTopic), context.Cancellation);
         if (topic == "off" || await source.FindTopicAsync(topic, ct).OrNullAsync() is null)
@@ -100,7 +101,8 @@ internal static class MigratePromoteCommand
 
     /// <summary>Reports what stays behind, and deletes the link unless the source has topics that it has not copied.</summary>
     private static async Task FinishAsync(
-        CommandContext context, BrokerAdmin source, ConnectorAdmin connectors, ConnectorDescription link, IReadOnlyList<TopicPromotion> promoted)
+        CommandContext context, BrokerAdmin source, ConnectorAdmin connectors, ConnectorDescription link,
+        IReadOnlyList<TopicPromotion> promoted)
     {
         var (ct, isForced) = (context.Cancellation, context.Get(Force));
         var status = await connectors.Catalog.ReadPositionsAsync(link, ct: ct);

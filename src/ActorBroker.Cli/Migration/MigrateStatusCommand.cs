@@ -33,14 +33,16 @@ internal sealed record LinkReport(ConnectorStatus? Worker, IReadOnlyDictionary<s
     public string? WhyStale(DateTimeOffset now)
     {
         var ageMax = MirrorSettings.IntervalOf(new ConnectorSettings(Settings, new ConnectOptions())) + RefreshMax;
-        return DateTimeOffset.TryParse(Entries.GetValueOrDefault("updated"), CultureInfo.InvariantCulture, out var time) && now - time > ageMax
+        return DateTimeOffset.TryParse(Entries.GetValueOrDefault("updated"), CultureInfo.InvariantCulture, out var time)
+            && now - time > ageMax
             ? $"the link has not reported for {(now - time).TotalSeconds:0} s: see `actorbroker connect status`"
             : null;
     }
 
     /// <summary>The topics as they are shown. The lag is null unless the link is measuring it now.</summary>
     /// <param name="isRunning">False if the last status may be out of date.</param>
-    public IEnumerable<(string Name, TopicProgress Progress, long? Lag)> Topics(bool isRunning) => TopicProgress.AllIn(Entries).Select(each =>
+    public IEnumerable<(string Name, TopicProgress Progress, long? Lag)> Topics(bool isRunning) =>
+        TopicProgress.AllIn(Entries).Select(each =>
     {
         var topic = each.Value.State switch
         {

@@ -141,7 +141,8 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
         foreach (var node in cluster.Nodes.Where(node => !node.IsFenced))
         {
             var broker = await source.Brokers.ToNodeAsync(node.Id, ct);
-            var response = await source.Brokers.RequestAsync<DescribeLogDirsResponse>(broker, new DescribeLogDirsRequest { Topics = null }, ct);
+            var response = await source.Brokers.RequestAsync<DescribeLogDirsResponse>(
+                broker, new DescribeLogDirsRequest { Topics = null }, ct);
             foreach (var topic in response.Results.SelectMany(directory => directory.Topics))
             {
                 foreach (var partition in topic.Partitions)

@@ -30,12 +30,14 @@ internal readonly record struct Toned(object? Value, Tone Tone)
 /// <summary>The colours of one stream: none, or the terminal's eight standard ones, which suit its background.</summary>
 internal readonly record struct Palette(bool IsOn)
 {
-    /// <summary>Enables colours on a terminal. <c>NO_COLOR</c> disables them, and <c>FORCE_COLOR</c> enables them for a pipe, such as to <c>less -R</c>.</summary>
+    /// <summary>Enables colours on a terminal. <c>NO_COLOR</c> disables them, and <c>FORCE_COLOR</c> enables them for a pipe, such as to
+    /// <c>less -R</c>.</summary>
     /// <param name="isScreen">The stream is a terminal that supports escape sequences.</param>
     public static Palette Of(bool isScreen, Func<string, string?> environment) =>
         new(string.IsNullOrEmpty(environment("NO_COLOR")) && (isScreen || environment("FORCE_COLOR") is not (null or "" or "0")));
 
-    public string Paint(string text, Tone tone) => !IsOn || tone == Tone.Plain || text.Length == 0 ? text : $"\e[{CodeOf(tone)}m{text}\e[0m";
+    public string Paint(string text, Tone tone) =>
+        !IsOn || tone == Tone.Plain || text.Length == 0 ? text : $"\e[{CodeOf(tone)}m{text}\e[0m";
 
     /// <summary>Truncates a line to a visible width, keeping its escape sequences.</summary>
     public static string Clip(string line, int width)

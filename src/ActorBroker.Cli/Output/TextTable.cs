@@ -12,7 +12,8 @@ internal sealed class TextTable(params string[] heads)
     private readonly List<(string Text, Tone Tone)[]> _rows = [];
 
     /// <param name="cells">Text, numbers, or one or several nodes; null, or no node, is a dash. Each may be <see cref="Toned"/>.</param>
-    public void Add(params object?[] cells) => _rows.Add([.. cells.Select(cell => cell is Toned toned ? (Text(toned.Value), toned.Tone) : (Text(cell), Tone.Plain))]);
+    public void Add(params object?[] cells) =>
+        _rows.Add([.. cells.Select(cell => cell is Toned toned ? (Text(toned.Value), toned.Tone) : (Text(cell), Tone.Plain))]);
 
     public void WriteTo(ByteOutput output)
     {
@@ -21,13 +22,17 @@ internal sealed class TextTable(params string[] heads)
 
     public IEnumerable<string> Lines(Palette palette)
     {
-        var widths = heads.Select((head, column) => _rows.Select(row => row[column].Text.Length).Where(length => length <= WidthMax).Append(head.Length).Max()).ToArray();
-        var areNumbers = heads.Select((_, column) => _rows.Count > 0 && _rows.All(row => row[column].Text == "-" || IsNumber(row[column].Text))).ToArray();
+        var widths = heads.Select(
+            (head, column) => _rows.Select(row => row[column].Text.Length).Where(length => length <= WidthMax).Append(head.Length).Max())
+                .ToArray();
+        var areNumbers = heads.Select(
+            (_, column) => _rows.Count > 0 && _rows.All(row => row[column].Text == "-" || IsNumber(row[column].Text))).ToArray();
         foreach (var row in _rows.Prepend([.. heads.Select(head => (head, Tone.Head))]))
         {
             var cells = row.Select((cell, column) =>
             {
-                var (text, blanks) = (palette.Paint(cell.Text, cell.Text == "-" ? Tone.Faint : cell.Tone), new string(' ', Math.Max(0, widths[column] - cell.Text.Length)));
+                var (text, blanks) = (palette.Paint(cell.Text, cell.Text == "-" ? Tone.Faint : cell.Tone),
+                    new string(' ', Math.Max(0, widths[column] - cell.Text.Length)));
                 return areNumbers[column] ? blanks + text : text + blanks;
             });
             yield return string.Join("  ", cells).TrimEnd();
@@ -41,7 +46,8 @@ internal sealed class TextTable(params string[] heads)
         _ => Printable($"{cell}"),
     };
 
-    /// <summary>Escapes control characters. Names come from clients: a terminal would interpret them, and a line break would look like another row.</summary>
+    /// <summary>Escapes control characters. Names come from clients: a terminal would interpret them, and a line break would look like
+    /// another row.</summary>
     public static string Printable(string text) => text.Any(IsUnprintable)
         ? string.Concat(text.Select(letter => IsUnprintable(letter) ? $"\\u{(int)letter:x4}" : $"{letter}"))
         : text;
@@ -51,5 +57,7 @@ internal sealed class TextTable(params string[] heads)
 
     /// <summary>Whether the cell is a number, with an optional unit: 12.5k, 3 MiB.</summary>
     private static bool IsNumber(string cell) =>
-        decimal.TryParse(cell.AsSpan().TrimEnd("kKMGiB+ "), NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out _);
+        decimal.TryParse(
+            cell.AsSpan().TrimEnd("kKMGiB+ "), NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture,
+            out _);
 }

@@ -6,7 +6,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Cli.Security;
 
-/// <summary>Writes the files for a cluster that is secured from its first start: a CA, a folder for each node, and the first administrator's client config.</summary>
+/// <summary>Writes the files for a cluster that is secured from its first start: a CA, a folder for each node, and the first
+/// administrator's client config.</summary>
 internal sealed class SecureClusterFiles(string folder, IReadOnlyList<string> hosts, string administrator, DateTimeOffset now)
 {
     private const int PasswordBytes = 18, KafkaPort = 9092, AkkaPort = 2551, HttpPort = 9644;
@@ -49,7 +50,9 @@ internal sealed class SecureClusterFiles(string folder, IReadOnlyList<string> ho
         {
             var directory = Path.GetDirectoryName(NodeFile(i + 1))!;
             Directory.CreateDirectory(directory);
-            var (certificate, key) = authority.Issue(string.Create(CultureInfo.InvariantCulture, $"node-{i + 1}"), PrivateCertificateAuthority.Validity, hosts[i], "localhost", "127.0.0.1", "::1");
+            var (certificate, key) = authority.Issue(
+                string.Create(CultureInfo.InvariantCulture, $"node-{i + 1}"), PrivateCertificateAuthority.Validity, hosts[i], "localhost",
+                "127.0.0.1", "::1");
             WriteFile(Path.Combine(directory, "node.crt"), certificate);
             WriteSecret(Path.Combine(directory, "node.key"), key);
             WriteFile(Path.Combine(directory, "authority.crt"), authority.CertificatePem);
@@ -72,7 +75,8 @@ internal sealed class SecureClusterFiles(string folder, IReadOnlyList<string> ho
         var host = hosts[index];
         var (isLocal, offset) = (IsLocal(host), PortOffset(index));
         var listens = isLocal ? $"host = {Quote(host)}" : $"host = \"0.0.0.0\", advertised-host = {Quote(host)}";
-        var seeds = string.Join(", ", hosts.Select((seed, i) => $"\"akka.ssl.tcp://ActorBroker@{Address(seed, AkkaPort + PortOffset(i))}\""));
+        var seeds = string.Join(
+            ", ", hosts.Select((seed, i) => $"\"akka.ssl.tcp://ActorBroker@{Address(seed, AkkaPort + PortOffset(i))}\""));
 
         // Absolute on this machine: started from another directory, the node would join with no data.
         var data = isLocal ? Path.GetFullPath($"data/node-{index + 1}") : $"data/node-{index + 1}";
@@ -113,15 +117,20 @@ internal sealed class SecureClusterFiles(string folder, IReadOnlyList<string> ho
     /// <summary>The number of earlier nodes on the same host, which is added to the ports.</summary>
     private int PortOffset(int index) => hosts.Take(index).Count(host => host == hosts[index]);
 
-    private static string NewPassword() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(PasswordBytes)).Replace('+', '-').Replace('/', '_');
+    private static string NewPassword() =>
+        Convert.ToBase64String(RandomNumberGenerator.GetBytes(PasswordBytes)).Replace('+', '-').Replace('/', '_');
 
-    private static string Hash(string password) => Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));
+    private static string Hash(string password) =>
+        Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));
 
-    private static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+    private static bool IsLocal(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
-    private static string Address(string host, int port) => string.Create(CultureInfo.InvariantCulture, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");
+    private static string Address(string host, int port) =>
+        string.Create(CultureInfo.InvariantCulture, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");
 
-    private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+    private static string Quote(string text) =>
+        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
     /// <summary>Creates the file with owner-only permissions.</summary>
     private static void WriteSecret(string path, string text) => WriteFile(path, text, isSecret: true);

@@ -34,7 +34,9 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
             var top = new TopCommand(context, TimeSpan.FromSeconds(context.Get(interval)), context.Get(match));
             try
             {
-                await (io.Screen is { } screen && !context.IsJson && context.Get(count) is null ? top.DrawAsync(screen) : top.PrintAsync(context.Get(count) ?? 1));
+                await (io.Screen is { } screen && !context.IsJson && context.Get(count) is null
+                    ? top.DrawAsync(screen)
+                    : top.PrintAsync(context.Get(count) ?? 1));
             }
             catch (OperationCanceledException) when (context.Cancellation.IsCancellationRequested)
             {
@@ -57,14 +59,18 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
             else
             {
                 if (printed > 0) context.Output.WriteLine();
-                foreach (var line in new TopText(context.Output.Palette, PipeWidth).Lines(view, [], int.MaxValue)) context.Output.WriteLine(line);
+                foreach (var line in new TopText(context.Output.Palette, PipeWidth).Lines(view, [], int.MaxValue))
+                {
+                    context.Output.WriteLine(line);
+                }
             }
 
             await context.Output.FlushAsync(context.Cancellation);
         }
     }
 
-    /// <summary>After the first sample, errors are shown and do not end the display, because an outage is when it is watched. Keys and resizes are handled while a request is pending.</summary>
+    /// <summary>After the first sample, errors are shown and do not end the display, because an outage is when it is watched. Keys and
+    /// resizes are handled while a request is pending.</summary>
     private async Task DrawAsync(Screen screen)
     {
         var view = await SampleAsync(context.Cancellation);
@@ -86,7 +92,11 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
                     next = NextAsync(end.Token);
                 }
 
-                if (Frame(view, last.Trouble, _clock.GetElapsedTime(last.At), screen.Size()) is var frame && frame != drawn) context.Output.Write(drawn = frame);
+                if (Frame(view, last.Trouble, _clock.GetElapsedTime(last.At), screen.Size()) is var frame && frame != drawn)
+                {
+                    context.Output.Write(drawn = frame);
+                }
+
                 await context.Output.FlushAsync(CancellationToken.None);
                 await Task.Delay(KeyInterval, _clock, context.Cancellation);
             }
@@ -107,7 +117,8 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
             ? palette.Paint($"as it was {age.TotalSeconds:0} s ago: {TextTable.Printable(error ?? "no response yet")}", Tone.Bad)
             : palette.Paint($"every {interval.TotalSeconds} s; q ends it", Tone.Faint);
         var lines = new TopText(palette, size.Width).Lines(view, _history, size.Height - 1).Take(size.Height - 1);
-        return $"\e[H{string.Concat(lines.Select(line => $"\e[2K{Palette.Clip(line, size.Width)}\r\n"))}\e[J\e[{size.Height};1H{Palette.Clip(foot, size.Width)}";
+        return $"\e[H{string.Concat(lines.Select(line => $"\e[2K{Palette.Clip(line, size.Width)}\r\n"))}\e[J\e[{size.Height};"
+            + $"1H{Palette.Clip(foot, size.Width)}";
     }
 
     private async Task<(TopView? View, string? Trouble)> NextAsync(CancellationToken ct)
@@ -132,7 +143,8 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
         return match is null ? view : view with
         {
             Topics = [.. view.Topics.Where(row => row.Name.Contains(match, StringComparison.Ordinal))],
-            Groups = [.. view.Groups.Where(row => row.Group.Contains(match, StringComparison.Ordinal) || row.Topic.Contains(match, StringComparison.Ordinal))],
+            Groups = [.. view.Groups.Where(
+                row => row.Group.Contains(match, StringComparison.Ordinal) || row.Topic.Contains(match, StringComparison.Ordinal))],
         };
     }
 }

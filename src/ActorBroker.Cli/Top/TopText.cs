@@ -30,7 +30,8 @@ internal sealed class TopText(Palette palette, int width)
             ["connections"] = row.Connections,
             ["diskFreeBytes"] = row.Disk?.FreeBytes,
         })),
-        ["topics"] = view.Topics.ToJson(row => With(row.Traffic, new() { ["topic"] = row.Name, ["partitions"] = row.Partitions, ["bytes"] = row.Bytes })),
+        ["topics"] = view.Topics.ToJson(
+            row => With(row.Traffic, new() { ["topic"] = row.Name, ["partitions"] = row.Partitions, ["bytes"] = row.Bytes })),
         ["groups"] = view.Groups.ToJson(row => new JsonObject
         {
             ["group"] = row.Group,
@@ -52,7 +53,8 @@ internal sealed class TopText(Palette palette, int width)
         return
         [
             .. head,
-            .. Table(new("NODE", "STATUS", "LEADS", "IN/S", "BYTES/S", "OUT/S", "BYTES/S", "CONNS", "DISK FREE"), view.Nodes, rows[0], row =>
+            .. Table(
+                new("NODE", "STATUS", "LEADS", "IN/S", "BYTES/S", "OUT/S", "BYTES/S", "CONNS", "DISK FREE"), view.Nodes, rows[0], row =>
                 [row.Node.Id, Toned.State(row.Status), row.Leads, .. Cells(row.Traffic), row.Connections, Disk(row.Disk)]),
             .. Table(new("TOPIC", "PARTS", "IN/S", "BYTES/S", "OUT/S", "BYTES/S", "SIZE"), view.Topics, rows[1], row =>
                 [Short(row.Name, nameWidth), row.Partitions, .. Cells(row.Traffic), Size(row.Bytes)]),
@@ -91,7 +93,8 @@ internal sealed class TopText(Palette palette, int width)
         return json;
     }
 
-    private static object?[] Cells(Traffic traffic) => [Count(traffic.RecordsIn), Size(traffic.BytesIn), Count(traffic.RecordsOut), Size(traffic.BytesOut)];
+    private static object?[] Cells(Traffic traffic) =>
+        [Count(traffic.RecordsIn), Size(traffic.BytesIn), Count(traffic.RecordsOut), Size(traffic.BytesOut)];
 
     private static Toned Count(double? count) => new(CountText(count), count > 0 ? Tone.Plain : Tone.Faint);
 
@@ -105,7 +108,8 @@ internal sealed class TopText(Palette palette, int width)
         _ => $"{count / 1e9:0.0}G",
     };
 
-    private static Toned Size(double? bytes) => new(bytes is { } some ? Words.Size(Math.Round(some)) : null, bytes > 0 ? Tone.Plain : Tone.Faint);
+    private static Toned Size(double? bytes) =>
+        new(bytes is { } some ? Words.Size(Math.Round(some)) : null, bytes > 0 ? Tone.Plain : Tone.Faint);
 
     private static Toned Disk(DiskFigures? disk) => disk is null ? default
         : new(Words.Size(disk.FreeBytes), disk.IsFull ? Tone.Bad : disk.FreeBytes < disk.Bytes / 10 ? Tone.Warning : Tone.Plain);
@@ -123,7 +127,8 @@ internal sealed class TopText(Palette palette, int width)
         _ => new("stalled", Tone.Warning),
     };
 
-    private static string TimeText(double seconds) => seconds < 120 ? $"{seconds:0} s" : seconds < 7200 ? $"{seconds / 60:0} min" : $"{seconds / 3600:0} h";
+    private static string TimeText(double seconds) =>
+        seconds < 120 ? $"{seconds:0} s" : seconds < 7200 ? $"{seconds / 60:0} min" : $"{seconds / 3600:0} h";
 
     private string Health(TopView view)
     {
@@ -131,19 +136,25 @@ internal sealed class TopText(Palette palette, int width)
         string?[] problems =
         [
             state.Cluster.Controller == NodeId.None ? palette.Paint("no metadata leader", Tone.Bad) : null,
-            view.Nodes.Count(row => row.Status is "offline" or "silent") is > 0 and var down ? palette.Paint($"{Words.Count(down, "node")} down", Tone.Bad) : null,
+            view.Nodes.Count(row => row.Status is "offline" or "silent") is > 0 and var down
+                ? palette.Paint($"{Words.Count(down, "node")} down", Tone.Bad)
+                : null,
             state.Offline.Count() is > 0 and var offline ? palette.Paint($"{offline} offline", Tone.Bad) : null,
             state.UnderReplicated.Count() is > 0 and var lagging ? palette.Paint($"{lagging} under-replicated", Tone.Warning) : null,
         ];
-        var size = $"{Words.Count(view.Nodes.Count, "node")}, {Words.Count(view.Topics.Count, "topic")}, {Words.Count(view.Topics.Sum(topic => topic.Partitions), "partition")}";
-        return $"{palette.Paint(size, Tone.Head)}: {string.Join(", ", problems.OfType<string>().DefaultIfEmpty(palette.Paint("all in sync", Tone.Good)))}";
+        var size = $"{Words.Count(view.Nodes.Count, "node")}, {Words.Count(view.Topics.Count, "topic")}, "
+            + $"{Words.Count(view.Topics.Sum(topic => topic.Partitions), "partition")}";
+        return $"{palette.Paint(size, Tone.Head)}: "
+            + $"{string.Join(", ", problems.OfType<string>().DefaultIfEmpty(palette.Paint("all in sync", Tone.Good)))}";
     }
 
     private string Totals(Traffic total, IReadOnlyCollection<double> history)
     {
         var text = $"in {Rate(total.RecordsIn, total.BytesIn)}   out {Rate(total.RecordsOut, total.BytesOut)}";
         var room = width - Math.Max(text.Length, NumbersWidth) - 2;
-        return history.Count < 2 || room < 2 ? text : $"{text.PadRight(NumbersWidth)}  {palette.Paint(Bar.Sparkline([.. history.TakeLast(room)]), Tone.Command)}";
+        return history.Count < 2 || room < 2
+            ? text
+            : $"{text.PadRight(NumbersWidth)}  {palette.Paint(Bar.Sparkline([.. history.TakeLast(room)]), Tone.Command)}";
 
         static string Rate(double? records, double? bytes) =>
             records is null ? "-" : $"{CountText(records)}/s{(bytes is { } some ? $", {Words.Size(Math.Round(some))}/s" : "")}";
@@ -153,6 +164,7 @@ internal sealed class TopText(Palette palette, int width)
     {
         var shown = rows.Count > linesMax ? linesMax - 1 : rows.Count;
         foreach (var row in rows.Take(shown)) table.Add(cellsOf(row));
-        return ["", .. table.Lines(palette), .. shown < rows.Count ? [palette.Paint($"… and {rows.Count - shown} more", Tone.Faint)] : Array.Empty<string>()];
+        return ["", .. table.Lines(palette),
+            .. shown < rows.Count ? [palette.Paint($"… and {rows.Count - shown} more", Tone.Faint)] : Array.Empty<string>()];
     }
 }

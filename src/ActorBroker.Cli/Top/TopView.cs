@@ -27,8 +27,10 @@ internal sealed record TopicRow(string Name, int Partitions, Traffic Traffic, lo
 /// <param name="LagChange">How fast the lag grows, in records per second.</param>
 internal sealed record GroupRow(string Group, string Topic, string? State, long? Lag, double? Rate, double? LagChange);
 
-/// <summary>What <c>top</c> shows: the differences between samples of a cluster. The busiest topics and the groups with the most lag come first. Pure.</summary>
-internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes, IReadOnlyList<TopicRow> Topics, IReadOnlyList<GroupRow> Groups)
+/// <summary>What <c>top</c> shows: the differences between samples of a cluster. The busiest topics and the groups with the most lag come
+/// first. Pure.</summary>
+internal sealed record TopView(
+    ClusterState State, IReadOnlyList<NodeRow> Nodes, IReadOnlyList<TopicRow> Topics, IReadOnlyList<GroupRow> Groups)
 {
     public Traffic Total => Traffic.Sum(Topics.Select(topic => topic.Traffic));
 
@@ -38,8 +40,10 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
     {
         var seconds = SecondsSince(before);
         var traffic = seconds > 0 ? TrafficOf(now, before!, seconds).ToArray() : [];
-        var (byNode, byTopic) = (traffic.ToLookup(each => each.Node, each => each.Traffic), traffic.ToLookup(each => each.Topic, each => each.Traffic));
-        var sizes = now.Metrics.Values.SelectMany(node => node.Topics).ToLookup(topic => topic.Name, topic => topic.Replicas.Sum(replica => replica.Bytes));
+        var (byNode, byTopic) =
+            (traffic.ToLookup(each => each.Node, each => each.Traffic), traffic.ToLookup(each => each.Topic, each => each.Traffic));
+        var sizes = now.Metrics.Values.SelectMany(node => node.Topics)
+            .ToLookup(topic => topic.Name, topic => topic.Replicas.Sum(replica => replica.Bytes));
         var nodes = now.State.Cluster.Nodes.Select(node => new NodeRow(
             node,
             now.Unresponsive.ContainsKey(node.Id) ? "silent" : now.State.StatusOf(node),
@@ -48,14 +52,18 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
             now.Metrics.GetValueOrDefault(node.Id)?.Connections,
             now.Metrics.GetValueOrDefault(node.Id)?.Disk));
         var topics = now.State.Topics.Where(topic => !topic.IsInternal)
-            .Select(topic => new TopicRow(topic.Name, topic.Partitions.Length, Traffic.Sum(byTopic[topic.Name]), sizes.Contains(topic.Name) ? sizes[topic.Name].Sum() : null))
+            .Select(
+                topic => new TopicRow(
+                    topic.Name, topic.Partitions.Length, Traffic.Sum(byTopic[topic.Name]),
+                    sizes.Contains(topic.Name) ? sizes[topic.Name].Sum() : null))
             .OrderByDescending(topic => (topic.Traffic.RecordsIn ?? 0) + (topic.Traffic.RecordsOut ?? 0));
         return new TopView(now.State, [.. nodes], [.. topics], GroupsOf(now, longBefore, SecondsSince(longBefore)));
 
         double SecondsSince(ClusterSample? then) => then is null ? 0 : clock.GetElapsedTime(then.Timestamp, now.Timestamp).TotalSeconds;
     }
 
-    private static IEnumerable<(NodeId Node, string Topic, Traffic Traffic)> TrafficOf(ClusterSample now, ClusterSample before, double seconds)
+    private static IEnumerable<(NodeId Node, string Topic, Traffic Traffic)> TrafficOf(
+        ClusterSample now, ClusterSample before, double seconds)
     {
         var isInternal = now.State.Topics.Where(topic => topic.IsInternal).Select(topic => topic.Name).ToHashSet();
         foreach (var (node, metrics) in now.Metrics.Where(each => before.Metrics.ContainsKey(each.Key)))
@@ -65,7 +73,8 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
             {
                 var was = old[topic.Name].FirstOrDefault() ?? topic;
                 yield return (node, topic.Name, new Traffic(
-                    Rate(topic.RecordsIn, was.RecordsIn), Rate(topic.BytesIn, was.BytesIn), Rate(topic.RecordsOut, was.RecordsOut), Rate(topic.BytesOut, was.BytesOut)));
+                    Rate(topic.RecordsIn, was.RecordsIn), Rate(topic.BytesIn, was.BytesIn), Rate(topic.RecordsOut, was.RecordsOut),
+                    Rate(topic.BytesOut, was.BytesOut)));
             }
         }
 
@@ -88,7 +97,8 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
         var old = (seconds > 0 ? before!.CommittedOffsets : []).ToDictionary(position => (position.GroupId, position.Partition));
         return [.. now.CommittedOffsets.GroupBy(position => (position.GroupId, position.Partition.Topic)).Select(positions =>
         {
-            var pairs = positions.Where(each => old.ContainsKey((each.GroupId, each.Partition))).Select(each => (Now: each, Was: old[(each.GroupId, each.Partition)])).ToArray();
+            var pairs = positions.Where(each => old.ContainsKey((each.GroupId, each.Partition)))
+                .Select(each => (Now: each, Was: old[(each.GroupId, each.Partition)])).ToArray();
             return new GroupRow(
                 positions.Key.GroupId,
                 positions.Key.Topic,
@@ -96,6 +106,7 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
                 positions.All(each => now.LagOf(each) is not null) ? positions.Sum(now.LagOf) : null,
                 pairs.Length == 0 ? null : pairs.Sum(pair => Math.Max(0, pair.Now.Offset - pair.Was.Offset)) / seconds,
                 pairs.Length == 0 ? null : pairs.Sum(pair => now.LagOf(pair.Now) - before!.LagOf(pair.Was)) / seconds);
-        }).OrderByDescending(row => row.Lag).ThenBy(row => row.Group, StringComparer.Ordinal).ThenBy(row => row.Topic, StringComparer.Ordinal)];
+        }).OrderByDescending(row => row.Lag).ThenBy(row => row.Group, StringComparer.Ordinal)
+            .ThenBy(row => row.Topic, StringComparer.Ordinal)];
     }
 }

@@ -6,11 +6,13 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Routes and retries the requests of <see cref="BrokerAdmin"/> and of transactions. It needs no actor system, so a tool gets its response sooner than one could start.</summary>
+/// <summary>Routes and retries the requests of <see cref="BrokerAdmin"/> and of transactions. It needs no actor system, so a tool gets its
+/// response sooner than one could start.</summary>
 /// <remarks>Thread-safe. It keeps one connection per broker, opened on first use.</remarks>
 internal sealed class AdminRequestClient : IDisposable
 {
-    /// <summary>How long a failover may take to appear in the metadata. Even a fail-fast call waits this long for an unreachable node's successor.</summary>
+    /// <summary>How long a failover may take to appear in the metadata. Even a fail-fast call waits this long for an unreachable node's
+    /// successor.</summary>
     private static readonly TimeSpan FailoverTime = TimeSpan.FromSeconds(10);
 
     private readonly ImmutableArray<BrokerAddress> _contacts;
@@ -36,7 +38,8 @@ internal sealed class AdminRequestClient : IDisposable
             ?? throw new ArgumentException($"\"{point}\" is not a broker address: write \"host:port\".", nameof(options)))];
         if (_contacts.IsEmpty)
         {
-            throw new ArgumentException("There is no contact point: name a broker to begin with, such as \"localhost:9092\".", nameof(options));
+            throw new ArgumentException(
+                "There is no contact point: name a broker to begin with, such as \"localhost:9092\".", nameof(options));
         }
     }
 
@@ -47,8 +50,10 @@ internal sealed class AdminRequestClient : IDisposable
     /// <summary>Runs a call, repeating it after retriable errors until its timeout.</summary>
     /// <param name="failure">The start of the error message.</param>
     /// <param name="timeout">Covers all attempts; null for the default of the options.</param>
-    /// <param name="isChange">Whether the call changes cluster state. A broker-side timeout is then not retried, and a lost response is reported as an unknown outcome.</param>
-    public async Task<T> RetryAsync<T>(string failure, Func<CancellationToken, Task<T>> steps, TimeSpan? timeout, CancellationToken ct, bool isChange = false)
+    /// <param name="isChange">Whether the call changes cluster state. A broker-side timeout is then not retried, and a lost response is
+    /// reported as an unknown outcome.</param>
+    public async Task<T> RetryAsync<T>(
+        string failure, Func<CancellationToken, Task<T>> steps, TimeSpan? timeout, CancellationToken ct, bool isChange = false)
     {
         var limit = timeout ?? Options.RequestTimeout;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
@@ -67,7 +72,9 @@ internal sealed class AdminRequestClient : IDisposable
                 {
                     return await steps(end.Token).ConfigureAwait(false);
                 }
-                catch (BrokerException refused) when (ShouldRetry(refused, last is null, isChange) || (IsNodeLost(refused) && Options.Clock.GetElapsedTime(begun) < FailoverTime))
+                catch (BrokerException refused)
+                    when (ShouldRetry(refused, last is null, isChange)
+                        || (IsNodeLost(refused) && Options.Clock.GetElapsedTime(begun) < FailoverTime))
                 {
                     last = refused;
                 }
@@ -112,7 +119,8 @@ internal sealed class AdminRequestClient : IDisposable
         bool WasSent() => Volatile.Read(ref _sent) != sentBefore;
     }
 
-    /// <summary>Fetches metadata from any broker. For an unknown topic it also tries the controller, and waits if the topic is fresh.</summary>
+    /// <summary>Fetches metadata from any broker. For an unknown topic it also tries the controller, and waits if the topic is
+    /// fresh.</summary>
     /// <param name="topics">Null: all topics.</param>
     /// <param name="mayCreate">Whether to allow topic auto-creation.</param>
     public async Task<MetadataResponse> MetadataAsync(IEnumerable<string>? topics, CancellationToken end, bool mayCreate = false)
@@ -147,8 +155,10 @@ internal sealed class AdminRequestClient : IDisposable
 
     private async Task<MetadataResponse> MetadataOfAsync(KafkaConnection broker, string[]? topics, bool mayCreate, CancellationToken end)
     {
-        var response = await RequestAsync<MetadataResponse>(broker, MetadataRequests.RequestFor(topics, mayCreate), end).ConfigureAwait(false);
-        Volatile.Write(ref _nodes, response.Brokers.ToImmutableDictionary(node => node.NodeId, node => new BrokerAddress(node.Host, node.Port)));
+        var response = await RequestAsync<MetadataResponse>(broker, MetadataRequests.RequestFor(topics, mayCreate), end).ConfigureAwait(
+            false);
+        Volatile.Write(
+            ref _nodes, response.Brokers.ToImmutableDictionary(node => node.NodeId, node => new BrokerAddress(node.Host, node.Port)));
         return response;
     }
 
@@ -159,7 +169,8 @@ internal sealed class AdminRequestClient : IDisposable
         BrokerException? failure = null;
         List<(string Address, string Reason)> tried = [];
         IEnumerable<BrokerAddress> last = Volatile.Read(ref _last) is { } good ? [good] : [];
-        foreach (var address in last.Concat(_contacts).Concat(Volatile.Read(ref _nodes).Values).Distinct().OrderBy(address => _lostAt.GetValueOrDefault(address)))
+        foreach (var address in last.Concat(_contacts).Concat(Volatile.Read(ref _nodes).Values).Distinct()
+            .OrderBy(address => _lostAt.GetValueOrDefault(address)))
         {
             try
             {
@@ -183,12 +194,14 @@ internal sealed class AdminRequestClient : IDisposable
     public async Task<KafkaConnection> ToControllerAsync(CancellationToken end)
     {
         var controller = (await MetadataAsync([], end).ConfigureAwait(false)).ControllerId;
-        return await (Volatile.Read(ref _nodes).ContainsKey(controller) ? ToNodeAsync(new NodeId(controller), end) : ToAnyAsync(end)).ConfigureAwait(false);
+        return await (Volatile.Read(ref _nodes).ContainsKey(controller) ? ToNodeAsync(new NodeId(controller), end) : ToAnyAsync(end))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Connects to a node of the latest metadata.</summary>
     /// <exception cref="BrokerException">It cannot be reached.</exception>
-    public Task<KafkaConnection> ToNodeAsync(NodeId node, CancellationToken end) => Volatile.Read(ref _nodes).TryGetValue(node.Value, out var address)
+    public Task<KafkaConnection> ToNodeAsync(NodeId node, CancellationToken end) =>
+        Volatile.Read(ref _nodes).TryGetValue(node.Value, out var address)
         ? ToAsync(address, end)
         : throw new BrokerException(SessionError.LeaderNotAvailable, $"Node {node} is not in the cluster now.");
 
@@ -198,7 +211,9 @@ internal sealed class AdminRequestClient : IDisposable
 
     /// <summary>Connects to the coordinator of a transactional ID.</summary>
     public Task<KafkaConnection> ToTransactionCoordinatorAsync(string transactionalId, CancellationToken end) =>
-        ToCoordinatorAsync(new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 }, $"Could not reach the coordinator of transactional id '{transactionalId}'", end);
+        ToCoordinatorAsync(
+            new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 },
+            $"Could not reach the coordinator of transactional id '{transactionalId}'", end);
 
     private async Task<KafkaConnection> ToCoordinatorAsync(FindCoordinatorRequest request, string failure, CancellationToken end)
     {
@@ -215,7 +230,8 @@ internal sealed class AdminRequestClient : IDisposable
     /// <summary>Sends a request to one broker.</summary>
     /// <param name="mayTakeLong">Whether the broker may hold the request, so that a slow response is no sign of failure.</param>
     /// <exception cref="BrokerException">The response was lost, or the broker lacks the API (UnsupportedVersion).</exception>
-    public async Task<T> RequestAsync<T>(KafkaConnection broker, Func<KafkaConnection, Task<T>> request, CancellationToken end, bool mayTakeLong = false)
+    public async Task<T> RequestAsync<T>(
+        KafkaConnection broker, Func<KafkaConnection, Task<T>> request, CancellationToken end, bool mayTakeLong = false)
     {
         var responseTimeout = mayTakeLong || !Options.WaitsForBrokers ? Timeout.InfiniteTimeSpan : Options.ConnectTimeout;
         Interlocked.Increment(ref _sent);
@@ -236,7 +252,8 @@ internal sealed class AdminRequestClient : IDisposable
             Interlocked.CompareExchange(ref _last, null, broker.Address);
             _lostAt[broker.Address] = Options.Clock.GetTimestamp();
             var reason = lost is TimeoutException ? $"no response within {responseTimeout.TotalSeconds} s"
-                : mayTakeLong && lost.Message == KafkaConnection.Starting ? KafkaConnection.Closed    // it may have stopped while executing the request
+                // It may have stopped while executing the request.
+                : mayTakeLong && lost.Message == KafkaConnection.Starting ? KafkaConnection.Closed
                 : lost.Message;
             throw new BrokerException(SessionError.None, true, $"Broker {broker.Address}: {reason}", lost) { Reason = reason };
         }
@@ -248,7 +265,8 @@ internal sealed class AdminRequestClient : IDisposable
         foreach (var connection in _connections.Values)
         {
             connection.Value.ContinueWith(
-                opened => opened.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+                opened => opened.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion,
+                TaskScheduler.Default);
         }
     }
 
@@ -259,7 +277,8 @@ internal sealed class AdminRequestClient : IDisposable
         last switch
         {
             null => $"{failure}, or only the response was lost: check whether it was done",
-            { Error: not SessionError.None, Reason: not "" } => $"{failure}, or that is not known yet: {last.Reason}",    // the broker's message has the remedy
+            // The broker's message has the remedy.
+            { Error: not SessionError.None, Reason: not "" } => $"{failure}, or that is not known yet: {last.Reason}",
             _ => $"{failure}, or only the response was lost: check whether it was done. {last.Message}",
         },
         last);
@@ -268,19 +287,23 @@ internal sealed class AdminRequestClient : IDisposable
 
     private bool ShouldRetry(BrokerException refused, bool isFirst, bool isChange) => refused.Error switch
     {
-        SessionError.None => refused.IsRetriable && (Options.WaitsForBrokers || refused.Reason == KafkaConnection.Starting) && !IsPermanent(refused),
-        SessionError.UnknownTopicOrPartition => isFirst && Options.WaitsForBrokers,    // the topic may be new, and that broker's metadata stale
+        SessionError.None =>
+            refused.IsRetriable && (Options.WaitsForBrokers || refused.Reason == KafkaConnection.Starting) && !IsPermanent(refused),
+        // The topic may be new, and that broker's metadata stale.
+        SessionError.UnknownTopicOrPartition => isFirst && Options.WaitsForBrokers,
         SessionError.TimedOut => !isChange,
         _ => refused.IsRetriable,
     };
 
     /// <summary>Whether the request was routed to a node that is unreachable, and so was never sent.</summary>
     private static bool IsNodeLost(BrokerException refused) =>
-        refused is { Error: SessionError.None, InnerException: ConnectionLostException { IsPermanent: false }, WasNotSent: true } and not BrokerUnavailableException;
+        refused is { Error: SessionError.None, InnerException: ConnectionLostException { IsPermanent: false }, WasNotSent: true }
+            and not BrokerUnavailableException;
 
     private Task<KafkaConnection> ToAsync(BrokerAddress address, CancellationToken end)
     {
-        if (_connections.TryGetValue(address, out var old) && (old.Value.IsFaulted || (old.Value.IsCompletedSuccessfully && old.Value.Result.Ended.IsCompleted)))
+        if (_connections.TryGetValue(address, out var old)
+            && (old.Value.IsFaulted || (old.Value.IsCompletedSuccessfully && old.Value.Result.Ended.IsCompleted)))
         {
             _connections.TryRemove(KeyValuePair.Create(address, old));
         }
@@ -298,7 +321,9 @@ internal sealed class AdminRequestClient : IDisposable
         }
         catch (ConnectionLostException lost)
         {
-            throw new BrokerException(SessionError.None, true, $"Broker {address}: {lost.Message}", lost) { Reason = lost.Message, WasNotSent = true };
+            throw new BrokerException(
+                SessionError.None, true, $"Broker {address}: {lost.Message}", lost)
+            { Reason = lost.Message, WasNotSent = true };
         }
     }
 }

@@ -8,7 +8,8 @@ namespace ActorBroker.Client;
 
 /// <summary>Administers topics, settings, offsets, groups and reassignments. Get it from a <see cref="BrokerClient"/>, or create one
 /// without an actor system. Each method retries transient errors until its timeout, which defaults to that of the options.</summary>
-/// <remarks>Thread-safe. All methods fail with <see cref="BrokerException"/>: <see cref="BrokerUnavailableException"/> if no broker responds, <see cref="BrokerTimeoutException"/> if the outcome is unknown, or the broker's error.</remarks>
+/// <remarks>Thread-safe. All methods fail with <see cref="BrokerException"/>: <see cref="BrokerUnavailableException"/> if no broker
+/// responds, <see cref="BrokerTimeoutException"/> if the outcome is unknown, or the broker's error.</remarks>
 /// <param name="options">Bootstrap servers and timeouts.</param>
 /// <exception cref="ArgumentException">There are no contact points, or one is not a valid address.</exception>
 public sealed class BrokerAdmin(AdminOptions options) : IDisposable
@@ -40,12 +41,16 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
                 ConfirmsLeader = spec.ConfirmsLeader,
                 Topics = led.ByTopic(
                     partition => partition,
-                    partition => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Partition, Timestamp = spec.TimestampMs },
+                    partition =>
+                        new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Partition, Timestamp = spec.TimestampMs },
                     (topic, parts) => new ListOffsetsRequest.ListOffsetsTopic { Name = topic, Partitions = parts }),
             }, end).ConfigureAwait(false);
-            return response.Topics.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex).Select(found =>
+            return response.Topics.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex)
+                .Select(found =>
             {
-                DateTimeOffset? time = spec.TimestampMs < 0 || found.Value.Timestamp < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(found.Value.Timestamp);
+                DateTimeOffset? time = spec.TimestampMs < 0 || found.Value.Timestamp < 0
+                    ? null
+                    : DateTimeOffset.FromUnixTimeMilliseconds(found.Value.Timestamp);
                 return (found.Key, found.Value.ErrorCode, new FoundOffset(new Offset(found.Value.Offset), time));
             });
         }, timeout, ct);
@@ -54,14 +59,20 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     /// <param name="before"><see cref="Offset.None"/> deletes all records.</param>
     /// <returns>The new log start offset.</returns>
     /// <exception cref="OffsetOutOfRangeException">The offset is beyond the partition's end.</exception>
-    public async Task<Offset> DeleteRecordsAsync(TopicPartition partition, Offset before, TimeSpan? timeout = null, CancellationToken ct = default)
+    public async Task<Offset> DeleteRecordsAsync(
+        TopicPartition partition, Offset before, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var starts = await AskLeadersAsync("Could not delete records", [partition], async (leader, _, end) =>
         {
             var response = await Brokers.RequestAsync<DeleteRecordsResponse>(leader, new DeleteRecordsRequest
             {
                 TimeoutMs = ServerTimeoutMs(timeout),
-                Topics = [new() { Name = partition.Topic, Partitions = [new() { PartitionIndex = partition.Partition, Offset = before.Value }] }],
+                Topics =
+                    [new()
+                    {
+                        Name = partition.Topic,
+                        Partitions = [new() { PartitionIndex = partition.Partition, Offset = before.Value }],
+                    }],
             }, end, mayTakeLong: true).ConfigureAwait(false);
             var reply = response.Topics[0].Partitions[0];
             return (IEnumerable<(TopicPartition, short, Offset)>)[(partition, reply.ErrorCode, new Offset(reply.LowWatermark))];
@@ -74,8 +85,11 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         Brokers.RetryAsync("Could not get a producer id", async end =>
         {
             var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = ServerTimeoutMs(timeout) };
-            var response = await Brokers.RequestAsync<InitProducerIdResponse>(await Brokers.ToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
-            KafkaErrors.ThrowIf(response.ErrorCode, "Could not get a producer id", KafkaErrors.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
+            var response = await Brokers.RequestAsync<InitProducerIdResponse>(
+                await Brokers.ToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(
+                response.ErrorCode, "Could not get a producer id",
+                KafkaErrors.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, timeout, ct);
 
@@ -91,12 +105,15 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         return await Brokers.RetryAsync(failure, async end =>
         {
             TopicPartition[] open = [.. partitions.Distinct().Where(partition => !found.ContainsKey(partition))];
-            var metadata = await Brokers.MetadataAsync(open.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal), end).ConfigureAwait(false);
-            var known = metadata.Topics.ByPartition(topic => topic.Name ?? "", topic => topic.Partitions, partition => partition.PartitionIndex);
+            var metadata = await Brokers.MetadataAsync(
+                open.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal), end).ConfigureAwait(false);
+            var known = metadata.Topics.ByPartition(
+                topic => topic.Name ?? "", topic => topic.Partitions, partition => partition.PartitionIndex);
             var leaders = open.ToLookup(partition => known.TryGetValue(partition, out var described) ? described.LeaderId
                 : throw new UnknownTopicOrPartitionException($"{failure}: there is no partition {partition}."));
             var responses = await Task.WhenAll(leaders.Where(leader => leader.Key >= 0).Select(async leader =>
-                await ask(await Brokers.ToNodeAsync(new NodeId(leader.Key), end).ConfigureAwait(false), [.. leader], end).ConfigureAwait(false))).ConfigureAwait(false);
+                await ask(await Brokers.ToNodeAsync(new NodeId(leader.Key), end).ConfigureAwait(false), [.. leader], end).ConfigureAwait(
+                    false))).ConfigureAwait(false);
             var refused = leaders[-1].Select(partition => (partition, (short)ErrorCode.LeaderNotAvailable)).ToList();
             foreach (var (partition, error, value) in responses.SelectMany(response => response))
             {
@@ -107,7 +124,8 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
                 else
                 {
                     // The partition exists, so its leader's metadata is stale.
-                    refused.Add((partition, error == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : error));
+                    refused.Add(
+                        (partition, error == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : error));
                 }
             }
 
@@ -125,7 +143,8 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     /// <param name="failure">The start of the error message.</param>
     /// <param name="isDone">The error that means "already done". It counts as success after an attempt with an unknown outcome.</param>
     internal Task<T> ChangeAsync<T>(
-        string failure, IRequest request, Func<T, (short Error, string? Message)> errorOf, TimeSpan? timeout, CancellationToken ct, ErrorCode? isDone = null)
+        string failure, IRequest request, Func<T, (short Error, string? Message)> errorOf, TimeSpan? timeout, CancellationToken ct,
+        ErrorCode? isDone = null)
         where T : IResponse => AskControllerAsync(failure, request, errorOf, timeout, ct, isChange: true, isDone);
 
     /// <summary>Sends a request to the controller, and retries retriable errors. See <see cref="ChangeAsync"/>.</summary>
@@ -142,17 +161,21 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             isInDoubt = true;
             var response = await Brokers.RequestAsync<T>(controller, request, end, mayTakeLong: true).ConfigureAwait(false);
             var (error, message) = errorOf(response);
-            isInDoubt = wasInDoubt || (ErrorCode)error == ErrorCode.NotController;    // a deposed controller does not know whether the change was committed
+            // A deposed controller does not know whether the change was committed.
+            isInDoubt = wasInDoubt || (ErrorCode)error == ErrorCode.NotController;
             if (!wasInDoubt || (ErrorCode)error != isDone)
             {
                 var mayBeOwnChange = wasInDoubt && (ErrorCode)error is ErrorCode.TopicAlreadyExists or ErrorCode.InvalidPartitions;
-                KafkaErrors.ThrowIf(error, mayBeOwnChange ? $"{failure}, unless by an earlier attempt whose outcome is unknown" : failure, message);
+                KafkaErrors.ThrowIf(
+                    error, mayBeOwnChange ? $"{failure}, unless by an earlier attempt whose outcome is unknown" : failure, message);
             }
 
             return response;
         }, timeout, ct, isChange);
     }
 
-    /// <summary>The timeout to put in a request. It is shorter than the client's, so that the broker's timeout error arrives first.</summary>
-    internal int ServerTimeoutMs(TimeSpan? timeout) => (int)Math.Clamp((timeout ?? Options.RequestTimeout).TotalMilliseconds * 0.9, 1, int.MaxValue);
+    /// <summary>The timeout to put in a request. It is shorter than the client's, so that the broker's timeout error arrives
+    /// first.</summary>
+    internal int ServerTimeoutMs(TimeSpan? timeout) =>
+        (int)Math.Clamp((timeout ?? Options.RequestTimeout).TotalMilliseconds * 0.9, 1, int.MaxValue);
 }

@@ -15,26 +15,31 @@ public static class ClusterAdmin
 
     /// <summary>Lists the nodes by ID, including offline ones if the broker reports them.</summary>
     public static Task<ClusterDescription> DescribeClusterAsync(
-        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) => admin.Brokers.RetryAsync("Could not describe the cluster", async end =>
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+            admin.Brokers.RetryAsync("Could not describe the cluster", async end =>
     {
         var metadata = await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
         var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
-        IEnumerable<NodeDescription> nodes = metadata.Brokers.Select(node => new NodeDescription(new NodeId(node.NodeId), node.Host, node.Port, node.Rack ?? ""));
+        IEnumerable<NodeDescription> nodes = metadata.Brokers.Select(
+            node => new NodeDescription(new NodeId(node.NodeId), node.Host, node.Port, node.Rack ?? ""));
         if (broker.Versions.Choose(ApiKey.DescribeCluster) is not null)
         {
             var request = new DescribeClusterRequest { IncludeFencedBrokers = true };
             var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(broker, request, end).ConfigureAwait(false);
             KafkaErrors.ThrowIf(response.ErrorCode, "Could not describe the cluster", response.ErrorMessage);
-            nodes = response.Brokers.Select(node => new NodeDescription(new NodeId(node.BrokerId), node.Host, node.Port, node.Rack ?? "") { IsFenced = node.IsFenced });
+            nodes = response.Brokers.Select(
+                node => new NodeDescription(new NodeId(node.BrokerId), node.Host, node.Port, node.Rack ?? "") { IsFenced = node.IsFenced });
         }
 
-        return new ClusterDescription(metadata.ClusterId ?? "", new NodeId(metadata.ControllerId), [.. nodes.OrderBy(node => node.Id.Value)]);
+        return new ClusterDescription(
+            metadata.ClusterId ?? "", new NodeId(metadata.ControllerId), [.. nodes.OrderBy(node => node.Id.Value)]);
     }, timeout, ct);
 
     /// <summary>Moves all partitions off a node, and assigns it no new ones. ActorBroker only.</summary>
     /// <param name="isDraining">False returns the node to service.</param>
     public static Task DrainNodeAsync(
-        this BrokerAdmin admin, NodeId node, bool isDraining = true, TimeSpan? timeout = null, CancellationToken ct = default) => admin.AlterResourceAsync(
+        this BrokerAdmin admin, NodeId node, bool isDraining = true, TimeSpan? timeout = null, CancellationToken ct = default) =>
+            admin.AlterResourceAsync(
         ConfigAdmin.NodeResource,
         node.ToString(),
         isDraining ? $"Could not drain node {node}" : $"Could not return node {node} to service",
@@ -48,7 +53,8 @@ public static class ClusterAdmin
     /// <param name="mayLoseData">Lets partitions without a majority continue from a surviving replica, or empty. ActorBroker only.</param>
     /// <returns>A description of the data loss; null if there is none.</returns>
     /// <exception cref="BrokerException">The node is online, or data would be lost; the message says what.</exception>
-    public static async Task<string?> RemoveNodeAsync(this BrokerAdmin admin, NodeId node, bool mayLoseData = false, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static async Task<string?> RemoveNodeAsync(
+        this BrokerAdmin admin, NodeId node, bool mayLoseData = false, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.ChangeAsync<UnregisterBrokerResponse>(
             $"Could not remove node {node}",
@@ -64,7 +70,8 @@ public static class ClusterAdmin
     /// <param name="mayLoseData">Runs an unclean leader election instead, for partitions without a majority.</param>
     /// <returns>The outcome for each partition that needed an election.</returns>
     public static async Task<IReadOnlyList<LeaderElection>> ElectLeadersAsync(
-        this BrokerAdmin admin, IReadOnlyCollection<TopicPartition>? partitions = null, bool mayLoseData = false, TimeSpan? timeout = null, CancellationToken ct = default)
+        this BrokerAdmin admin, IReadOnlyCollection<TopicPartition>? partitions = null, bool mayLoseData = false, TimeSpan? timeout = null,
+        CancellationToken ct = default)
     {
         var response = await admin.ChangeAsync<ElectLeadersResponse>(
             "Could not elect leaders",
@@ -81,18 +88,26 @@ public static class ClusterAdmin
             timeout,
             ct).ConfigureAwait(false);
         return [.. response.ReplicaElectionResults
-            .SelectMany(topic => topic.PartitionResult, (topic, result) => (Partition: new TopicPartition(topic.Topic, result.PartitionId), result.ErrorCode, result.ErrorMessage))
+            .SelectMany(
+                topic => topic.PartitionResult,
+                (topic, result) => (Partition: new TopicPartition(topic.Topic, result.PartitionId), result.ErrorCode, result.ErrorMessage))
             .Where(each => (ErrorCode)each.ErrorCode != ErrorCode.ElectionNotNeeded)
-            .Select(each => new LeaderElection(each.Partition, each.ErrorCode == 0 ? null : each.ErrorMessage ?? ((ErrorCode)each.ErrorCode).ToString()))];
+            .Select(
+                each => new LeaderElection(
+                    each.Partition, each.ErrorCode == 0 ? null : each.ErrorMessage ?? ((ErrorCode)each.ErrorCode).ToString()))];
     }
 
     /// <summary>Describes the metadata quorum and its replication progress.</summary>
     /// <exception cref="BrokerException">UnsupportedVersion: the cluster has no metadata quorum.</exception>
-    public static async Task<MetadataQuorum> DescribeQuorumAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static async Task<MetadataQuorum> DescribeQuorumAsync(
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.AskControllerAsync<DescribeQuorumResponse>(
             "Could not describe the metadata log",
-            new DescribeQuorumRequest { Topics = [new() { TopicName = InternalNames.ClusterMetadata, Partitions = [new() { PartitionIndex = 0 }] }] },
+            new DescribeQuorumRequest
+            {
+                Topics = [new() { TopicName = InternalNames.ClusterMetadata, Partitions = [new() { PartitionIndex = 0 }] }],
+            },
             reply => (reply.ErrorCode != 0 ? reply.ErrorCode : reply.Topics[0].Partitions[0].ErrorCode, null),
             timeout,
             ct).ConfigureAwait(false);
@@ -117,7 +132,8 @@ public static class ClusterAdmin
             ct).ConfigureAwait(false);
         return [.. response.Topics
             .SelectMany(topic => topic.Partitions, (topic, move) => new PartitionMove(
-                new TopicPartition(topic.Name, move.PartitionIndex), TopicAdmin.Nodes(move.RemovingReplicas), TopicAdmin.Nodes(move.AddingReplicas)))
+                new TopicPartition(topic.Name, move.PartitionIndex), TopicAdmin.Nodes(move.RemovingReplicas),
+                TopicAdmin.Nodes(move.AddingReplicas)))
             .OrderBy(move => move.Partition.Topic, StringComparer.Ordinal).ThenBy(move => move.Partition.Partition)];
     }
 
@@ -137,7 +153,8 @@ public static class ClusterAdmin
     /// <param name="replicas">The new replication factor, at least 1.</param>
     /// <exception cref="BrokerException">The cluster has too few nodes.</exception>
     public static Task ReplicatePartitionsAsync(
-        this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, int replicas, TimeSpan? timeout = null, CancellationToken ct = default)
+        this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, int replicas, TimeSpan? timeout = null,
+        CancellationToken ct = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(replicas, 1);
         return admin.ReassignAsync(partitions, [.. Enumerable.Repeat(NodeId.None.Value, replicas)], timeout, ct);
@@ -192,7 +209,9 @@ public static class ClusterAdmin
         var now = quorum.CurrentVoters.Select(voter => voter.LastCaughtUpTimestamp).DefaultIfEmpty(-1).Max();
         TimeSpan? byOffset = replica.LogEndOffset >= quorum.HighWatermark ? TimeSpan.Zero : null;
         TimeSpan? byTime = replica.LastCaughtUpTimestamp < 0 ? null : TimeSpan.FromMilliseconds(now - replica.LastCaughtUpTimestamp);
-        return new(new NodeId(replica.ReplicaId), isVoter, new Offset(replica.LogEndOffset)) { SinceCaughtUp = now < 0 ? byOffset : byTime };
+        return new(
+            new NodeId(replica.ReplicaId), isVoter, new Offset(replica.LogEndOffset))
+        { SinceCaughtUp = now < 0 ? byOffset : byTime };
     }
 
     private static async Task<IReadOnlyList<TopicPartition>> ReassignAsync(
@@ -205,19 +224,26 @@ public static class ClusterAdmin
                 TimeoutMs = admin.ServerTimeoutMs(timeout),
                 Topics = partitions.ByTopic(
                     partition => partition,
-                    partition => new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = partition.Partition, Replicas = to },
+                    partition =>
+                        new AlterPartitionReassignmentsRequest.ReassignablePartition
+                        {
+                            PartitionIndex = partition.Partition,
+                            Replicas = to,
+                        },
                     (topic, parts) => new AlterPartitionReassignmentsRequest.ReassignableTopic { Name = topic, Partitions = parts }),
             },
             reply => (reply.ErrorCode, reply.ErrorMessage),
             timeout,
             ct).ConfigureAwait(false);
-        var responses = response.Responses.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex)
+        var responses = response.Responses.ByPartition(
+            topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex)
             .Where(reply => (ErrorCode)reply.Value.ErrorCode != ErrorCode.NoReassignmentInProgress).ToArray();
         if (responses.Where(reply => reply.Value.ErrorCode != 0).ToArray() is [var first, .. var rest])
         {
             var others = rest.Length == 0 ? "" : $", nor that of {string.Join(", ", rest.Select(reply => reply.Key))}";
             var outcome = to is null ? "cancelled" : "started";
-            KafkaErrors.ThrowIf(first.Value.ErrorCode, $"The reassignment of {first.Key} was not {outcome}{others}", first.Value.ErrorMessage);
+            KafkaErrors.ThrowIf(
+                first.Value.ErrorCode, $"The reassignment of {first.Key} was not {outcome}{others}", first.Value.ErrorMessage);
         }
 
         return [.. responses.Select(reply => reply.Key)];

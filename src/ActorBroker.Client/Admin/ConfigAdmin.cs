@@ -19,7 +19,8 @@ public static class ConfigAdmin
         this BrokerAdmin admin, string topic, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var names = new Dictionary<string, string> { [topic] = topic };
-        return (await admin.DescribeResourcesAsync(TopicResource, names, $"Could not describe the settings of topic '{topic}'", timeout, ct).ConfigureAwait(false))[topic];
+        return (await admin.DescribeResourcesAsync(
+            TopicResource, names, $"Could not describe the settings of topic '{topic}'", timeout, ct).ConfigureAwait(false))[topic];
     }
 
     /// <summary>All settings of topics, by topic. One that does not exist is left out.</summary>
@@ -45,10 +46,12 @@ public static class ConfigAdmin
         bool isValidateOnly = false,
         TimeSpan? timeout = null,
         CancellationToken ct = default) =>
-        admin.AlterResourceAsync(TopicResource, topic, $"Settings of topic '{topic}' were not changed", set, reset, isValidateOnly, timeout, ct);
+        admin.AlterResourceAsync(
+            TopicResource, topic, $"Settings of topic '{topic}' were not changed", set, reset, isValidateOnly, timeout, ct);
 
     /// <summary>Changes settings of a running node, leaving the others unchanged.</summary>
-    /// <inheritdoc cref="AlterConfigsAsync(BrokerAdmin, string, IReadOnlyDictionary{string, string}, IReadOnlyCollection{string}, bool, TimeSpan?, CancellationToken)"/>
+    /// <inheritdoc cref="AlterConfigsAsync(BrokerAdmin, string, IReadOnlyDictionary{string, string}, IReadOnlyCollection{string}, bool,
+    ///     TimeSpan?, CancellationToken)"/>
     public static Task AlterConfigsAsync(
         this BrokerAdmin admin,
         NodeId node,
@@ -57,26 +60,37 @@ public static class ConfigAdmin
         bool isValidateOnly = false,
         TimeSpan? timeout = null,
         CancellationToken ct = default) =>
-        admin.AlterResourceAsync(NodeResource, node.ToString(), $"Settings of node {node} were not changed", set, reset, isValidateOnly, timeout, ct);
+        admin.AlterResourceAsync(
+            NodeResource, node.ToString(), $"Settings of node {node} were not changed", set, reset, isValidateOnly, timeout, ct);
 
     /// <param name="failure">The start of the error message. If null, resources with an error are omitted instead.</param>
     internal static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(
         this BrokerAdmin admin, sbyte type, Dictionary<string, T> byName, string? failure, TimeSpan? timeout, CancellationToken ct)
-        where T : notnull => admin.Brokers.RetryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(failure ?? "Could not describe settings", async end =>
+        where T : notnull =>
+            admin.Brokers.RetryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(
+                failure ?? "Could not describe settings", async end =>
     {
-        var response = await admin.Brokers.RequestAsync<DescribeConfigsResponse>(await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false), new DescribeConfigsRequest
-        {
-            Resources =
+        var response = await admin.Brokers.RequestAsync<DescribeConfigsResponse>(
+            await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false), new DescribeConfigsRequest
+            {
+                Resources =
             [
-                .. byName.Keys.Select(name => new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = type, ResourceName = name, ConfigurationKeys = null }),
+                .. byName.Keys.Select(
+                    name => new DescribeConfigsRequest.DescribeConfigsResource
+                    {
+                        ResourceType = type,
+                        ResourceName = name,
+                        ConfigurationKeys = null,
+                    }),
             ],
-        }, end).ConfigureAwait(false);
+            }, end).ConfigureAwait(false);
         foreach (var refused in response.Results.Where(result => failure is not null && result.ErrorCode != 0))
         {
             KafkaErrors.ThrowIf(refused.ErrorCode, failure!, refused.ErrorMessage);
         }
 
-        return response.Results.Where(result => result.ErrorCode == 0).ToDictionary(result => byName[result.ResourceName], IReadOnlyList<ConfigEntry> (result) =>
+        return response.Results.Where(result => result.ErrorCode == 0)
+            .ToDictionary(result => byName[result.ResourceName], IReadOnlyList<ConfigEntry> (result) =>
         [
             .. result.Configs.OrderBy(config => config.Name, StringComparer.Ordinal)
                 .Select(config => new ConfigEntry(config.Name, config.Value, (ConfigSource)config.ConfigSource)),
@@ -105,7 +119,8 @@ public static class ConfigAdmin
                     ResourceName = name,
                     Configs =
                     [
-                        .. (set ?? ImmutableDictionary<string, string>.Empty).Select(config => Change(config.Key, SetOperation, config.Value)),
+                        .. (set ?? ImmutableDictionary<string, string>.Empty)
+                            .Select(config => Change(config.Key, SetOperation, config.Value)),
                         .. (reset ?? []).Select(each => Change(each, DeleteOperation, null)),
                     ],
                 },

@@ -32,7 +32,8 @@ public static class EventAdmin
             var from = Offset.Max(start, new Offset(end.Value - WindowSize));
             try
             {
-                foreach (var entry in (await ReadAsync(history, from, end, timeout, ct).ConfigureAwait(false)).Select(filter.Narrow).OfType<CausalEvent>())
+                foreach (var entry in (await ReadAsync(history, from, end, timeout, ct).ConfigureAwait(false)).Select(filter.Narrow)
+                    .OfType<CausalEvent>())
                 {
                     found[(entry.Reporter, entry.Sequence, entry.Time)] = entry;
                 }
@@ -46,15 +47,19 @@ public static class EventAdmin
             }
         }
 
-        return [.. found.Values.OrderBy(entry => entry.Time).ThenBy(entry => entry.Reporter).ThenBy(entry => entry.Sequence).TakeLast(filter.Limit)];
+        return [.. found.Values.OrderBy(entry => entry.Time).ThenBy(entry => entry.Reporter).ThenBy(entry => entry.Sequence)
+            .TakeLast(filter.Limit)];
 
-        async Task<Offset> OffsetAsync(OffsetSpec spec) => (await admin.OffsetsAsync([history.Partition], spec, timeout, ct).ConfigureAwait(false))[history.Partition].Offset;
+        async Task<Offset> OffsetAsync(OffsetSpec spec) =>
+            (await admin.OffsetsAsync([history.Partition], spec, timeout, ct).ConfigureAwait(false))[history.Partition].Offset;
     }
 
-    private static async Task<List<CausalEvent>> ReadAsync(PartitionBatches history, Offset from, Offset end, TimeSpan? timeout, CancellationToken ct)
+    private static async Task<List<CausalEvent>> ReadAsync(
+        PartitionBatches history, Offset from, Offset end, TimeSpan? timeout, CancellationToken ct)
     {
         List<CausalEvent> events = [];
-        while (from < end && await history.ReadAsync(from, ByteSizes.MiB, timeout, ct).ConfigureAwait(false) is var slice && slice.Next > from)
+        while (from < end && await history.ReadAsync(from, ByteSizes.MiB, timeout, ct).ConfigureAwait(false) is var slice
+            && slice.Next > from)
         {
             foreach (var piece in slice.Pieces)
             {

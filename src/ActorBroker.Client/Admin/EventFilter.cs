@@ -29,13 +29,18 @@ public sealed record EventFilter
     public DateTimeOffset? Until { get; init; }
 
     /// <summary>Maximum number of events, at least 1. The newest are returned.</summary>
-    public int Limit { get; init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "The limit must be at least 1."); } = 100;
+    public int Limit
+    {
+        get; init =>
+        field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "The limit must be at least 1.");
+    } = 100;
 
     /// <summary>Restricts events to the groups, transactional IDs and topics that another user may describe. Node and connection events
     /// require the cluster. Null: no restriction.</summary>
     public Func<ResourceKind, string, bool>? MayDescribe { get; init; }
 
-    /// <summary>Returns the matching part of an event, or null. A <see cref="EventKinds.Gap"/> matches any subject, because the missing events are unknown.</summary>
+    /// <summary>Returns the matching part of an event, or null. A <see cref="EventKinds.Gap"/> matches any subject, because the missing
+    /// events are unknown.</summary>
     internal CausalEvent? Narrow(CausalEvent entry)
     {
         if (entry.Time < Since || entry.Time >= Until || (Kinds.Count > 0 && !Kinds.Contains(entry.Kind)))
@@ -60,7 +65,8 @@ public sealed record EventFilter
     private bool IsAbout(CausalEvent entry) =>
         (Group is null || entry.Group == Group)
         && (Node is not { } node || entry.Nodes.Contains(node))
-        && (Client is null || Client == entry.Client || Client == entry.Member || Client == entry.User || Client == entry.Address || Client == entry.TransactionalId);
+        && (Client is null || Client == entry.Client || Client == entry.Member || Client == entry.User || Client == entry.Address
+            || Client == entry.TransactionalId);
 
     private bool IsWanted(TopicPartition partition) =>
         (Topic is null || (partition.Topic == Topic && (Partition is null || partition.Partition == Partition)))

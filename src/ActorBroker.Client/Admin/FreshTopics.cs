@@ -14,7 +14,8 @@ internal sealed class FreshTopics(TimeProvider clock)
     private ImmutableDictionary<string, long> _seenAt = ImmutableDictionary<string, long>.Empty;
 
     public void Add(string topic) => ImmutableInterlocked.Update(
-        ref _seenAt, all => all.RemoveRange(all.Where(each => !IsFresh(each.Value)).Select(each => each.Key)).SetItem(topic, clock.GetTimestamp()));
+        ref _seenAt,
+        all => all.RemoveRange(all.Where(each => !IsFresh(each.Value)).Select(each => each.Key)).SetItem(topic, clock.GetTimestamp()));
 
     public void Remove(string topic) => ImmutableInterlocked.TryRemove(ref _seenAt, topic, out _);
 

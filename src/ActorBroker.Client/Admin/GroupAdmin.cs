@@ -24,7 +24,8 @@ public static class GroupAdmin
             return response.Groups;
         })).ConfigureAwait(false);
         return [.. found.SelectMany(groups => groups).DistinctBy(group => group.GroupId, StringComparer.Ordinal)
-            .OrderBy(group => group.GroupId, StringComparer.Ordinal).Select(group => new GroupSummary(group.GroupId, group.ProtocolType, group.GroupState, group.GroupType))];
+            .OrderBy(group => group.GroupId, StringComparer.Ordinal)
+            .Select(group => new GroupSummary(group.GroupId, group.ProtocolType, group.GroupState, group.GroupType))];
     }, timeout, ct);
 
     /// <summary>A group and its members; one that does not exist is in state Dead.</summary>
@@ -44,7 +45,9 @@ public static class GroupAdmin
         this BrokerAdmin admin, string groupId, TimeSpan? timeout = null, CancellationToken ct = default) => admin.AskCoordinatorAsync(
         groupId,
         $"Could not delete group '{groupId}'",
-        async broker => (await broker.RequestAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [groupId] }).ConfigureAwait(false)).Results[0],
+        async broker =>
+            (await broker.RequestAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [groupId] }).ConfigureAwait(
+                false)).Results[0],
         result => [("", result.ErrorCode)],
         result => result,
         timeout,
@@ -53,12 +56,14 @@ public static class GroupAdmin
     /// <summary>Returns a group's committed offsets, omitting partitions without one.</summary>
     /// <param name="partitions">Null for all partitions with a committed offset.</param>
     public static Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> GroupOffsetsAsync(
-        this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition>? partitions = null, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition>? partitions = null, TimeSpan? timeout = null,
+        CancellationToken ct = default) =>
         admin.GroupOffsetsAsync(groupId, partitions, isStable: false, timeout, ct);
 
     /// <param name="isStable">Waits for transactions that are about to change them (KIP-447).</param>
     internal static Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> GroupOffsetsAsync(
-        this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition>? partitions, bool isStable, TimeSpan? timeout, CancellationToken ct)
+        this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition>? partitions, bool isStable, TimeSpan? timeout,
+        CancellationToken ct)
     {
         var request = new OffsetFetchRequest
         {
@@ -85,15 +90,21 @@ public static class GroupAdmin
     /// <summary>Sets a group's committed offsets, creating the group if necessary.</summary>
     /// <exception cref="GroupException">It has members.</exception>
     public static Task AlterGroupOffsetsAsync(
-        this BrokerAdmin admin, string groupId, IReadOnlyDictionary<TopicPartition, Offset> offsets, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.AlterGroupOffsetsAsync(groupId, offsets.ToDictionary(pair => pair.Key, pair => new CommittedOffset(pair.Value, LeaderEpoch.None, "")), timeout, ct);
+        this BrokerAdmin admin, string groupId, IReadOnlyDictionary<TopicPartition, Offset> offsets, TimeSpan? timeout = null,
+        CancellationToken ct = default) =>
+        admin.AlterGroupOffsetsAsync(
+            groupId, offsets.ToDictionary(pair => pair.Key, pair => new CommittedOffset(pair.Value, LeaderEpoch.None, "")), timeout, ct);
 
     /// <summary>Sets a group's committed offsets with their metadata.</summary>
-    /// <inheritdoc cref="AlterGroupOffsetsAsync(BrokerAdmin, string, IReadOnlyDictionary{TopicPartition, Offset}, TimeSpan?, CancellationToken)"/>
+    /// <inheritdoc cref="AlterGroupOffsetsAsync(BrokerAdmin, string, IReadOnlyDictionary{TopicPartition, Offset}, TimeSpan?,
+    ///     CancellationToken)"/>
     public static Task AlterGroupOffsetsAsync(
-        this BrokerAdmin admin, string groupId, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, TimeSpan? timeout = null, CancellationToken ct = default)
+        this BrokerAdmin admin, string groupId, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, TimeSpan? timeout = null,
+        CancellationToken ct = default)
     {
-        var request = new CommitGroupOffsets(groupId, -1, "", "", [.. offsets.Select(pair => new GroupOffset(pair.Key, pair.Value.Offset, pair.Value.Epoch, pair.Value.Metadata))]);
+        var request = new CommitGroupOffsets(
+            groupId, -1, "", "",
+            [.. offsets.Select(pair => new GroupOffset(pair.Key, pair.Value.Offset, pair.Value.Epoch, pair.Value.Metadata))]);
         return admin.AskCoordinatorAsync(
             groupId,
             $"Could not change the offsets of group '{groupId}'",
@@ -105,9 +116,11 @@ public static class GroupAdmin
     }
 
     /// <summary>Deletes a group's committed offsets for these partitions.</summary>
-    /// <exception cref="GroupException">A member reads that topic (SubscribedToTopic), or there is no such group (GroupNotFound).</exception>
+    /// <exception cref="GroupException">A member reads that topic (SubscribedToTopic), or there is no such group
+    /// (GroupNotFound).</exception>
     public static Task DeleteGroupOffsetsAsync(
-        this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default)
+        this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null,
+        CancellationToken ct = default)
     {
         var request = new OffsetDeleteRequest
         {
@@ -122,26 +135,33 @@ public static class GroupAdmin
             $"Could not change the offsets of group '{groupId}'",
             broker => broker.RequestAsync<OffsetDeleteResponse>(request),
             response => response.Topics
-                .SelectMany(topic => topic.Partitions, (topic, partition) => ($" of {topic.Name}-{partition.PartitionIndex}", partition.ErrorCode))
+                .SelectMany(
+                    topic => topic.Partitions, (topic, partition) => ($" of {topic.Name}-{partition.PartitionIndex}", partition.ErrorCode))
                 .Prepend(("", response.ErrorCode)),
             response => response,
             timeout,
             ct);
     }
 
-    /// <summary>Tries ConsumerGroupDescribe, DescribeGroups and ShareGroupDescribe in turn, because each group type has its own API.</summary>
+    /// <summary>Tries ConsumerGroupDescribe, DescribeGroups and ShareGroupDescribe in turn, because each group type has its own
+    /// API.</summary>
     private static async Task<(GroupDescription Group, short Error)> DescribeAsync(KafkaConnection broker, string groupId)
     {
         if (broker.Versions.Choose(ApiKey.ConsumerGroupDescribe) is not null)
         {
-            var consumers = (await broker.RequestAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [groupId] }).ConfigureAwait(false)).Groups[0];
+            var consumers =
+                (await broker.RequestAsync<ConsumerGroupDescribeResponse>(
+                    new ConsumerGroupDescribeRequest { GroupIds = [groupId] }).ConfigureAwait(false)).Groups[0];
             if ((ErrorCode)consumers.ErrorCode is not (ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion))
             {
-                return (new GroupDescription(groupId, consumers.GroupState, ConsumerProtocol.ProtocolType, consumers.AssignorName, [.. consumers.Members.Select(Member)]), consumers.ErrorCode);
+                return (new GroupDescription(
+                    groupId, consumers.GroupState, ConsumerProtocol.ProtocolType, consumers.AssignorName,
+                    [.. consumers.Members.Select(Member)]), consumers.ErrorCode);
             }
         }
 
-        var group = (await broker.RequestAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [groupId] }).ConfigureAwait(false)).Groups[0];
+        var group = (await broker.RequestAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [groupId] }).ConfigureAwait(
+            false)).Groups[0];
         if ((ErrorCode)group.ErrorCode == ErrorCode.GroupIdNotFound)
         {
             return await ShareGroupAdmin.DescribeAsync(broker, groupId).ConfigureAwait(false)
@@ -149,7 +169,9 @@ public static class GroupAdmin
         }
 
         var isConsumerGroup = group.ProtocolType == ConsumerProtocol.ProtocolType;
-        return (new GroupDescription(groupId, group.GroupState, group.ProtocolType, group.ProtocolData, [.. group.Members.Select(member => Member(member, isConsumerGroup))]), group.ErrorCode);
+        return (new GroupDescription(
+            groupId, group.GroupState, group.ProtocolType, group.ProtocolData,
+            [.. group.Members.Select(member => Member(member, isConsumerGroup))]), group.ErrorCode);
     }
 
     private static GroupMember Member(ConsumerGroupDescribeResponse.Member member) => new(
@@ -158,7 +180,8 @@ public static class GroupAdmin
         member.ClientId,
         member.ClientHost,
         [.. member.SubscribedTopicNames],
-        [.. member.Assignment.TopicPartitions.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.TopicName, partition)))]);
+        [.. member.Assignment.TopicPartitions.SelectMany(
+            topic => topic.Partitions.Select(partition => new TopicPartition(topic.TopicName, partition)))]);
 
     private static CommittedOffset Committed(OffsetFetchResponse.OffsetFetchResponsePartition partition) =>
         new(new Offset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), partition.Metadata ?? "");
@@ -167,7 +190,8 @@ public static class GroupAdmin
     {
         var topics = isConsumerGroup ? ConsumerProtocol.TopicsOf(member.MemberMetadata) : null;
         var partitions = isConsumerGroup ? ConsumerProtocol.PartitionsOf(member.MemberAssignment) : null;
-        return new GroupMember(member.MemberId, member.GroupInstanceId ?? "", member.ClientId, member.ClientHost, topics ?? [], partitions ?? []);
+        return new GroupMember(
+            member.MemberId, member.GroupInstanceId ?? "", member.ClientId, member.ClientHost, topics ?? [], partitions ?? []);
     }
 
     /// <param name="errorsOf">Lists the response's error codes, each with its subject. The first error fails the call.</param>
@@ -179,9 +203,12 @@ public static class GroupAdmin
         TimeSpan? timeout,
         CancellationToken ct) => admin.Brokers.RetryAsync(failure, async end =>
     {
-        var response = await admin.Brokers.RequestAsync(await admin.Brokers.ToCoordinatorAsync(groupId, end).ConfigureAwait(false), ask, end).ConfigureAwait(false);
+        var response = await admin.Brokers.RequestAsync(
+            await admin.Brokers.ToCoordinatorAsync(groupId, end).ConfigureAwait(false), ask, end).ConfigureAwait(false);
         var (of, code) = errorsOf(response).FirstOrDefault(each => each.Code != 0);
-        KafkaErrors.ThrowIf(code, $"{failure}{of}", (ErrorCode)code is ErrorCode.UnknownMemberId or ErrorCode.NonEmptyGroup ? "it has members: stop them first" : null);
+        KafkaErrors.ThrowIf(
+            code, $"{failure}{of}",
+            (ErrorCode)code is ErrorCode.UnknownMemberId or ErrorCode.NonEmptyGroup ? "it has members: stop them first" : null);
         return toResult(response);
     }, timeout, ct);
 }

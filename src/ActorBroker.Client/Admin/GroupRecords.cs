@@ -10,7 +10,8 @@ public sealed record GroupSummary(string GroupId, string ProtocolType, string St
 
 /// <summary>A consumer group. One that does not exist is Dead.</summary>
 /// <param name="ProtocolName">The assignor; empty without members.</param>
-public sealed record GroupDescription(string GroupId, string State, string ProtocolType, string ProtocolName, ImmutableArray<GroupMember> Members)
+public sealed record GroupDescription(
+    string GroupId, string State, string ProtocolType, string ProtocolName, ImmutableArray<GroupMember> Members)
 {
     public override string ToString() => $"group {GroupId}: {State}, members [{string.Join("; ", Members)}]";
 }
@@ -20,7 +21,9 @@ public sealed record GroupDescription(string GroupId, string State, string Proto
 /// <param name="Topics">Its subscription.</param>
 /// <param name="Partitions">Its assignment. Empty in a group that is not a consumer group.</param>
 public sealed record GroupMember(
-    string MemberId, string InstanceId, string ClientId, string ClientHost, ImmutableArray<string> Topics, ImmutableArray<TopicPartition> Partitions)
+    string MemberId, string InstanceId, string ClientId, string ClientHost, ImmutableArray<string> Topics,
+    ImmutableArray<TopicPartition> Partitions)
 {
-    public override string ToString() => $"{(InstanceId.Length > 0 ? InstanceId : MemberId)} at {ClientHost}: {string.Join(", ", Partitions)}";
+    public override string ToString() =>
+        $"{(InstanceId.Length > 0 ? InstanceId : MemberId)} at {ClientHost}: {string.Join(", ", Partitions)}";
 }

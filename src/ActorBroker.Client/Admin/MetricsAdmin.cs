@@ -10,14 +10,16 @@ public static class MetricsAdmin
     /// <summary>Returns a node's current metrics without activating partitions. Requires Describe on the cluster, and covers the topics and
     /// groups that the client may describe.</summary>
     /// <returns>Null if the broker does not support this ActorBroker extension.</returns>
-    public static Task<NodeFigures?> DescribeMetricsAsync(this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static Task<NodeFigures?> DescribeMetricsAsync(
+        this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Could not get the metrics of node {node}";
         return admin.Brokers.RetryAsync(failure, async end =>
         {
             await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
             var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
-            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(broker, new DescribeClusterRequest { IncludeFigures = true }, end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(
+                broker, new DescribeClusterRequest { IncludeFigures = true }, end).ConfigureAwait(false);
             KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
             return response.Figures is { } metrics ? MetricsOf(metrics) : null;
         }, timeout, ct);
@@ -26,7 +28,8 @@ public static class MetricsAdmin
     private static NodeFigures MetricsOf(DescribeClusterResponse.FiguresData metrics) => new(
         metrics.DiskBytes < 0 ? null : new DiskFigures(metrics.DiskBytes, metrics.DiskFreeBytes, metrics.IsDiskFull),
         metrics.Connections,
-        [.. metrics.Topics.Select(topic => new TopicFigures(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
+        [.. metrics.Topics.Select(
+            topic => new TopicFigures(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
         [.. metrics.Positions.Select(each =>
             new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
     {

@@ -21,7 +21,8 @@ public sealed record NodeFigures(
 public sealed record DiskFigures(long Bytes, long FreeBytes, bool IsFull);
 
 /// <summary>A topic's traffic counters on one node, since that node started.</summary>
-public sealed record TopicFigures(string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaFigures> Replicas);
+public sealed record TopicFigures(
+    string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaFigures> Replicas);
 
 /// <param name="IsFenced">Whether the replica failed after a storage error.</param>
 /// <param name="HighWatermark">The high watermark as this replica knows it; −1 if unknown.</param>

@@ -46,7 +46,14 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
                     new()
                     {
                         Topic = partition.Topic,
-                        Partitions = [new() { Partition = partition.Partition, CurrentLeaderEpoch = -1, FetchOffset = from.Value, PartitionMaxBytes = bytesMax }],
+                        Partitions =
+                            [new()
+                            {
+                                Partition = partition.Partition,
+                                CurrentLeaderEpoch = -1,
+                                FetchOffset = from.Value,
+                                PartitionMaxBytes = bytesMax,
+                            }],
                     },
                 ],
             }, end, mayTakeLong: true).ConfigureAwait(false);
@@ -65,15 +72,19 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         }, timeout, ct);
     }
 
-    /// <summary>Appends batches of one idempotent producer in order. The broker deduplicates batches that are resent after a lost response.</summary>
-    /// <param name="batches">One to <see cref="BatchesMax"/> batches with consecutive sequence numbers; see <see cref="BatchView.StampProducer"/>. They are pipelined, and must not change until the task completes.</param>
-    /// <returns>Completes when all in-sync replicas have the batches. After an exception, any prefix of them may have been written.</returns>
+    /// <summary>Appends batches of one idempotent producer in order. The broker deduplicates batches that are resent after a lost
+    /// response.</summary>
+    /// <param name="batches">One to <see cref="BatchesMax"/> batches with consecutive sequence numbers; see
+    /// <see cref="BatchView.StampProducer"/>. They are pipelined, and must not change until the task completes.</param>
+    /// <returns>Completes when all in-sync replicas have the batches. After an exception, any prefix of them may have been
+    /// written.</returns>
     public async Task AppendAsync(IReadOnlyList<ReadOnlyMemory<byte>> batches, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(batches);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(batches.Count, BatchesMax);
 
-        // A broker accepts any sequence from an unknown producer, so it could reject the first batch and accept the second. Send the first alone.
+        // A broker accepts any sequence from an unknown producer, so it could reject the first batch and accept the second. Send the
+        // first alone.
         var first = _isProducerKnown ? 0 : Math.Min(1, batches.Count);
         if (first > 0)
         {
@@ -96,8 +107,12 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         return AskLeaderAsync(failure, async (leader, end) =>
         {
             var responses = await admin.Brokers.RequestAsync(
-                leader, broker => Task.WhenAll(batches.Select(batch => broker.RequestAsync<ProduceResponse>(Request(batch, admin.ServerTimeoutMs(timeout))))), end, mayTakeLong: true).ConfigureAwait(false);
-            foreach (var response in responses.Select(response => response.Responses[0].PartitionResponses[0]).Where(response => response.ErrorCode != (short)ErrorCode.DuplicateSequenceNumber))
+                leader,
+                broker => Task.WhenAll(
+                    batches.Select(batch => broker.RequestAsync<ProduceResponse>(Request(batch, admin.ServerTimeoutMs(timeout))))), end,
+                        mayTakeLong: true).ConfigureAwait(false);
+            foreach (var response in responses.Select(response => response.Responses[0].PartitionResponses[0])
+                .Where(response => response.ErrorCode != (short)ErrorCode.DuplicateSequenceNumber))
             {
                 // The first error is the cause; the batches after it fail as out of order.
                 ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
@@ -114,7 +129,8 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         TopicData = [new() { Name = partition.Topic, PartitionData = [new() { Index = partition.Partition, Records = batch }] }],
     };
 
-    internal Task<T> AskLeaderAsync<T>(string failure, Func<KafkaConnection, CancellationToken, Task<T>> ask, TimeSpan? timeout, CancellationToken ct) =>
+    internal Task<T> AskLeaderAsync<T>(
+        string failure, Func<KafkaConnection, CancellationToken, Task<T>> ask, TimeSpan? timeout, CancellationToken ct) =>
         admin.Brokers.RetryAsync(failure, async end =>
         {
             try
@@ -138,15 +154,19 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         var metadata = await admin.Brokers.MetadataAsync([partition.Topic], end).ConfigureAwait(false);
         var known = metadata.Topics[0].Partitions.Find(each => each.PartitionIndex == partition.Partition)
             ?? throw new UnknownTopicOrPartitionException($"{failure}: there is no partition {partition}.");
-        return known.LeaderId >= 0 ? new NodeId(known.LeaderId) : throw new BrokerException(SessionError.LeaderNotAvailable, $"{failure}: it has no leader now");
+        return known.LeaderId >= 0
+            ? new NodeId(known.LeaderId)
+            : throw new BrokerException(SessionError.LeaderNotAvailable, $"{failure}: it has no leader now");
     }
 
     /// <summary>The partition is known to exist, so UNKNOWN_TOPIC_OR_PARTITION means stale metadata and is retriable.</summary>
     internal static void ThrowIf(short code, string failure, string? message = null) =>
-        KafkaErrors.ThrowIf(code == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : code, failure, message);
+        KafkaErrors.ThrowIf(
+            code == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : code, failure, message);
 
     /// <summary>A fetch response has no room for an error message.</summary>
-    internal static string? RemedyFor(FetchResponse.PartitionData response) => response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
+    internal static string? RemedyFor(FetchResponse.PartitionData response) =>
+        response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
         ? "a copy includes pending delayed records, which needs DescribeConfigs on that cluster"
         : null;
 
@@ -194,7 +214,9 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         var part = BatchWriter.Like(batch);
         part.BaseOffset = from;
         part.LastOffsetDelta = (int)(batch.LastOffset - from);
-        part.BaseSequence = batch.BaseSequence < 0 ? batch.BaseSequence : (int)((batch.BaseSequence + (from - batch.BaseOffset)) & int.MaxValue);
+        part.BaseSequence = batch.BaseSequence < 0
+            ? batch.BaseSequence
+            : (int)((batch.BaseSequence + (from - batch.BaseOffset)) & int.MaxValue);
         using var records = new RecordReader(batch);
         while (records.MoveNext())
         {
@@ -210,5 +232,6 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
     }
 
     private BrokerException Damaged(Offset at, BatchError error) =>
-        new(SessionError.InvalidBatch, false, $"The batch of {partition} at offset {at} is damaged in the cluster, or of a format before Kafka 0.11 ({error}).");
+        new(SessionError.InvalidBatch, false,
+            $"The batch of {partition} at offset {at} is damaged in the cluster, or of a format before Kafka 0.11 ({error}).");
 }

@@ -7,11 +7,13 @@ namespace ActorBroker.Client;
 public static class QuotaAdmin
 {
     /// <summary>Lists all quotas.</summary>
-    public static Task<IReadOnlyList<ClientQuota>> ListQuotasAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+    public static Task<IReadOnlyList<ClientQuota>> ListQuotasAsync(
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.RetryAsync<IReadOnlyList<ClientQuota>>("Could not list quotas", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
-            var response = await admin.Brokers.RequestAsync<DescribeClientQuotasResponse>(broker, new DescribeClientQuotasRequest(), end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<DescribeClientQuotasResponse>(
+                broker, new DescribeClientQuotasRequest(), end).ConfigureAwait(false);
             KafkaErrors.ThrowIf(response.ErrorCode, "Could not list quotas", response.ErrorMessage);
             return
             [
@@ -23,7 +25,8 @@ public static class QuotaAdmin
 
     /// <summary>Sets or removes quotas, leaving the others unchanged.</summary>
     /// <param name="client">The quota entity's components.</param>
-    /// <param name="set">New limits by name: <c>producer_byte_rate</c>, <c>consumer_byte_rate</c>, <c>request_percentage</c>, <c>connection_creation_rate</c>; null: none.</param>
+    /// <param name="set">New limits by name: <c>producer_byte_rate</c>, <c>consumer_byte_rate</c>, <c>request_percentage</c>,
+    /// <c>connection_creation_rate</c>; null: none.</param>
     /// <param name="remove">Names of the quotas to remove, or null.</param>
     /// <param name="isValidateOnly">Validates the request without applying it.</param>
     /// <exception cref="BrokerException">InvalidRequest: nothing was changed.</exception>
@@ -43,10 +46,12 @@ public static class QuotaAdmin
             [
                 new()
                 {
-                    Entity = [.. client.Select(part => new AlterClientQuotasRequest.EntityData { EntityType = part.Type, EntityName = part.Name })],
+                    Entity = [.. client.Select(
+                        part => new AlterClientQuotasRequest.EntityData { EntityType = part.Type, EntityName = part.Name })],
                     Ops =
                     [
-                        .. (set ?? new Dictionary<string, double>()).Select(limit => new AlterClientQuotasRequest.OpData { Key = limit.Key, Value = limit.Value }),
+                        .. (set ?? new Dictionary<string, double>())
+                            .Select(limit => new AlterClientQuotasRequest.OpData { Key = limit.Key, Value = limit.Value }),
                         .. (remove ?? []).Select(key => new AlterClientQuotasRequest.OpData { Key = key, Remove = true }),
                     ],
                 },

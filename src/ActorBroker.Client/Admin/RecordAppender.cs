@@ -3,7 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>A minimal idempotent producer for the admin client, which has no actor system and so cannot use <see cref="Producer{TKey, TValue}"/>.</summary>
+/// <summary>A minimal idempotent producer for the admin client, which has no actor system and so cannot use
+/// <see cref="Producer{TKey, TValue}"/>.</summary>
 /// <remarks>Not thread-safe, and unusable after an exception.</remarks>
 internal sealed class RecordAppender(BrokerAdmin admin, ProducerIdentity producer)
 {
@@ -16,8 +17,13 @@ internal sealed class RecordAppender(BrokerAdmin admin, ProducerIdentity produce
     /// <summary>Buffers a record until <see cref="FlushAsync"/>.</summary>
     public void Add(TopicPartition partition, long timestampMs, byte[]? key, byte[]? value, IReadOnlyList<RecordHeader> headers)
     {
-        if (!_lanes.TryGetValue(partition, out var lane)) _lanes[partition] = lane = new Lane(new PartitionBatches(admin, partition), producer);
-        var bytes = RecordOverheadBytes + (key?.Length ?? 0) + (value?.Length ?? 0) + headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0));
+        if (!_lanes.TryGetValue(partition, out var lane))
+        {
+            _lanes[partition] = lane = new Lane(new PartitionBatches(admin, partition), producer);
+        }
+
+        var bytes = RecordOverheadBytes + (key?.Length ?? 0) + (value?.Length ?? 0)
+            + headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0));
         if (lane.Open.SizeInBytes + bytes > BatchBytes) lane.Seal();
         lane.Open.Add(timestampMs, key, value, headers);
     }

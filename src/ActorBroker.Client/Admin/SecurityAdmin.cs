@@ -15,48 +15,81 @@ public static class SecurityAdmin
     private const sbyte Forbidden = 2, Allowed = 3;
 
     /// <summary>Lists the SCRAM users and their mechanisms.</summary>
-    public static Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> ListUsersAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+    public static Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> ListUsersAsync(
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.RetryAsync<IReadOnlyDictionary<string, IReadOnlyList<string>>>("Could not list users", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
-            var response = await admin.Brokers.RequestAsync<DescribeUserScramCredentialsResponse>(broker, new DescribeUserScramCredentialsRequest { Users = null }, end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<DescribeUserScramCredentialsResponse>(
+                broker, new DescribeUserScramCredentialsRequest { Users = null }, end).ConfigureAwait(false);
             KafkaErrors.ThrowIf(response.ErrorCode, "Could not list users", response.ErrorMessage);
             return response.Results.ToDictionary(
-                user => user.User, IReadOnlyList<string> (user) => [.. user.CredentialInfos.Select(each => Scram.NameOf((ScramMechanism)each.Mechanism))]);
+                user => user.User,
+                IReadOnlyList<string> (user) => [.. user.CredentialInfos.Select(each => Scram.NameOf((ScramMechanism)each.Mechanism))]);
         }, timeout, ct);
 
-    /// <summary>Sets a user's password for all SCRAM mechanisms, creating the user if necessary. The password itself never leaves this process.</summary>
+    /// <summary>Sets a user's password for all SCRAM mechanisms, creating the user if necessary. The password itself never leaves this
+    /// process.</summary>
     /// <exception cref="BrokerException">Nothing was changed; on Apache Kafka, one mechanism may have been.</exception>
-    public static Task SetPasswordAsync(this BrokerAdmin admin, string user, string password, TimeSpan? timeout = null, CancellationToken ct = default) => ChangeAsync(
-        admin, user, new AlterUserScramCredentialsRequest { Upsertions = [.. Enum.GetValues<ScramMechanism>().Select(mechanism => Upsertion(user, password, mechanism))] }, timeout, ct);
+    public static Task SetPasswordAsync(
+        this BrokerAdmin admin, string user, string password, TimeSpan? timeout = null, CancellationToken ct = default) => ChangeAsync(
+        admin, user,
+        new AlterUserScramCredentialsRequest
+        {
+            Upsertions = [.. Enum.GetValues<ScramMechanism>().Select(mechanism => Upsertion(user, password, mechanism))],
+        }, timeout, ct);
 
     /// <summary>Deletes a user. ActorBroker also closes its connections.</summary>
     /// <exception cref="BrokerException">There is no such user.</exception>
     public static async Task RemoveUserAsync(this BrokerAdmin admin, string user, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var known = (await admin.ListUsersAsync(timeout, ct).ConfigureAwait(false)).GetValueOrDefault(user) ?? [Scram.NameOf(ScramMechanism.Sha256)];
-        var request = new AlterUserScramCredentialsRequest { Deletions = [.. known.Select(name => new AlterUserScramCredentialsRequest.ScramCredentialDeletion { Name = user, Mechanism = (sbyte)Scram.Find(name)! })] };
+        var known = (await admin.ListUsersAsync(timeout, ct).ConfigureAwait(false)).GetValueOrDefault(user)
+            ?? [Scram.NameOf(ScramMechanism.Sha256)];
+        var request =
+            new AlterUserScramCredentialsRequest
+            {
+                Deletions =
+                    [.. known.Select(
+                        name => new AlterUserScramCredentialsRequest.ScramCredentialDeletion
+                        {
+                            Name = user,
+                            Mechanism = (sbyte)Scram.Find(name)!,
+                        })],
+            };
         await ChangeAsync(admin, user, request, timeout, ct).ConfigureAwait(false);
     }
 
     /// <summary>Lists all ACLs.</summary>
-    public static Task<IReadOnlyList<AccessRule>> ListAclsAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+    public static Task<IReadOnlyList<AccessRule>> ListAclsAsync(
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.RetryAsync<IReadOnlyList<AccessRule>>("Could not list ACLs", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
-            var request = new DescribeAclsRequest { ResourceTypeFilter = Any, ResourceNameFilter = null, PatternTypeFilter = Any, PrincipalFilter = null, HostFilter = null, Operation = Any, PermissionType = Any };
+            var request = new DescribeAclsRequest
+            {
+                ResourceTypeFilter = Any,
+                ResourceNameFilter = null,
+                PatternTypeFilter = Any,
+                PrincipalFilter = null,
+                HostFilter = null,
+                Operation = Any,
+                PermissionType = Any,
+            };
             var response = await admin.Brokers.RequestAsync<DescribeAclsResponse>(broker, request, end).ConfigureAwait(false);
             KafkaErrors.ThrowIf(response.ErrorCode, "Could not list ACLs", response.ErrorMessage);
             return
             [
                 .. response.Resources.SelectMany(resource => resource.Acls, (resource, rule) => new AccessRule(
-                    (ResourceKind)resource.ResourceType, resource.ResourceName, resource.PatternType == Prefixed, rule.Principal, rule.Host, (AccessOperation)rule.Operation, rule.PermissionType == Allowed)),
+                    (ResourceKind)resource.ResourceType, resource.ResourceName, resource.PatternType == Prefixed, rule.Principal, rule.Host,
+                    (AccessOperation)rule.Operation, rule.PermissionType == Allowed)),
             ];
         }, timeout, ct);
 
     /// <summary>Creates ACLs. Existing ones are unchanged.</summary>
     /// <exception cref="BrokerException">One of them is refused; others may have been added.</exception>
-    public static Task CreateAclsAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) => admin.ChangeAsync<CreateAclsResponse>(
+    public static Task CreateAclsAsync(
+        this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) =>
+            admin.ChangeAsync<CreateAclsResponse>(
         "ACLs were not added",
         new CreateAclsRequest
         {
@@ -74,13 +107,16 @@ public static class SecurityAdmin
                 }),
             ],
         },
-        response => response.Results.Find(result => result.ErrorCode != 0) is { } refused ? (refused.ErrorCode, refused.ErrorMessage) : ((short)0, null),
+        response => response.Results.Find(result => result.ErrorCode != 0) is { } refused
+            ? (refused.ErrorCode, refused.ErrorMessage)
+            : ((short)0, null),
         timeout,
         ct);
 
     /// <summary>Deletes ACLs.</summary>
     /// <returns>The number deleted.</returns>
-    public static async Task<int> DeleteAclsAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static async Task<int> DeleteAclsAsync(
+        this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var count = 0;
         await admin.ChangeAsync<DeleteAclsResponse>(
@@ -104,7 +140,9 @@ public static class SecurityAdmin
             response =>
             {
                 count = response.FilterResults.Sum(result => result.MatchingAcls.Count);
-                return response.FilterResults.Find(result => result.ErrorCode != 0) is { } refused ? (refused.ErrorCode, refused.ErrorMessage) : ((short)0, null);
+                return response.FilterResults.Find(result => result.ErrorCode != 0) is { } refused
+                    ? (refused.ErrorCode, refused.ErrorMessage)
+                    : ((short)0, null);
             },
             timeout,
             ct).ConfigureAwait(false);
@@ -153,7 +191,8 @@ public static class SecurityAdmin
             reply.Results[0].ErrorCode == (short)ErrorCode.DuplicateResource && request.Upsertions.Count + request.Deletions.Count > 1;
     }
 
-    private static AlterUserScramCredentialsRequest.ScramCredentialUpsertion Upsertion(string user, string password, ScramMechanism mechanism)
+    private static AlterUserScramCredentialsRequest.ScramCredentialUpsertion Upsertion(
+        string user, string password, ScramMechanism mechanism)
     {
 #pragma warning disable RS0030 // a salt must not be predictable
         var salt = RandomNumberGenerator.GetBytes(Scram.SaltBytes);

@@ -77,7 +77,8 @@ public static class TopicAdmin
         async Task CreateAsync()
         {
             await admin.ChangeAsync<CreateTopicsResponse>(
-                $"Topic '{topic.Name}' was not created", request, response => (response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage),
+                $"Topic '{topic.Name}' was not created", request,
+                response => (response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage),
                 timeout, ct).ConfigureAwait(false);
             if (!isValidateOnly)
             {
@@ -105,7 +106,8 @@ public static class TopicAdmin
     /// <param name="partitionsTotal">The new partition count, which must exceed the current one.</param>
     /// <param name="isValidateOnly">Validates the request without applying it.</param>
     public static Task AddPartitionsAsync(
-        this BrokerAdmin admin, string topic, int partitionsTotal, bool isValidateOnly = false, TimeSpan? timeout = null, CancellationToken ct = default)
+        this BrokerAdmin admin, string topic, int partitionsTotal, bool isValidateOnly = false, TimeSpan? timeout = null,
+        CancellationToken ct = default)
     {
         var request = new CreatePartitionsRequest
         {
@@ -114,7 +116,8 @@ public static class TopicAdmin
             Topics = [new() { Name = topic, Count = partitionsTotal, Assignments = null }],
         };
         return admin.ChangeAsync<CreatePartitionsResponse>(
-            $"Could not add partitions to topic '{topic}'", request, response => (response.Results[0].ErrorCode, response.Results[0].ErrorMessage), timeout, ct);
+            $"Could not add partitions to topic '{topic}'", request,
+            response => (response.Results[0].ErrorCode, response.Results[0].ErrorMessage), timeout, ct);
     }
 
     /// <summary>Describes topics, in the order given.</summary>
@@ -135,7 +138,8 @@ public static class TopicAdmin
         admin.Brokers.RetryAsync<IReadOnlyList<TopicDescription>>("Could not list topics", async end =>
     {
         var response = await admin.Brokers.MetadataAsync(null, end).ConfigureAwait(false);
-        return [.. response.Topics.Where(topic => withInternal || !topic.IsInternal).OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(Description)];
+        return [.. response.Topics.Where(topic => withInternal || !topic.IsInternal).OrderBy(topic => topic.Name, StringComparer.Ordinal)
+            .Select(Description)];
     }, timeout, ct);
 
     /// <summary>Lists all topics as one node sees them, internal ones too.</summary>

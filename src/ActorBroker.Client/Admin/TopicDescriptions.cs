@@ -7,7 +7,8 @@ internal static class TopicDescriptions
 {
     /// <summary>Describes a topic that was just created or extended. Apache Kafka acknowledges that before its metadata has it.</summary>
     /// <returns>Null if the metadata does not have that many partitions within the request timeout.</returns>
-    public static async Task<TopicDescription?> AwaitPartitionsAsync(this BrokerAdmin admin, string name, int partitionsMin, CancellationToken ct)
+    public static async Task<TopicDescription?> AwaitPartitionsAsync(
+        this BrokerAdmin admin, string name, int partitionsMin, CancellationToken ct)
     {
         var backoff = new Backoff(admin.Options.Clock, admin.Options.RequestTimeout);
         do
@@ -22,7 +23,8 @@ internal static class TopicDescriptions
     public static IEnumerable<int> Numbers(this TopicDescription topic) => topic.Partitions.Select(partition => partition.Number);
 
     /// <summary>The numbers of the partitions that have a leader.</summary>
-    public static IEnumerable<int> PartitionsWithLeader(this TopicDescription topic) => topic.Partitions.Where(partition => partition.Leader != NodeId.None).Select(partition => partition.Number);
+    public static IEnumerable<int> PartitionsWithLeader(this TopicDescription topic) =>
+        topic.Partitions.Where(partition => partition.Leader != NodeId.None).Select(partition => partition.Number);
 
     public static int ReplicationFactor(this TopicDescription topic) => topic.Partitions is [var first, ..] ? first.Replicas.Length : 0;
 }

@@ -22,12 +22,14 @@ public sealed record TopicDescription(string Name, Guid Id, bool IsInternal, Imm
 /// <param name="Leader"><see cref="NodeId.None"/> if the partition is offline.</param>
 /// <param name="Replicas">The assigned replicas, with the preferred leader first.</param>
 /// <param name="InSync">The in-sync replicas (ISR).</param>
-public sealed record PartitionDescription(int Number, NodeId Leader, LeaderEpoch Epoch, ImmutableArray<NodeId> Replicas, ImmutableArray<NodeId> InSync)
+public sealed record PartitionDescription(
+    int Number, NodeId Leader, LeaderEpoch Epoch, ImmutableArray<NodeId> Replicas, ImmutableArray<NodeId> InSync)
 {
     /// <summary>Replicas whose node cannot be reached.</summary>
     public ImmutableArray<NodeId> Offline { get; init; } = [];
 
-    public override string ToString() => $"partition {Number}, led by {Leader}, replicas [{string.Join(", ", Replicas)}], in sync [{string.Join(", ", InSync)}]";
+    public override string ToString() =>
+        $"partition {Number}, led by {Leader}, replicas [{string.Join(", ", Replicas)}], in sync [{string.Join(", ", InSync)}]";
 }
 
 /// <summary>A setting of a topic or node.</summary>

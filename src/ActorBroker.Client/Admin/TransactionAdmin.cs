@@ -24,8 +24,10 @@ public static class TransactionAdmin
             KafkaErrors.ThrowIf(response.ErrorCode, $"Could not list the transactions of node {node.NodeId}");
             return response.TransactionStates;
         })).ConfigureAwait(false);
-        return [.. found.SelectMany(transactions => transactions).OrderBy(transaction => transaction.TransactionalId, StringComparer.Ordinal)
-            .Select(transaction => new TransactionSummary(transaction.TransactionalId, transaction.ProducerId, transaction.TransactionState))];
+        return [.. found.SelectMany(transactions => transactions)
+            .OrderBy(transaction => transaction.TransactionalId, StringComparer.Ordinal)
+            .Select(
+                transaction => new TransactionSummary(transaction.TransactionalId, transaction.ProducerId, transaction.TransactionState))];
     }, timeout, ct);
 
     /// <summary>Describes a transactional ID; null if it is unknown.</summary>
@@ -36,7 +38,8 @@ public static class TransactionAdmin
         return admin.Brokers.RetryAsync(failure, async end =>
         {
             var broker = await admin.Brokers.ToTransactionCoordinatorAsync(transactionalId, end).ConfigureAwait(false);
-            var response = await admin.Brokers.RequestAsync<DescribeTransactionsResponse>(broker, new DescribeTransactionsRequest { TransactionalIds = [transactionalId] }, end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<DescribeTransactionsResponse>(
+                broker, new DescribeTransactionsRequest { TransactionalIds = [transactionalId] }, end).ConfigureAwait(false);
             var state = response.TransactionStates[0];
             if (state.ErrorCode == (short)ErrorCode.TransactionalIdNotFound) return null;
             KafkaErrors.ThrowIf(state.ErrorCode, failure);
@@ -52,7 +55,8 @@ public static class TransactionAdmin
     }
 
     /// <summary>Aborts any open transaction of a transactional ID, and fences its producer.</summary>
-    public static Task AbortTransactionAsync(this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static Task AbortTransactionAsync(
+        this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Could not abort the transaction of '{transactionalId}'";
         return admin.Brokers.RetryAsync(failure, async end =>
@@ -69,21 +73,27 @@ public static class TransactionAdmin
     public static async Task<IReadOnlyList<ActiveProducer>> ActiveProducersAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var found = await admin.AskLeadersAsync<IReadOnlyList<ActiveProducer>>("Could not describe producers", partitions, async (broker, asked, end) =>
+        var found = await admin.AskLeadersAsync<IReadOnlyList<ActiveProducer>>(
+            "Could not describe producers", partitions, async (broker, asked, end) =>
         {
             var request = new DescribeProducersRequest
             {
-                Topics = asked.ByTopic(partition => partition, partition => partition.Partition, (topic, numbers) => new DescribeProducersRequest.TopicRequest { Name = topic, PartitionIndexes = numbers }),
+                Topics = asked.ByTopic(
+                    partition => partition, partition => partition.Partition,
+                    (topic, numbers) => new DescribeProducersRequest.TopicRequest { Name = topic, PartitionIndexes = numbers }),
             };
             var response = await admin.Brokers.RequestAsync<DescribeProducersResponse>(broker, request, end).ConfigureAwait(false);
-            return response.Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.PartitionIndex), partition))
+            return response.Topics.SelectMany(
+                topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.PartitionIndex), partition))
                 .Select(each => (each.Item1, each.partition.ErrorCode, ProducersOf(each.Item1, each.partition)));
         }, timeout, ct).ConfigureAwait(false);
-        return [.. found.Values.SelectMany(producers => producers).OrderBy(producer => producer.Partition.Topic, StringComparer.Ordinal).ThenBy(producer => producer.Partition.Partition).ThenBy(producer => producer.ProducerId)];
+        return [.. found.Values.SelectMany(producers => producers).OrderBy(producer => producer.Partition.Topic, StringComparer.Ordinal)
+            .ThenBy(producer => producer.Partition.Partition).ThenBy(producer => producer.ProducerId)];
     }
 
     /// <summary>Aborts a hanging transaction in one partition, bypassing the coordinator.</summary>
-    public static Task AbortInPartitionAsync(this BrokerAdmin admin, ActiveProducer producer, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static Task AbortInPartitionAsync(
+        this BrokerAdmin admin, ActiveProducer producer, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(producer);
         var request = new WriteTxnMarkersRequest
@@ -99,16 +109,20 @@ public static class TransactionAdmin
                 },
             ],
         };
-        return admin.AskLeadersAsync<bool>($"Could not abort the transaction of producer {producer.ProducerId}", [producer.Partition], async (broker, _, end) =>
+        return admin.AskLeadersAsync<bool>(
+            $"Could not abort the transaction of producer {producer.ProducerId}", [producer.Partition], async (broker, _, end) =>
         {
             var response = await admin.Brokers.RequestAsync<WriteTxnMarkersResponse>(broker, request, end).ConfigureAwait(false);
             return [(producer.Partition, response.Markers[0].Topics[0].Partitions[0].ErrorCode, true)];
         }, timeout, ct);
     }
 
-    private static IReadOnlyList<ActiveProducer> ProducersOf(TopicPartition partition, DescribeProducersResponse.PartitionResponse response) =>
+    private static IReadOnlyList<ActiveProducer> ProducersOf(
+        TopicPartition partition, DescribeProducersResponse.PartitionResponse response) =>
         [.. response.ActiveProducers.Select(producer => new ActiveProducer(
-            partition, producer.ProducerId, producer.ProducerEpoch, TimeOf(producer.LastTimestamp), new Offset(producer.CurrentTxnStartOffset)))];
+            partition, producer.ProducerId, producer.ProducerEpoch, TimeOf(producer.LastTimestamp),
+            new Offset(producer.CurrentTxnStartOffset)))];
 
-    private static DateTimeOffset? TimeOf(long milliseconds) => milliseconds < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);
+    private static DateTimeOffset? TimeOf(long milliseconds) =>
+        milliseconds < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);
 }

@@ -43,9 +43,12 @@ internal sealed class AttemptLog
 
     public override string ToString()
     {
-        var tried = string.Join(", ", _byAddress.Take(AddressesShownMax).Select(pair => string.Create(CultureInfo.InvariantCulture, $"{pair.Key} ({pair.Value.Count}×)")));
+        var tried = string.Join(
+            ", ", _byAddress.Take(AddressesShownMax)
+                .Select(pair => string.Create(CultureInfo.InvariantCulture, $"{pair.Key} ({pair.Value.Count}×)")));
         var more = _byAddress.Count > AddressesShownMax ? ", …" : "";
-        return $"{Words.Count(Count, "attempt")}{(Count == 0 ? "" : ": ")}{tried}{more}.{(LastReason.Length == 0 ? "" : " Last: ")}{LastReason}";
+        return $"{Words.Count(Count, "attempt")}{(Count == 0 ? "" : ": ")}{tried}{more}.{(LastReason.Length == 0 ? "" : " Last: ")}"
+            + $"{LastReason}";
     }
 
     private sealed record Tried(int Count, string Reason, bool IsPermanent);

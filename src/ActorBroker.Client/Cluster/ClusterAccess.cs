@@ -5,7 +5,8 @@ using Akka.Actor;
 namespace ActorBroker.Client.Cluster;
 
 /// <summary>Cluster metadata and request routing, shared by all producers and consumers of a client.</summary>
-/// <remarks>Thread-safe. Backed by a <see cref="ClusterActor"/>; once that stops, every call fails with <see cref="ClientClosedException"/>.</remarks>
+/// <remarks>Thread-safe. Backed by a <see cref="ClusterActor"/>; once that stops, every call fails with
+/// <see cref="ClientClosedException"/>.</remarks>
 internal sealed class ClusterAccess
 {
     /// <summary>A fixed name, since an actor system has one client.</summary>
@@ -76,7 +77,8 @@ internal sealed class ClusterAccess
         return Await(id, new RefreshView(id, topics, createMissing, olderThan, done), done, ct);
     }
 
-    /// <summary>Sends a request to any node, moving to the next after a connection failure or a retriable error, until the timeout.</summary>
+    /// <summary>Sends a request to any node, moving to the next after a connection failure or a retriable error, until the
+    /// timeout.</summary>
     /// <exception cref="BrokerException">The broker's error, or the reason why no broker responded.</exception>
     public Task<TReply> AskAnyAsync<TReply>(ISessionRequest request, TimeSpan timeout, CancellationToken ct)
         where TReply : ISessionReply
@@ -85,7 +87,8 @@ internal sealed class ClusterAccess
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
         var id = NextId();
         var done = new TaskCompletionSource<TReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var plan = new RequestPlan(request, typeof(TReply), timeout, reply => done.TrySetResult((TReply)reply), error => done.TrySetException(error));
+        var plan = new RequestPlan(
+            request, typeof(TReply), timeout, reply => done.TrySetResult((TReply)reply), error => done.TrySetException(error));
         return Await(id, new BeginRequest(id, plan), done, ct);
     }
 
@@ -121,6 +124,8 @@ internal sealed class ClusterAccess
             },
             null);
         await Task.WhenAny(done.Task, _closed.Task).ConfigureAwait(false);
-        return done.Task.IsCompleted ? await done.Task.ConfigureAwait(false) : throw new ClientClosedException("The client has ended with its actor system.");
+        return done.Task.IsCompleted
+            ? await done.Task.ConfigureAwait(false)
+            : throw new ClientClosedException("The client has ended with its actor system.");
     }
 }

@@ -6,7 +6,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>Owns the client's cluster metadata, and is the parent of its requests. One metadata refresh runs at a time; callers that arrive meanwhile share it or wait for the next.</summary>
+/// <summary>Owns the client's cluster metadata, and is the parent of its requests. One metadata refresh runs at a time; callers that arrive
+/// meanwhile share it or wait for the next.</summary>
 internal sealed class ClusterActor : ReceiveActor, IWithTimers
 {
     private const long BackgroundId = 0;    // the ID of the actor's own refreshes
@@ -50,7 +51,9 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     /// <summary>Keeps the child requests, which hold their own state, and fails the pending refreshes.</summary>
     protected override void PreRestart(Exception reason, object message) =>
-        Complete(_ => true, waiter => waiter.Fail(new BrokerException(SessionError.None, true, $"The client lost its cluster metadata: {reason.Message}", reason)));
+        Complete(
+            _ => true, waiter => waiter.Fail(
+                new BrokerException(SessionError.None, true, $"The client lost its cluster metadata: {reason.Message}", reason)));
 
     protected override void PostRestart(Exception reason) => PreStart();
 
@@ -59,7 +62,9 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     private void OnRefresh(RefreshView command)
     {
-        var waiter = new Waiter(command.Id, command.Topics?.ToImmutableHashSet(StringComparer.Ordinal), command.CreateMissing && command.Topics is not null, command.OlderThan, command.Done);
+        var waiter = new Waiter(
+            command.Id, command.Topics?.ToImmutableHashSet(StringComparer.Ordinal), command.CreateMissing && command.Topics is not null,
+            command.OlderThan, command.Done);
         if (IsSatisfied(waiter))
         {
             waiter.Succeed(_cluster.View);
@@ -177,7 +182,8 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
     private void OnWaiterTick(WaiterTick tick) => Complete(
         waiter => waiter.Id == tick.Id,
         waiter => waiter.Fail(new BrokerUnavailableException(_trouble
-            ?? $"No node described the cluster within {_cluster.Settings.RequestTimeout}; known are {string.Join(", ", _cluster.Contacts.InOrder(_cluster.View.Nodes.Values))}.")));
+            ?? $"No node described the cluster within {_cluster.Settings.RequestTimeout}; known are "
+                + $"{string.Join(", ", _cluster.Contacts.InOrder(_cluster.View.Nodes.Values))}.")));
 
     private void OnAbandon(Abandon abandon)
     {
@@ -251,7 +257,8 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     /// <summary>A caller that waits for a newer view.</summary>
     /// <param name="Topics">Null: all.</param>
-    private sealed record Waiter(long Id, ImmutableHashSet<string>? Topics, bool CreateMissing, long OlderThan, TaskCompletionSource<ClusterView> Done)
+    private sealed record Waiter(
+        long Id, ImmutableHashSet<string>? Topics, bool CreateMissing, long OlderThan, TaskCompletionSource<ClusterView> Done)
     {
         /// <summary>Whether the running refresh includes its topics.</summary>
         public bool IsInFetch { get; set; }

@@ -6,10 +6,12 @@ namespace ActorBroker.Client.Cluster;
 /// <summary>A local message within the client.</summary>
 internal interface IClusterMessage : INoSerializationVerificationNeeded;
 
-/// <summary>Command: complete <paramref name="Done"/> with a view that has these topics and is newer than <paramref name="OlderThan"/>.</summary>
+/// <summary>Command: complete <paramref name="Done"/> with a view that has these topics and is newer than
+/// <paramref name="OlderThan"/>.</summary>
 /// <param name="Topics">Null: all.</param>
 internal sealed record RefreshView(
-    long Id, IReadOnlyCollection<string>? Topics, bool CreateMissing, long OlderThan, TaskCompletionSource<ClusterView> Done) : IClusterMessage;
+    long Id, IReadOnlyCollection<string>? Topics, bool CreateMissing, long OlderThan, TaskCompletionSource<ClusterView> Done)
+        : IClusterMessage;
 
 /// <summary>Command: run a request, including its retries.</summary>
 internal sealed record BeginRequest(long Id, RequestPlan Plan) : IClusterMessage;

@@ -40,7 +40,8 @@ internal sealed record ClusterView(
     public ClusterView OnlyKnownTopics() => this with
     {
         Number = Number + 1,
-        Topics = Topics.RemoveRange(Topics.Values.Where(topic => topic.Error == SessionError.UnknownTopicOrPartition).Select(topic => topic.Name)),
+        Topics = Topics.RemoveRange(
+            Topics.Values.Where(topic => topic.Error == SessionError.UnknownTopicOrPartition).Select(topic => topic.Name)),
     };
 
     /// <param name="areAllTopics">Whether the response lists all topics, so that the others are dropped.</param>
@@ -58,7 +59,8 @@ internal sealed record ClusterView(
         };
     }
 
-    /// <summary>Keeps the leader with the higher epoch, because this response may come from a node with older metadata than the last.</summary>
+    /// <summary>Keeps the leader with the higher epoch, because this response may come from a node with older metadata than the
+    /// last.</summary>
     private static ClusterTopic Newer(ClusterTopic known, ClusterTopic topic)
     {
         if (known.Id != topic.Id || known.Error != SessionError.None || topic.Error != SessionError.None)

@@ -1,6 +1,7 @@
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>Limits the rate of metadata refreshes. Consecutive refreshes back off exponentially; after an idle period the first is immediate.</summary>
+/// <summary>Limits the rate of metadata refreshes. Consecutive refreshes back off exponentially; after an idle period the first is
+/// immediate.</summary>
 /// <remarks>Times are those of the scheduler's monotonic clock.</remarks>
 internal sealed class RefreshThrottle(BackoffSettings pauses)
 {

@@ -8,8 +8,9 @@ namespace ActorBroker.Client.Cluster;
 /// <summary>
 /// Runs one request of a producer or consumer: tries one address after another, with backoff, until a final response or the deadline.
 /// </summary>
-/// <remarks>Each attempt sends an Identify, so an unreachable address fails at once. A request that the node may hold is sent only after the node has identified itself, and is not resent while that node is alive.
-/// A response counts whichever attempt it belongs to. A group's coordinator is found by trying each node, and is then cached.</remarks>
+/// <remarks>Each attempt sends an Identify, so an unreachable address fails at once. A request that the node may hold is sent only after
+/// the node has identified itself, and is not resent while that node is alive. A response counts whichever attempt it belongs to. A group's
+/// coordinator is found by trying each node, and is then cached.</remarks>
 internal sealed class RequestActor : ReceiveActor, IWithTimers
 {
     private readonly ClusterAccess _cluster;
@@ -44,7 +45,9 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         Receive<AttemptTimeout>(tick =>
         {
             var hint = cluster.FirstContact.WasMade ? "" : $": {KafkaConnection.NoResponseHint(cluster.Settings.Security)}";
-            EndAttempt(tick.Attempt, SessionError.None, $"no response within {cluster.Settings.ConnectTimeout.TotalSeconds} s{hint}", mustPause: false);
+            EndAttempt(
+                tick.Attempt, SessionError.None, $"no response within {cluster.Settings.ConnectTimeout.TotalSeconds} s{hint}",
+                mustPause: false);
         });
         Receive<AttemptTick>(_ => BeginAttempt());
         Receive<DeadlineTick>(_ => OnDeadline());
@@ -144,7 +147,8 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
         if (node.Reason == KafkaConnection.Starting)
         {
-            (_lastResponseAt, _hadNoResponseInRound) = (_previousResponseAt, true);    // the ApiVersions response of a starting node does not count as contact
+            // The ApiVersions response of a starting node does not count as contact.
+            (_lastResponseAt, _hadNoResponseInRound) = (_previousResponseAt, true);
         }
 
         EndAttempt(_attempt, SessionError.None, node.Reason, mustPause: false, node.IsPermanent);
@@ -178,7 +182,9 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         RememberCoordinator(refused.Error);
         if (RequestRules.IsRetriable(refused.Error))
         {
-            EndAttempt(_attempt, refused.Error, $"it refused: {refused.Error}, {refused.Message}", mustPause: refused.Error != SessionError.NotCoordinator);
+            EndAttempt(
+                _attempt, refused.Error, $"it refused: {refused.Error}, {refused.Message}",
+                mustPause: refused.Error != SessionError.NotCoordinator);
             return;
         }
 
@@ -203,14 +209,19 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
         else
         {
-            Fail(new BrokerException(SessionError.None, false, $"{What} was answered by {_address} with {reply.GetType().Name}, not {_plan.ReplyType.Name}: it speaks another version of the protocol."));
+            Fail(
+                new BrokerException(
+                    SessionError.None, false,
+                    $"{What} was answered by {_address} with {reply.GetType().Name}, not {_plan.ReplyType.Name}: it speaks another version "
+                        + "of the protocol."));
         }
     }
 
     /// <summary>Follows a redirect to the group's coordinator at once, but only once between backoffs, to avoid loops.</summary>
     private bool FollowCoordinator()
     {
-        if (_hasFollowed || _group is null || !_isAttemptOpen || _cluster.Contacts.CoordinatorOf(_group) is not { } coordinator || coordinator == _address)
+        if (_hasFollowed || _group is null || !_isAttemptOpen || _cluster.Contacts.CoordinatorOf(_group) is not { } coordinator
+            || coordinator == _address)
         {
             return false;
         }
@@ -314,7 +325,8 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
 
         Fail(new BrokerTimeoutException(
-            $"{What} had no outcome within {_plan.Timeout}; {_log}", _log.LastError == SessionError.None ? SessionError.TimedOut : _log.LastError));
+            $"{What} had no outcome within {_plan.Timeout}; {_log}",
+            _log.LastError == SessionError.None ? SessionError.TimedOut : _log.LastError));
     }
 
     private void FailUnavailable()

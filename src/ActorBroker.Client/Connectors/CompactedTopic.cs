@@ -12,7 +12,8 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
     public string Name => name;
 
     /// <summary>Creates the topic if it does not exist.</summary>
-    public Task<TopicDescription> EnsureAsync(CancellationToken ct) => client.Admin.EnsureTopicAsync(new NewTopic(name, partitions, Configs: Settings), ct);
+    public Task<TopicDescription> EnsureAsync(CancellationToken ct) =>
+        client.Admin.EnsureTopicAsync(new NewTopic(name, partitions, Configs: Settings), ct);
 
     /// <summary>Reads the last committed record of each key that is not deleted. Empty if the topic does not exist.</summary>
     /// <param name="waitsForTransactions">
@@ -26,9 +27,13 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
             return last;
         }
 
-        var latest = waitsForTransactions ? OffsetSpec.ConfirmedLatest : OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
-        var ends = await client.Admin.OffsetsAsync([.. topic.Partitions.Select(each => new TopicPartition(name, each.Number))], latest, ct: ct).ConfigureAwait(false);
-        var consumer = client.CreateConsumer<string, string>(new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Earliest });
+        var latest = waitsForTransactions
+            ? OffsetSpec.ConfirmedLatest
+            : OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
+        var ends = await client.Admin.OffsetsAsync(
+            [.. topic.Partitions.Select(each => new TopicPartition(name, each.Number))], latest, ct: ct).ConfigureAwait(false);
+        var consumer = client.CreateConsumer<string, string>(
+            new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Earliest });
         await using (((IAsyncDisposable)consumer).ConfigureAwait(false))
         {
             consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value.Offset }));

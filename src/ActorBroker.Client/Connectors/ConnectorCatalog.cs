@@ -39,11 +39,13 @@ public sealed class ConnectorCatalog
     public static string DescriptionsOf(string group) => InternalNames.ConnectorDescriptionsOf(group);
 
     /// <summary>A connector's offsets topic. Each has its own, so one connector's open transaction cannot block another.</summary>
-    public CompactedTopic PositionsOf(ConnectorDescription connector) => new(_client, $"{GroupId}.positions.{connector.Name}.{connector.Lineage}");
+    public CompactedTopic PositionsOf(ConnectorDescription connector) =>
+        new(_client, $"{GroupId}.positions.{connector.Name}.{connector.Lineage}");
 
     /// <summary>Lists connectors by name, skipping records that are not valid descriptions.</summary>
     /// <param name="isWanted">Chooses partitions of <see cref="Descriptions"/>; null: all.</param>
-    public async Task<IReadOnlyDictionary<string, ConnectorDescription>> ListAsync(Func<int, bool>? isWanted = null, CancellationToken ct = default) =>
+    public async Task<IReadOnlyDictionary<string, ConnectorDescription>> ListAsync(
+        Func<int, bool>? isWanted = null, CancellationToken ct = default) =>
         (await ListWithPartitionsAsync(ct).ConfigureAwait(false)).Where(each => isWanted?.Invoke(each.Partition) != false)
         .ToDictionary(each => each.Connector.Name, each => each.Connector);
 
@@ -62,8 +64,10 @@ public sealed class ConnectorCatalog
             .ToDictionary(each => each.Key, each => Parse<ConnectorStatus>(each.Value.Value)));
 
     /// <inheritdoc cref="CompactedTopic.ReadAsync"/>
-    public async Task<ImmutableDictionary<string, string>> ReadPositionsAsync(ConnectorDescription connector, bool waitsForTransactions = false, CancellationToken ct = default) =>
-        (await PositionsOf(connector).ReadAsync(waitsForTransactions, ct).ConfigureAwait(false)).ToImmutableDictionary(each => each.Key, each => each.Value.Value);
+    public async Task<ImmutableDictionary<string, string>> ReadPositionsAsync(
+        ConnectorDescription connector, bool waitsForTransactions = false, CancellationToken ct = default) =>
+        (await PositionsOf(connector).ReadAsync(waitsForTransactions, ct).ConfigureAwait(false))
+            .ToImmutableDictionary(each => each.Key, each => each.Value.Value);
 
     /// <summary>Creates or updates a connector. Its worker always restarts it.</summary>
     /// <returns>The stored description.</returns>
@@ -72,7 +76,9 @@ public sealed class ConnectorCatalog
     {
         var revision = ClientSetup.Of(_client.System).NewId().ToString("N")[..8];
         connector = connector with { Revision = revision, Lineage = connector.Lineage.Length > 0 ? connector.Lineage : revision };
-        await Descriptions.WriteAsync(Checked(connector.Name), JsonSerializer.Serialize(connector, ConnectorJson.Default.ConnectorDescription), ct).ConfigureAwait(false);
+        await Descriptions.WriteAsync(
+            Checked(connector.Name), JsonSerializer.Serialize(connector, ConnectorJson.Default.ConnectorDescription), ct).ConfigureAwait(
+                false);
         return connector;
     }
 
@@ -97,9 +103,11 @@ public sealed class ConnectorCatalog
         new(Statuses.Name, name, JsonSerializer.Serialize(status, ConnectorJson.Default.ConnectorStatus));
 
     /// <returns>Null if it is a valid connector or group name.</returns>
-    internal static string? ProblemWith(string name) => IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLengthMax} lowercase letters, digits and hyphens";
+    internal static string? ProblemWith(string name) =>
+        IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLengthMax} lowercase letters, digits and hyphens";
 
-    private static bool IsName(string name) => name.Length is > 0 and <= NameLengthMax && name.All(character => character is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
+    private static bool IsName(string name) =>
+        name.Length is > 0 and <= NameLengthMax && name.All(character => character is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
 
     /// <summary>Validates a connector or group name.</summary>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
@@ -119,7 +127,9 @@ public sealed class ConnectorCatalog
     }
 }
 
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, UseStringEnumConverter = true, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web, UseStringEnumConverter = true, RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ConnectorDescription))]
 [JsonSerializable(typeof(ConnectorStatus))]
 internal sealed partial class ConnectorJson : JsonSerializerContext;

@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>A partition's state from its assignment or last seek until its revocation or next seek. A seek creates a new instance, and late data for the old one is dropped.</summary>
+/// <summary>A partition's state from its assignment or last seek until its revocation or next seek. A seek creates a new instance, and late
+/// data for the old one is dropped.</summary>
 /// <remarks>Any thread may use the first part; the second belongs to the engine.</remarks>
 internal sealed class AssignedPartition(TopicPartition partition, Start start, int shareBytes)
 {
@@ -34,7 +35,8 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
         set => _isPaused = value;
     }
 
-    /// <summary>Offset of the first record that does not count as processed; null until it is known, and after <see cref="VoidPosition"/>.</summary>
+    /// <summary>Offset of the first record that does not count as processed; null until it is known, and after
+    /// <see cref="VoidPosition"/>.</summary>
     public Offset? Position => Volatile.Read(ref _position) is var position and >= 0 && !_isPositionVoid ? new Offset(position) : null;
 
     /// <summary>Null until the broker has reported it.</summary>
@@ -91,7 +93,8 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
 
     public void Withdraw() => _isGone = true;
 
-    /// <summary>Discards the position after a seek on a revoked partition, so that the delivered records are not committed as processed.</summary>
+    /// <summary>Discards the position after a seek on a revoked partition, so that the delivered records are not committed as
+    /// processed.</summary>
     public void VoidPosition() => _isPositionVoid = true;
 
     // ---- the engine's part

@@ -4,10 +4,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Delivers all buffered records as one batch, in order per partition. They are redelivered unless <see cref="Finish"/> is called.</summary>
+/// <summary>Delivers all buffered records as one batch, in order per partition. They are redelivered unless <see cref="Finish"/> is
+/// called.</summary>
 /// <param name="ended">Called once.</param>
 internal sealed class BatchEnumerator<TKey, TValue>(
-    IActorRef engine, ConsumerSharedState shared, ConsumerSettings settings, RecordCursor<TKey, TValue> cursor, Action ended, CancellationToken ct) : IAsyncDisposable
+    IActorRef engine, ConsumerSharedState shared, ConsumerSettings settings, RecordCursor<TKey, TValue> cursor, Action ended,
+    CancellationToken ct) : IAsyncDisposable
 {
     /// <summary>Stop adding chunks at this size: a larger batch adds latency without saving work.</summary>
     private const int EnoughBytes = 1 << 20;
@@ -66,7 +68,8 @@ internal sealed class BatchEnumerator<TKey, TValue>(
         }
 
         var bytes = first.Batches.Length;
-        for (var isWhole = Decode(first, records); isWhole && bytes < EnoughBytes && await _chunks.TakeMoreAsync().ConfigureAwait(false) is { } more;)
+        for (var isWhole = Decode(first, records);
+            isWhole && bytes < EnoughBytes && await _chunks.TakeMoreAsync().ConfigureAwait(false) is { } more;)
         {
             bytes += more.Batches.Length;
             isWhole = Decode(more, records);
@@ -109,7 +112,9 @@ internal sealed class BatchEnumerator<TKey, TValue>(
     {
         foreach (var (chunk, _, end) in Enumerable.Reverse(_parts))
         {
-            engine.Tell(new GiveBackCommand(new ReturnedChunk(chunk, _isFinished || end == ChunkState.Damaged ? end : ChunkState.Unfinished)), ActorRefs.NoSender);
+            engine.Tell(
+                new GiveBackCommand(new ReturnedChunk(chunk, _isFinished || end == ChunkState.Damaged ? end : ChunkState.Unfinished)),
+                ActorRefs.NoSender);
         }
 
         _parts.Clear();

@@ -26,7 +26,8 @@ internal sealed class ChunkSource(IActorRef engine, ConsumerSharedState shared, 
     private async Task<Chunk?> Ask(IConsumerCommand command, TaskCompletionSource<Chunk?> reply)
     {
         engine.Tell(command, ActorRefs.NoSender);
-        await using var cancelled = ct.UnsafeRegister(static (state, token) => ((TaskCompletionSource<Chunk?>)state!).TrySetCanceled(token), reply);
+        await using var cancelled = ct.UnsafeRegister(
+            static (state, token) => ((TaskCompletionSource<Chunk?>)state!).TrySetCanceled(token), reply);
         await Task.WhenAny(reply.Task, shared.Ended).ConfigureAwait(false);
         if (reply.Task.IsCompleted)
         {

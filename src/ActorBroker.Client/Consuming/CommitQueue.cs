@@ -16,7 +16,8 @@ internal sealed record GroupIdentity(int Generation, string MemberId)
 
 /// <summary>Sends commits one after the other, so that an older one never overtakes a newer one.</summary>
 /// <remarks>Runs inside the engine actor, and calls back there.</remarks>
-internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settings, ConsumerSharedState shared, IActorRef self, CancellationToken ended)
+internal sealed class CommitQueue(
+    ClusterAccess cluster, ConsumerSettings settings, ConsumerSharedState shared, IActorRef self, CancellationToken ended)
 {
     private const int RetriesMax = 100;
     private readonly Queue<Job> _jobs = new();
@@ -28,7 +29,8 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
     /// <param name="offsets">If empty, <paramref name="done"/> is called once all earlier commits have completed.</param>
     /// <param name="done">Called with the error, or null on success.</param>
     public void Add(
-        ImmutableArray<(TopicPartition Partition, Offset Offset)> offsets, Action<BrokerException?> done, IReadOnlyDictionary<TopicPartition, string>? metadata = null)
+        ImmutableArray<(TopicPartition Partition, Offset Offset)> offsets, Action<BrokerException?> done,
+        IReadOnlyDictionary<TopicPartition, string>? metadata = null)
     {
         _jobs.Enqueue(new Job(offsets, done, metadata));
         SendNext();
@@ -112,7 +114,8 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
             member.Generation,
             member.MemberId,
             member.Generation < 0 ? "" : settings.InstanceId,
-            [.. job.Offsets.Select(one => new GroupOffset(one.Partition, one.Offset, LeaderEpoch.None, job.Metadata?[one.Partition] ?? ""))]);
+            [.. job.Offsets.Select(
+                one => new GroupOffset(one.Partition, one.Offset, LeaderEpoch.None, job.Metadata?[one.Partition] ?? ""))]);
         cluster.AskAnyAsync<GroupOffsetsCommitted>(request, cluster.Settings.RequestTimeout, ended)
             .PipeTo(self, self, reply => new CommitDone(ErrorOf(request, reply)), error => new CommitDone(AsBrokerError(error)));
     }
@@ -135,7 +138,8 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
         ?? new BrokerException(SessionError.None, false, $"The commit failed: {error.Message}", error);
 
     private sealed record Job(
-        ImmutableArray<(TopicPartition Partition, Offset Offset)> Offsets, Action<BrokerException?> Done, IReadOnlyDictionary<TopicPartition, string>? Metadata);
+        ImmutableArray<(TopicPartition Partition, Offset Offset)> Offsets, Action<BrokerException?> Done,
+        IReadOnlyDictionary<TopicPartition, string>? Metadata);
 }
 
 /// <summary>The commit in flight has completed.</summary>

@@ -8,7 +8,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Implements one <see cref="Consumer{TKey, TValue}"/>: owns its partitions, fetch streams, positions, group membership and commits.</summary>
+/// <summary>Implements one <see cref="Consumer{TKey, TValue}"/>: owns its partitions, fetch streams, positions, group membership and
+/// commits.</summary>
 internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(6);
@@ -94,7 +95,8 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     protected override void PostRestart(Exception reason) => Context.Stop(Self);
 
-    protected override void PostStop() => Close(_isClosing ? null : new ClientClosedException("The client has ended with its actor system."));
+    protected override void PostStop() =>
+        Close(_isClosing ? null : new ClientClosedException("The client has ended with its actor system."));
 
     private void Close(BrokerException? why)
     {
@@ -182,7 +184,8 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
                 ReadyQueue.PutBack(returned.Chunk);
                 break;
             default:
-                _partitions.Replace(returned.Chunk.Of, returned.Chunk.Of.Position is { } position ? Start.At(position) : returned.Chunk.Of.Start);
+                _partitions.Replace(
+                    returned.Chunk.Of, returned.Chunk.Of.Position is { } position ? Start.At(position) : returned.Chunk.Of.Start);
                 _partitions.Resolve();
                 break;
         }
@@ -296,7 +299,9 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         {
             foreach (var partition in _partitions.All.Where(IsGone).ToArray())
             {
-                _partitions.Fault(partition, new UnknownTopicOrPartitionException($"{partition.Partition} cannot be read: there is no such topic any more."));
+                _partitions.Fault(
+                    partition,
+                    new UnknownTopicOrPartitionException($"{partition.Partition} cannot be read: there is no such topic any more."));
             }
 
             Serve();
@@ -305,7 +310,8 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     private bool IsGone(AssignedPartition partition) =>
         partition is { Stream: 0, IsFaulted: false } && partition.NextFetch != Offset.None
-        && _cluster.View.Topics.TryGetValue(partition.Partition.Topic, out var topic) && topic.Error == SessionError.UnknownTopicOrPartition;
+        && _cluster.View.Topics.TryGetValue(partition.Partition.Topic, out var topic)
+        && topic.Error == SessionError.UnknownTopicOrPartition;
 
     /// <summary>Whether reopening the stream would fail in the same way.</summary>
     private bool IsFatal(SessionError error) => error switch
@@ -415,7 +421,9 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         }
 
         _shared.Member = assigned.Identity;
-        var added = _partitions.Add(assigned.Partitions.Distinct().Select(partition => new TopicPartitionStart(partition, Start.Committed)), isHeld: _settings.OnAssigned is not null);
+        var added = _partitions.Add(
+            assigned.Partitions.Distinct().Select(partition => new TopicPartitionStart(partition, Start.Committed)),
+            isHeld: _settings.OnAssigned is not null);
         if (_settings.OnAssigned is { } callback)
         {
             _runningCallbacks++;
@@ -460,10 +468,14 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         {
             _shared.Revoke(partition);
             _streams.Close(partition);
-            partition.SeekDone?.TrySetException(new InvalidOperationException($"{partition.Partition} is not assigned to this consumer any more."));
+            partition.SeekDone?.TrySetException(
+                new InvalidOperationException($"{partition.Partition} is not assigned to this consumer any more."));
         }
 
-        _revocation = new Revocation(revoked, isPart: only is not null, areLost, then) { IsWaiting = mayWait && !areLost && _settings.WaitsForApplication && _dispatcher.IsBusy };
+        _revocation = new Revocation(
+            revoked, isPart: only is not null, areLost,
+            then)
+        { IsWaiting = mayWait && !areLost && _settings.WaitsForApplication && _dispatcher.IsBusy };
         if (_revocation.IsWaiting)
         {
             Timers.StartSingleTimer(new RevokeTick(), new RevokeTick(), _settings.RebalanceTimeout * 0.75);   // the rest is for the commit

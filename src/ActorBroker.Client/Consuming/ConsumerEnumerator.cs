@@ -6,7 +6,8 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>One enumeration: takes chunks from the engine, and records out of them.</summary>
 /// <param name="forwarder">Null: the consumer has no retries.</param>
 internal sealed class ConsumerEnumerator<TKey, TValue>(
-    IActorRef engine, ConsumerSharedState shared, RecordCursor<TKey, TValue> cursor, Delivery delivery, RetryForwarder? forwarder, Action ended, CancellationToken ct)
+    IActorRef engine, ConsumerSharedState shared, RecordCursor<TKey, TValue> cursor, Delivery delivery, RetryForwarder? forwarder,
+    Action ended, CancellationToken ct)
     : IAsyncEnumerator<ConsumeResult<TKey, TValue>>
 {
     private readonly ChunkSource _chunks = new(engine, shared, ct);
@@ -41,7 +42,8 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
         return TryNext() ? new ValueTask<bool>(true) : Fetch();
     }
 
-    /// <summary>Forwards the current record if it failed. Records that cannot be deserialized are forwarded without being delivered.</summary>
+    /// <summary>Forwards the current record if it failed. Records that cannot be deserialized are forwarded without being
+    /// delivered.</summary>
     private async ValueTask<bool> NextAfterForwarding(RetryForwarder to)
     {
         do

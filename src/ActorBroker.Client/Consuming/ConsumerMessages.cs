@@ -5,7 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>A local message from the application to the engine. Callers detect a stopped engine through <see cref="ConsumerSharedState.Ended"/>.</summary>
+/// <summary>A local message from the application to the engine. Callers detect a stopped engine through
+/// <see cref="ConsumerSharedState.Ended"/>.</summary>
 internal interface IConsumerCommand : IDeadLetterSuppression;
 
 /// <summary>Replaces the assignment.</summary>
@@ -21,7 +22,8 @@ internal sealed record SeekCommand(TopicPartitionStart Start, TaskCompletionSour
 internal sealed record ResumeCommand(ImmutableArray<TopicPartition> Partitions) : IConsumerCommand;
 
 /// <param name="Offsets">Null commits the current positions.</param>
-internal sealed record CommitCommand(ImmutableArray<(TopicPartition Partition, Offset Offset)>? Offsets, TaskCompletionSource Done) : IConsumerCommand
+internal sealed record CommitCommand(ImmutableArray<(TopicPartition Partition, Offset Offset)>? Offsets, TaskCompletionSource Done)
+    : IConsumerCommand
 {
     /// <summary>The metadata to store with the offsets, or null.</summary>
     public IReadOnlyDictionary<TopicPartition, string>? Metadata { get; init; }

@@ -47,13 +47,15 @@ internal sealed record ConsumerSettings(
 
     public Func<PartitionsRevoked, Task>? OnRevoked { get; init; }
 
-    /// <summary>Whether a rebalance waits for the current record to be processed. False if <see cref="OnRevoked"/> does the waiting.</summary>
+    /// <summary>Whether a rebalance waits for the current record to be processed. False if <see cref="OnRevoked"/> does the
+    /// waiting.</summary>
     public bool WaitsForApplication { get; init; } = true;
 
     /// <summary>Null if the consumer has no retries.</summary>
     public string? RetryTopic { get; init; }
 
-    /// <summary>Called in the engine when a partition's start offset is first resolved, before its first record. Returns the offset to read from.</summary>
+    /// <summary>Called in the engine when a partition's start offset is first resolved, before its first record. Returns the offset to read
+    /// from.</summary>
     public Func<AssignedPartition, Offset>? OnCommitFound { get; init; }
 
     public bool HasGroup => GroupId.Length > 0;
@@ -61,7 +63,8 @@ internal sealed record ConsumerSettings(
     /// <summary>Whether offsets are committed automatically.</summary>
     public bool AutoCommits => HasGroup && (CommitInterval is not null || Delivery == Delivery.AtMostOnce);
 
-    /// <summary>The retry topic always resets to earliest: all its records are for this group, even those written before its first commit.</summary>
+    /// <summary>The retry topic always resets to earliest: all its records are for this group, even those written before its first
+    /// commit.</summary>
     public OffsetReset ResetOf(TopicPartition partition) => partition.Topic == RetryTopic ? OffsetReset.Earliest : OffsetReset;
 
     public int ShareBytes(int partitions) => Math.Clamp(BufferBytes / Math.Max(1, partitions), ShareBytesMin, ShareBytesMax);
@@ -83,7 +86,8 @@ internal sealed record ConsumerSettings(
             options.SessionTimeout ?? at.Duration("session-timeout", Shortest, Longest),
             options.HeartbeatInterval ?? at.Duration("heartbeat-interval", Shortest, Longest),
             options.RebalanceTimeout ?? at.Duration("rebalance-timeout", Shortest, Longest),
-            [.. new[] { preferred, GroupAssignor.Range, GroupAssignor.RoundRobin }.Select(Consuming.Assignors.NameOf).Distinct(StringComparer.Ordinal)])
+            [.. new[] { preferred, GroupAssignor.Range, GroupAssignor.RoundRobin }.Select(Consuming.Assignors.NameOf)
+                .Distinct(StringComparer.Ordinal)])
         {
             GroupProtocol = options.GroupProtocol ?? at.Choice<GroupProtocol>("group-protocol"),
             ServerAssignor = Consuming.Assignors.ServerNameOf(preferred),

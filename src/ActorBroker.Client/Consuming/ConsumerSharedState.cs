@@ -7,7 +7,8 @@ namespace ActorBroker.Client.Consuming;
 internal sealed class ConsumerSharedState
 {
     private readonly TaskCompletionSource<BrokerException?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile FrozenDictionary<TopicPartition, AssignedPartition> _assigned = FrozenDictionary<TopicPartition, AssignedPartition>.Empty;
+    private volatile FrozenDictionary<TopicPartition, AssignedPartition> _assigned =
+        FrozenDictionary<TopicPartition, AssignedPartition>.Empty;
 
     private volatile GroupIdentity _member = GroupIdentity.None;
     private volatile bool _hasLost;

@@ -10,6 +10,7 @@ public enum GroupAssignor
     /// <summary>Gives each member a range of each topic's partitions. Topics with equal partition counts are co-partitioned.</summary>
     Range,
 
-    /// <summary>Assigns partitions in turn. If all members have the same subscription, their partition counts differ by at most one.</summary>
+    /// <summary>Assigns partitions in turn. If all members have the same subscription, their partition counts differ by at most
+    /// one.</summary>
     RoundRobin,
 }

@@ -10,7 +10,8 @@ public static class Nacking
 {
     /// <summary>Retries the record later. After its last attempt it becomes a dead letter.</summary>
     /// <param name="reason">For the dead letter: 1,000 characters are kept.</param>
-    /// <param name="after">Overrides this attempt's configured delay. It is capped at the retry topic's <c>delivery.delay.max.ms</c>.</param>
+    /// <param name="after">Overrides this attempt's configured delay. It is capped at the retry topic's
+    /// <c>delivery.delay.max.ms</c>.</param>
     public static void Nack<TKey, TValue>(this ConsumeResult<TKey, TValue> record, string reason = "", TimeSpan? after = null) =>
         Fail(record, new RecordFailure(reason ?? "", Delay: after));
 
@@ -30,7 +31,8 @@ public static class Nacking
     {
         ArgumentNullException.ThrowIfNull(record);
         ArgumentOutOfRangeException.ThrowIfLessThan(failure.Delay ?? TimeSpan.Zero, TimeSpan.Zero, "after");
-        var receipt = record.Receipt ?? throw new InvalidOperationException($"{record.Origin} cannot be retried: set Retry in the options of its consumer.");
+        var receipt = record.Receipt
+            ?? throw new InvalidOperationException($"{record.Origin} cannot be retried: set Retry in the options of its consumer.");
         if (!receipt.Fail(failure))
         {
             throw new InvalidOperationException(

@@ -9,7 +9,8 @@ internal static class PartitionRecords
 {
     private const int RangeBytes = 256 * ByteSizes.KiB;
 
-    /// <summary>Reads one fetch's worth of records. If the log starts after <paramref name="from"/>, returns that gap without records.</summary>
+    /// <summary>Reads one fetch's worth of records. If the log starts after <paramref name="from"/>, returns that gap without
+    /// records.</summary>
     /// <returns>The records and the next offset, which equals <paramref name="from"/> if nothing is available.</returns>
     /// <exception cref="OffsetOutOfRangeException">The partition ends before that offset.</exception>
     public static async Task<(IReadOnlyList<RawRecord> Records, Offset End)> ReadRecordsAsync(
@@ -22,7 +23,8 @@ internal static class PartitionRecords
         }
         catch (OffsetOutOfRangeException)
         {
-            var start = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.Earliest, ct: ct).ConfigureAwait(false))[batches.Partition].Offset;
+            var start = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.Earliest, ct: ct).ConfigureAwait(
+                false))[batches.Partition].Offset;
             if (start <= from) throw;
             return ([], start);
         }

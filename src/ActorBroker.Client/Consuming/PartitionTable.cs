@@ -35,7 +35,8 @@ internal sealed class PartitionTable(
 
     public AssignedPartition? Find(TopicPartition partition) => _assigned.GetValueOrDefault(partition);
 
-    /// <returns>The state to replace; null if the partition is not assigned or is being revoked, which also discards its position.</returns>
+    /// <returns>The state to replace; null if the partition is not assigned or is being revoked, which also discards its
+    /// position.</returns>
     public AssignedPartition? BeginSeek(TopicPartition partition)
     {
         var found = Find(partition);
@@ -65,11 +66,14 @@ internal sealed class PartitionTable(
         if (reset == OffsetReset.Error)
         {
             Fault(partition, new OffsetOutOfRangeException(
-                $"{partition.Partition}: offset {wanted} is not in {ended.LogStart}..{ended.HighWatermark}, and OffsetReset is Error.", partition.Partition, wanted));
+                $"{partition.Partition}: offset {wanted} is not in {ended.LogStart}..{ended.HighWatermark}, and OffsetReset is Error.",
+                partition.Partition, wanted));
             return;
         }
 
-        _logging.Warning("{0}: offset {1} is not in {2}..{3}; resuming at the {4}", partition.Partition, wanted, ended.LogStart, ended.HighWatermark, reset);
+        _logging.Warning(
+            "{0}: offset {1} is not in {2}..{3}; resuming at the {4}", partition.Partition, wanted, ended.LogStart, ended.HighWatermark,
+            reset);
         var next = reset == OffsetReset.Earliest ? ended.LogStart : ended.HighWatermark;
         if (next <= wanted)
         {
@@ -98,7 +102,9 @@ internal sealed class PartitionTable(
 
     public AssignedPartition[] Add(IEnumerable<TopicPartitionStart> partitions, bool isHeld)
     {
-        AssignedPartition[] added = [.. partitions.Select(one => new AssignedPartition(one.Partition, one.Start, ConsumerSettings.ShareBytesMin) { End = one.End, IsHeld = isHeld })];
+        AssignedPartition[] added =
+            [.. partitions.Select(
+                one => new AssignedPartition(one.Partition, one.Start, ConsumerSettings.ShareBytesMin) { End = one.End, IsHeld = isHeld })];
         foreach (var partition in added)
         {
             _assigned.Add(partition.Partition, partition);
@@ -232,7 +238,8 @@ internal sealed class PartitionTable(
 }
 
 /// <summary>The result of <see cref="StartOffsetResolver"/>, or its failure.</summary>
-internal sealed record PositionsFound(ImmutableArray<AssignedPartition> For, ImmutableArray<FoundStart> Found, Exception? Error) : IDeadLetterSuppression;
+internal sealed record PositionsFound(ImmutableArray<AssignedPartition> For, ImmutableArray<FoundStart> Found, Exception? Error)
+    : IDeadLetterSuppression;
 
 /// <summary>Timer: retry the start offset lookup.</summary>
 internal sealed record ResolveTick;

@@ -9,11 +9,13 @@ internal sealed record RebalanceCallback(AssignedPartition[]? Assigned, BrokerEx
 {
     /// <summary>Runs the callback outside the actor, and sends the actor its outcome.</summary>
     /// <param name="what">The name of the callback's option, for errors.</param>
-    public static void Begin(Func<Task> call, string what, AssignedPartition[]? assigned, IActorRef engine) => RunOnThreadPoolAsync(call).PipeTo(
+    public static void Begin(Func<Task> call, string what, AssignedPartition[]? assigned, IActorRef engine) =>
+        RunOnThreadPoolAsync(call).PipeTo(
         engine,
         engine,
         () => new RebalanceCallback(assigned, null),
-        error => new RebalanceCallback(assigned, new BrokerException(SessionError.None, false, $"{what} of the consumer failed: {error.Message}", error)));
+        error => new RebalanceCallback(
+            assigned, new BrokerException(SessionError.None, false, $"{what} of the consumer failed: {error.Message}", error)));
 
     private static async Task RunOnThreadPoolAsync(Func<Task> call)
     {

@@ -5,9 +5,11 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Decodes a chunk into results, one batch at a time. Skips control batches, aborted transactions and records before the position.</summary>
+/// <summary>Decodes a chunk into results, one batch at a time. Skips control batches, aborted transactions and records before the
+/// position.</summary>
 /// <remarks>Owner: one enumeration.</remarks>
-/// <param name="retryTopic">Set if the consumer has retries. Each result then has a receipt, and a deserialization error is a final failure of that record.</param>
+/// <param name="retryTopic">Set if the consumer has retries. Each result then has a receipt, and a deserialization error is a final failure
+/// of that record.</param>
 internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDeserializer<TValue> values, string? retryTopic = null)
 {
     private const int KeptMax = 64 * 1024;    // the list's array is released after a batch with more records
@@ -98,7 +100,8 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
             _failure ??= new BrokerException(
                 SessionError.InvalidBatch,
                 false,
-                $"{chunk.Of.Partition}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer wrote them: {records.Error}. Seek to {batch.NextOffset} to skip them.");
+                $"{chunk.Of.Partition}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer "
+                    + $"wrote them: {records.Error}. Seek to {batch.NextOffset} to skip them.");
         }
     }
 
@@ -119,18 +122,23 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
         catch (Exception cause) when (receipt is not null)
         {
             receipt.Fail(RecordFailure.OfUnreadable(what, cause));
-            _decoded.Add(new ConsumeResult<TKey, TValue>(partition, offset, time, default!, default!, headers, epoch) { Receipt = receipt });
+            _decoded.Add(
+                new ConsumeResult<TKey, TValue>(partition, offset, time, default!, default!, headers, epoch) { Receipt = receipt });
         }
         catch (Exception cause)
         {
             // Deserializers may throw anything. Defer it, so that the earlier records are delivered first.
-            _failure = new RecordFormatException($"{chunk.Of.Partition}, offset {record.Offset}: the {what} cannot be read: {cause.Message}", cause);
+            _failure = new RecordFormatException(
+                $"{chunk.Of.Partition}, offset {record.Offset}: the {what} cannot be read: {cause.Message}", cause);
         }
     }
 
     /// <exception cref="RecordFormatException">The type has no null.</exception>
     public static T NullOf<T>() =>
-        default(T) is null ? default! : throw new RecordFormatException($"it is null, and {typeof(T)} is not nullable: read it as a type that can be null, such as int?");
+        default(T) is null
+            ? default!
+            : throw new RecordFormatException(
+                $"it is null, and {typeof(T)} is not nullable: read it as a type that can be null, such as int?");
 
     private static T Read<T>(IDeserializer<T> deserializer, NullableBytes bytes, Chunk chunk)
     {

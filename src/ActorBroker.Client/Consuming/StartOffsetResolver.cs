@@ -9,11 +9,13 @@ internal sealed class StartOffsetResolver(BrokerAdmin admin, ConsumerSettings se
 {
     /// <summary>Returns a result for each partition, in any order.</summary>
     /// <exception cref="BrokerException">A lookup failed.</exception>
-    public async Task<ImmutableArray<FoundStart>> Find(IReadOnlyCollection<(TopicPartition Partition, Start Start)> wanted, CancellationToken ct)
+    public async Task<ImmutableArray<FoundStart>> Find(
+        IReadOnlyCollection<(TopicPartition Partition, Start Start)> wanted, CancellationToken ct)
     {
         var found = ImmutableArray.CreateBuilder<FoundStart>(wanted.Count);
         var open = new List<(TopicPartition Partition, Start Start)>();
-        var committed = await Committed([.. wanted.Where(one => one.Start.Kind == StartKind.Committed).Select(one => one.Partition)], ct).ConfigureAwait(false);
+        var committed = await Committed(
+            [.. wanted.Where(one => one.Start.Kind == StartKind.Committed).Select(one => one.Partition)], ct).ConfigureAwait(false);
         foreach (var (partition, start) in wanted)
         {
             if (start.Kind == StartKind.At)
@@ -49,10 +51,13 @@ internal sealed class StartOffsetResolver(BrokerAdmin admin, ConsumerSettings se
     public static Start AfterReset(OffsetReset reset) => reset == OffsetReset.Earliest ? Start.Earliest : Start.Latest;
 
     private OffsetOutOfRangeException NoCommittedOffset(TopicPartition partition) => new(
-        settings.HasGroup ? $"Group {settings.GroupId} has no committed offset in {partition}, and OffsetReset is Error." : $"{partition}: no group, so no committed offset.",
+        settings.HasGroup
+            ? $"Group {settings.GroupId} has no committed offset in {partition}, and OffsetReset is Error."
+            : $"{partition}: no group, so no committed offset.",
         partition);
 
-    private async Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> Committed(ImmutableArray<TopicPartition> partitions, CancellationToken ct)
+    private async Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> Committed(
+        ImmutableArray<TopicPartition> partitions, CancellationToken ct)
     {
         if (partitions.IsEmpty || !settings.HasGroup)
         {
@@ -75,7 +80,8 @@ internal sealed class StartOffsetResolver(BrokerAdmin admin, ConsumerSettings se
         TopicPartition[] pastEnd = [.. partitions.Where(partition => responses[partition].Offset == Offset.None)];
         var ends = pastEnd.Length == 0 ? responses : await admin.OffsetsAsync(pastEnd, end, ct: ct).ConfigureAwait(false);
         return partitions.Select(partition => new FoundStart(
-            partition, responses[partition].Offset == Offset.None ? ends[partition].Offset : responses[partition].Offset, Offset.None, null));
+            partition, responses[partition].Offset == Offset.None ? ends[partition].Offset : responses[partition].Offset, Offset.None,
+            null));
     }
 }
 

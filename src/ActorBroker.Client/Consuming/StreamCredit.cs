@@ -1,6 +1,7 @@
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Flow control for one partition. Buffered bytes plus outstanding credit never exceed its share of the buffer, except by the one batch that a node may send on its last byte of credit.</summary>
+/// <summary>Flow control for one partition. Buffered bytes plus outstanding credit never exceed its share of the buffer, except by the one
+/// batch that a node may send on its last byte of credit.</summary>
 internal sealed class StreamCredit(int shareBytes)
 {
     private long _outstanding;

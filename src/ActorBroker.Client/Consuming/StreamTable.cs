@@ -9,9 +9,11 @@ using Akka.Event;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>The engine's fetch streams: opens one for each partition at its leader, buffers the batches, and grants credit.</summary>
-/// <remarks>Runs inside the engine actor. Stream IDs are never reused, even across sessions, so late messages for a closed stream are ignored.</remarks>
+/// <remarks>Runs inside the engine actor. Stream IDs are never reused, even across sessions, so late messages for a closed stream are
+/// ignored.</remarks>
 internal sealed class StreamTable(
-    ClusterAccess cluster, IsolationLevel isolation, ReadyPartitionQueue readyQueue, IActorContext context, ITimerScheduler timers, CancellationToken ended)
+    ClusterAccess cluster, IsolationLevel isolation, ReadyPartitionQueue readyQueue, IActorContext context, ITimerScheduler timers,
+    CancellationToken ended)
 {
     private readonly Dictionary<int, AssignedPartition> _streams = [];
     private readonly Dictionary<NodeId, Link> _links = [];
@@ -26,7 +28,8 @@ internal sealed class StreamTable(
     /// <summary>Opens the partition's stream at its next offset, first refreshing metadata or opening a session if necessary.</summary>
     public void Open(AssignedPartition partition)
     {
-        if (partition.IsGone || partition.IsFaulted || partition.Stream != 0 || partition.NextFetch == Offset.None || partition.NextFetch >= partition.End)
+        if (partition.IsGone || partition.IsFaulted || partition.Stream != 0 || partition.NextFetch == Offset.None
+            || partition.NextFetch >= partition.End)
         {
             return;
         }
@@ -43,7 +46,11 @@ internal sealed class StreamTable(
             partition.Node = leader;
             _streams.Add(partition.Stream, partition);
             var credit = partition.Credit.Open(link.CreditBytesMax);
-            link.Actor.Tell(new OpenStream(partition.Stream, partition.Partition, partition.NextFetch, view.EpochOf(partition.Partition), credit) { IsolationLevel = isolation }, _self);
+            link.Actor.Tell(
+                new OpenStream(
+                    partition.Stream, partition.Partition, partition.NextFetch, view.EpochOf(partition.Partition),
+                    credit)
+                { IsolationLevel = isolation }, _self);
         }
     }
 
@@ -144,7 +151,9 @@ internal sealed class StreamTable(
         if (link.Pause == TimeSpan.Zero)    // log only the first failure, not each reconnect
         {
             var place = cluster.AddressOf(closed.Node) is { } address ? $" at {address}" : "";    // the view may have dropped it already
-            _logging.Warning("Consumer's session with node {0}{1} ended: {2}{3}", closed.Node, place, closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
+            _logging.Warning(
+                "Consumer's session with node {0}{1} ended: {2}{3}", closed.Node, place,
+                closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
         }
 
         foreach (var partition in all.Where(partition => partition.Stream != 0 && partition.Node == closed.Node).ToArray())
@@ -209,7 +218,8 @@ internal sealed class StreamTable(
         }
     }
 
-    private static HashSet<string> TopicsOf(IEnumerable<AssignedPartition> all) => all.Select(partition => partition.Partition.Topic).ToHashSet(StringComparer.Ordinal);
+    private static HashSet<string> TopicsOf(IEnumerable<AssignedPartition> all) =>
+        all.Select(partition => partition.Partition.Topic).ToHashSet(StringComparer.Ordinal);
 
     private void StopFetching(AssignedPartition partition)
     {

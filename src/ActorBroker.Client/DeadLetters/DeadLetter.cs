@@ -5,13 +5,16 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// A record that could not be processed. Groups, streams and connectors write the same format: the original key, value, timestamp and headers, followed by the <see cref="DeadLetterHeaders"/> in UTF-8. Any record of a dead-letter topic can be read as one; missing fields are null.
+/// A record that could not be processed. Groups, streams and connectors write the same format: the original key, value, timestamp and
+/// headers, followed by the <see cref="DeadLetterHeaders"/> in UTF-8. Any record of a dead-letter topic can be read as one; missing
+/// fields are null.
 /// </summary>
 /// <param name="Topic">The dead-letter topic.</param>
 /// <param name="Id">Its partition and offset in that topic.</param>
 /// <param name="TimestampMs">The original record's timestamp in Unix milliseconds; −1 for none.</param>
 /// <param name="Headers">The original record's headers.</param>
-public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers)
+public sealed record DeadLetter(
+    string Topic, DeadLetterId Id, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers)
 {
     /// <summary>A one-line reason for the failure.</summary>
     public string? Reason { get; init; }
@@ -60,7 +63,8 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
         ArgumentNullException.ThrowIfNull(record);
         var headers = record.Headers;
         var id = new DeadLetterId(record.Partition, record.Offset);
-        return new DeadLetter(record.Topic, id, record.TimestampMs, record.Key, record.Value, [.. headers.Where(header => !IsDeadLetterHeader(header))])
+        return new DeadLetter(
+            record.Topic, id, record.TimestampMs, record.Key, record.Value, [.. headers.Where(header => !IsDeadLetterHeader(header))])
         {
             IsReference = headers.Text(DeadLetterHeaders.Reference) is not null,
             Reason = headers.Text(DeadLetterHeaders.Reason),

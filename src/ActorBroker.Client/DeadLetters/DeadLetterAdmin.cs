@@ -18,15 +18,19 @@ public static class DeadLetterAdmin
     private const int ReasonLengthMax = 200;
 
     /// <summary>Whether the name is that of a dead-letter topic.</summary>
-    public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith(InternalNames.DeadLettersSuffix, StringComparison.Ordinal);
+    public static bool IsDeadLetterTopic(string topic) =>
+        ReplayTopicOf(topic) is not null || topic.EndsWith(InternalNames.DeadLettersSuffix, StringComparison.Ordinal);
 
     /// <summary>The default replay target: the group's retry topic, which other groups do not read.</summary>
     /// <returns>Null if the topic is not a group's dead-letter topic.</returns>
     public static string? ReplayTopicOf(string topic) =>
-        topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal) ? RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length]) : null;
+        topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal)
+            ? RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length])
+            : null;
 
     /// <summary>The topics with dead letters that the caller may read, by name, and how many each has.</summary>
-    public static async Task<IReadOnlyList<DeadLetterTopic>> ListDeadLetterTopicsAsync(this BrokerAdmin admin, CancellationToken ct = default)
+    public static async Task<IReadOnlyList<DeadLetterTopic>> ListDeadLetterTopicsAsync(
+        this BrokerAdmin admin, CancellationToken ct = default)
     {
         List<DeadLetterTopic?> found = [];
         var topics = await admin.ListTopicsAsync(ct: ct).ConfigureAwait(false);
@@ -53,8 +57,10 @@ public static class DeadLetterAdmin
 
     /// <summary>Reads one dead letter, whether replayed or not.</summary>
     /// <returns>Null if there is none at that offset.</returns>
-    public static async Task<DeadLetter?> FindDeadLetterAsync(this BrokerAdmin admin, string topic, DeadLetterId id, CancellationToken ct = default) =>
-        await admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { Ids = [id], WithReplayed = true }, ct).FirstOrDefaultAsync(ct).ConfigureAwait(false);
+    public static async Task<DeadLetter?> FindDeadLetterAsync(
+        this BrokerAdmin admin, string topic, DeadLetterId id, CancellationToken ct = default) =>
+        await admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { Ids = [id], WithReplayed = true }, ct)
+            .FirstOrDefaultAsync(ct).ConfigureAwait(false);
 
     /// <summary>Counts the first <see cref="CountedMax"/> matching dead letters by reason, most frequent first.</summary>
     /// <param name="filter">Null: all that were not replayed.</param>
@@ -66,7 +72,8 @@ public static class DeadLetterAdmin
         {
             var text = CountedReasonOf(letter);
             var before = reasons.GetValueOrDefault(text);
-            reasons[text] = new DeadLetterReason(text, (before?.Count ?? 0) + 1, before?.Last > letter.Time ? before.Last : letter.Time ?? before?.Last);
+            reasons[text] = new DeadLetterReason(
+                text, (before?.Count ?? 0) + 1, before?.Last > letter.Time ? before.Last : letter.Time ?? before?.Last);
         }
 
         return [.. reasons.Values.OrderByDescending(reason => reason.Count).ThenBy(reason => reason.Reason, StringComparer.Ordinal)];
@@ -79,9 +86,11 @@ public static class DeadLetterAdmin
     /// attempts reset.</param>
     /// <param name="progress">Receives the number replayed so far.</param>
     /// <returns>How many were replayed.</returns>
-    /// <exception cref="ArgumentException">The target is the dead-letter topic itself, or none is given and there is no default.</exception>
+    /// <exception cref="ArgumentException">The target is the dead-letter topic itself, or none is given and there is no
+    /// default.</exception>
     public static async Task<long> ReplayDeadLettersAsync(
-        this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, string? to = null, IProgress<long>? progress = null, CancellationToken ct = default)
+        this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, string? to = null, IProgress<long>? progress = null,
+        CancellationToken ct = default)
     {
         var described = await DescribeAsync(admin, topic, ct).ConfigureAwait(false);
         var replay = await DeadLetterReplay.BeginAsync(admin, described, to, ct).ConfigureAwait(false);
@@ -96,23 +105,28 @@ public static class DeadLetterAdmin
         return count;
     }
 
-    /// <summary>Replays one dead letter as given, even if it was replayed before, such as <c>letter with { Value = corrected }</c>. The stored one is unchanged.</summary>
+    /// <summary>Replays one dead letter as given, even if it was replayed before, such as <c>letter with { Value = corrected }</c>. The
+    /// stored one is unchanged.</summary>
     /// <inheritdoc cref="ReplayDeadLettersAsync" path="/param[@name='to']|/exception"/>
-    public static async Task ReplayDeadLetterAsync(this BrokerAdmin admin, DeadLetter letter, string? to = null, CancellationToken ct = default)
+    public static async Task ReplayDeadLetterAsync(
+        this BrokerAdmin admin, DeadLetter letter, string? to = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(letter);
-        var replay = await DeadLetterReplay.BeginAsync(admin, await DescribeAsync(admin, letter.Topic, ct).ConfigureAwait(false), to, ct).ConfigureAwait(false);
+        var replay = await DeadLetterReplay.BeginAsync(
+            admin, await DescribeAsync(admin, letter.Topic, ct).ConfigureAwait(false), to, ct).ConfigureAwait(false);
         await replay.SendAsync([(letter, true)], ct).ConfigureAwait(false);
     }
 
     /// <summary>The truncated reason by which dead letters are counted and filtered.</summary>
-    internal static string CountedReasonOf(DeadLetter letter) => letter.Reason is { Length: > ReasonLengthMax } much ? much[..ReasonLengthMax] : letter.Reason ?? "";
+    internal static string CountedReasonOf(DeadLetter letter) =>
+        letter.Reason is { Length: > ReasonLengthMax } much ? much[..ReasonLengthMax] : letter.Reason ?? "";
 
     internal static async Task<TopicDescription> DescribeAsync(BrokerAdmin admin, string topic, CancellationToken ct) =>
         (await admin.DescribeTopicsAsync([topic], ct: ct).ConfigureAwait(false))[0];
 
     /// <summary>Applications have topics with Kafka's default prefix too, so the topic's setting decides.</summary>
-    private static async Task<HashSet<string>> OfShareGroupsAsync(BrokerAdmin admin, IEnumerable<TopicDescription> all, CancellationToken ct)
+    private static async Task<HashSet<string>> OfShareGroupsAsync(
+        BrokerAdmin admin, IEnumerable<TopicDescription> all, CancellationToken ct)
     {
         string[] names = [.. all.Select(topic => topic.Name).Where(name => name.StartsWith("dlq.", StringComparison.Ordinal))];
         return names.Length == 0 ? [] :
@@ -150,13 +164,15 @@ public static class DeadLetterAdmin
         BrokerAdmin admin, TopicDescription topic, DeadLetterFilter filter, [EnumeratorCancellation] CancellationToken ct)
     {
         TopicPartition[] partitions = [.. topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))];
-        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
+        var ends = await admin.OffsetsAsync(
+            partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
         var ids = filter.Ids?.ToHashSet();
         ReplayMarks? marks = null;
         foreach (var partition in partitions)
         {
             var (from, end) = RangeOf(filter, partition.Partition, ends[partition].Offset);
-            await foreach (var records in admin.ReadRangesAsync(new PartitionBatches(admin, partition), from, end, ct).ConfigureAwait(false))
+            await foreach (var records in admin.ReadRangesAsync(new PartitionBatches(admin, partition), from, end, ct).ConfigureAwait(
+                false))
             {
                 marks ??= await ReplayMarks.ReadAsync(admin, topic, ct).ConfigureAwait(false);
                 yield return [.. records.Select(DeadLetter.Of).Select(letter => letter with { IsReplayed = marks.Has(letter.Id) })

@@ -11,11 +11,19 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
     public static async Task<DeadLetterReplay> BeginAsync(BrokerAdmin admin, TopicDescription letters, string? to, CancellationToken ct)
     {
         to ??= DeadLetterAdmin.ReplayTopicOf(letters.Name)
-            ?? throw new ArgumentException($"The dead letters of '{letters.Name}' do not belong to a group, so they have no retry topic: name a target topic.", nameof(to));
-        if (to == letters.Name) throw new ArgumentException($"The dead letters of '{to}' cannot be replayed to the same topic: name another topic.", nameof(to));
+            ?? throw new ArgumentException(
+                $"The dead letters of '{letters.Name}' do not belong to a group, so they have no retry topic: name a target topic.",
+                nameof(to));
+        if (to == letters.Name)
+        {
+            throw new ArgumentException(
+                $"The dead letters of '{to}' cannot be replayed to the same topic: name another topic.", nameof(to));
+        }
+
         var target = await DeadLetterAdmin.DescribeAsync(admin, to, ct).ConfigureAwait(false);
         await admin.EnsureTopicAsync(ReplayMarks.TopicFor(letters.Name), ct).ConfigureAwait(false);
-        return new DeadLetterReplay(admin, letters, target, new RecordAppender(admin, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false)));
+        return new DeadLetterReplay(
+            admin, letters, target, new RecordAppender(admin, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false)));
     }
 
     /// <param name="page">Consecutive dead letters of a partition. The matching ones are sent.</param>
@@ -31,7 +39,10 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
         for (var (first, at) = (0, 0); at < page.Count; at++)
         {
             if (!page[at].Fits) first = at + 1;
-            else if (at + 1 == page.Count || !page[at + 1].Fits) ReplayMarks.Write(appender, letters, page[first].Letter.Id, page[at].Letter.Id, nowMs);
+            else if (at + 1 == page.Count || !page[at + 1].Fits)
+            {
+                ReplayMarks.Write(appender, letters, page[first].Letter.Id, page[at].Letter.Id, nowMs);
+            }
         }
 
         await appender.FlushAsync(ct).ConfigureAwait(false);

@@ -5,8 +5,9 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.DeadLetters;
 
 /// <summary>
-/// Records which dead letters were replayed. A log cannot delete single records, so the marks are in the topic <c>NAME.replayed</c>, one record per run.
-/// The key is the dead-letter topic's ID, which changes if it is re-created. The value is the run's first and last ID: <c>0@17 0@42</c>.
+/// Records which dead letters were replayed. A log cannot delete single records, so the marks are in the topic <c>NAME.replayed</c>, one
+/// record per run. The key is the dead-letter topic's ID, which changes if it is re-created. The value is the run's first and last ID:
+/// <c>0@17 0@42</c>.
 /// </summary>
 internal sealed class ReplayMarks
 {
@@ -16,7 +17,8 @@ internal sealed class ReplayMarks
     public IReadOnlyList<(DeadLetterId First, DeadLetterId Last)> Runs => _runs;
 
     /// <summary>Marks are tiny and must outlive their dead letters, so their retention is unlimited.</summary>
-    public static NewTopic TopicFor(string letters) => new(letters + InternalNames.ReplayedSuffix, Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
+    public static NewTopic TopicFor(string letters) =>
+        new(letters + InternalNames.ReplayedSuffix, Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
 
     /// <summary>Reads the marks. Empty if nothing was ever replayed, or the caller may not read them.</summary>
     public static async Task<ReplayMarks> ReadAsync(BrokerAdmin admin, TopicDescription letters, CancellationToken ct)
@@ -25,12 +27,16 @@ internal sealed class ReplayMarks
         try
         {
             var (batches, key) = (new PartitionBatches(admin, new TopicPartition(TopicFor(letters.Name).Name, 0)), KeyOf(letters));
-            var end = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false))[batches.Partition].Offset;
+            var end = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(
+                false))[batches.Partition].Offset;
             await foreach (var marks in admin.ReadRangesAsync(batches, Offset.Zero, end, ct).ConfigureAwait(false))
             {
                 foreach (var mark in marks.Where(mark => mark.Key.AsSpan().SequenceEqual(key)))
                 {
-                    if (Encoding.UTF8.GetString(mark.Value ?? []).Split(' ').Select(DeadLetterId.Parse).ToArray() is [{ } first, { } last]) runs.Add((first, last));
+                    if (Encoding.UTF8.GetString(mark.Value ?? []).Split(' ').Select(DeadLetterId.Parse).ToArray() is [{ } first, { } last])
+                    {
+                        runs.Add((first, last));
+                    }
                 }
             }
         }

@@ -19,6 +19,8 @@ public sealed class BrokerUnavailableException(string message, Exception? innerE
         var what = tried.Any(one => one.Reason.StartsWith(AuthenticationFailed, StringComparison.Ordinal)) ? "Authentication failed"
             : tried.Any(one => one.Reason.StartsWith(Wire.TlsSocket.NoTls, StringComparison.Ordinal)) ? "No TLS connection"
             : "No broker answers";
-        return $"{what} at {string.Join(", ", tried.Take(AddressesShownMax).Select(one => $"{one.Address} ({one.Reason})"))}{(tried.Count > AddressesShownMax ? ", …" : "")}";
+        return $"{what} at "
+            + $"{string.Join(", ", tried.Take(AddressesShownMax).Select(one => $"{one.Address} ({one.Reason})"))}"
+            + $"{(tried.Count > AddressesShownMax ? ", …" : "")}";
     }
 }

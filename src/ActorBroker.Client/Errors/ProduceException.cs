@@ -4,7 +4,8 @@ namespace ActorBroker.Client;
 
 /// <summary>Records could not be written to a partition.</summary>
 /// <param name="partition">The target partition; −1 if none was chosen yet.</param>
-public class ProduceException(TopicPartition partition, SessionError error, bool isRetriable, string message, Exception? innerException = null)
+public class ProduceException(
+    TopicPartition partition, SessionError error, bool isRetriable, string message, Exception? innerException = null)
     : BrokerException(error, isRetriable, message, innerException)
 {
     /// <inheritdoc cref="ProduceException(TopicPartition, SessionError, bool, string, Exception)" path="/param[@name='partition']"/>

@@ -5,7 +5,8 @@ namespace ActorBroker.Client;
 public static class SessionErrors
 {
     /// <summary>Whether the same request may succeed later, possibly on another broker.</summary>
-    /// <remarks>UnknownMember, IllegalGeneration and RebalanceInProgress are not retriable, but a consumer recovers from them by rejoining.</remarks>
+    /// <remarks>UnknownMember, IllegalGeneration and RebalanceInProgress are not retriable, but a consumer recovers from them by
+    /// rejoining.</remarks>
     public static bool IsRetriable(SessionError error) => error switch
     {
         SessionError.Overloaded or SessionError.TimedOut or SessionError.ShuttingDown => true,
@@ -20,7 +21,8 @@ public static class SessionErrors
 
     /// <summary>Whether to refresh the metadata before retrying.</summary>
     public static bool NeedsNewView(SessionError error) => error is SessionError.UnknownTopicOrPartition or SessionError.NotLeader
-        or SessionError.LeaderNotAvailable or SessionError.FencedLeaderEpoch or SessionError.UnknownLeaderEpoch or SessionError.StorageFailed;
+        or SessionError.LeaderNotAvailable or SessionError.FencedLeaderEpoch or SessionError.UnknownLeaderEpoch
+        or SessionError.StorageFailed;
 
     /// <summary>Maps an error to its specific exception type.</summary>
     internal static BrokerException ToException(SessionError error, string message) => error switch
@@ -38,5 +40,6 @@ public static class SessionErrors
     internal static string ForConsumer(SessionError error) =>
         error == SessionError.GroupNotFound ? $"{error}. If the name belongs to a share group, use another group id" : $"{error}";
 
-    private static bool IsGroupError(SessionError error) => error is >= SessionError.CoordinatorLoading and <= SessionError.UnreleasedInstance;
+    private static bool IsGroupError(SessionError error) =>
+        error is >= SessionError.CoordinatorLoading and <= SessionError.UnreleasedInstance;
 }

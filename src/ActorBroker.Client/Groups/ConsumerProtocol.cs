@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Groups;
 
-/// <summary>Kafka's embedded consumer protocol: the bytes in JoinGroup and SyncGroup that only clients read. A version, then the message.</summary>
+/// <summary>Kafka's embedded consumer protocol: the bytes in JoinGroup and SyncGroup that only clients read. A version, then the
+/// message.</summary>
 internal static class ConsumerProtocol
 {
     public const string ProtocolType = "consumer";
@@ -25,7 +26,9 @@ internal static class ConsumerProtocol
     {
         var topics = partitions.GroupBy(partition => partition.Topic, partition => partition.Partition, StringComparer.Ordinal)
             .Select(topic => new ConsumerProtocolAssignment.TopicPartition { Topic = topic.Key, Partitions = [.. topic] });
-        return Write(AssignmentVersion, new ConsumerProtocolAssignment { AssignedPartitions = [.. topics], UserData = ReadOnlyMemory<byte>.Empty }.Write);
+        return Write(
+            AssignmentVersion,
+            new ConsumerProtocolAssignment { AssignedPartitions = [.. topics], UserData = ReadOnlyMemory<byte>.Empty }.Write);
     }
 
     /// <returns>Null when the bytes are not a subscription.</returns>
@@ -49,7 +52,8 @@ internal static class ConsumerProtocol
         var version = Math.Min(reader.ReadInt16(), KnownVersionMax);
         var message = ConsumerProtocolAssignment.Read(ref reader, version);
         return reader.Error == WireError.None
-            ? [.. message.AssignedPartitions.SelectMany(topic => topic.Partitions.Select(number => new TopicPartition(topic.Topic, number)))]
+            ? [.. message.AssignedPartitions.SelectMany(
+                topic => topic.Partitions.Select(number => new TopicPartition(topic.Topic, number)))]
             : null;
     }
 

@@ -10,8 +10,9 @@ namespace ActorBroker.Client.Groups;
 internal readonly record struct OpenKey(ulong Key, Offset First, int Failures, long DueMs);
 
 /// <summary>
-/// The progress of a partition whose keys are processed independently. <see cref="Position"/> is the committed offset and the rest is the commit's metadata, so both are one write that only the partition's owner can make.
-/// A consumer that does not understand the metadata starts at the committed offset, and loses nothing.
+/// The progress of a partition whose keys are processed independently. <see cref="Position"/> is the committed offset and the rest is the
+/// commit's metadata, so both are one write that only the partition's owner can make. A consumer that does not understand the metadata
+/// starts at the committed offset, and loses nothing.
 /// <code>
 /// "keys1:" base64( position, end − position, { key (8 bytes), first − position, failures, due }… )      numbers: 7 bits a byte
 /// </code>
@@ -22,7 +23,8 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
 {
     private const string Prefix = "keys1:";
 
-    /// <summary>In base64 this stays below the brokers' 4,096-byte limit on offset metadata. An entry takes about 17 bytes, and at most 32.</summary>
+    /// <summary>In base64 this stays below the brokers' 4,096-byte limit on offset metadata. An entry takes about 17 bytes, and at most
+    /// 32.</summary>
     private const int BytesMax = 3_000;
     private const int KeyBytesMax = 32;
 
@@ -34,7 +36,8 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
         return new ProgressNote(inOrder.IsEmpty ? end : inOrder[0].First, end, inOrder);
     }
 
-    /// <summary>Parses a commit. Metadata that is foreign, corrupt or for another offset means that nothing after the committed offset is finished.</summary>
+    /// <summary>Parses a commit. Metadata that is foreign, corrupt or for another offset means that nothing after the committed offset is
+    /// finished.</summary>
     public static ProgressNote Read(Offset position, string metadata)
     {
         var nothing = new ProgressNote(position, position, []);
@@ -47,7 +50,10 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
             List<OpenKey> keys = [];
             while (reader.BaseStream.Position < reader.BaseStream.Length)
             {
-                keys.Add(new OpenKey(reader.ReadUInt64(), position + reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt(), reader.Read7BitEncodedInt64()));
+                keys.Add(
+                    new OpenKey(
+                        reader.ReadUInt64(), position + reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt(),
+                        reader.Read7BitEncodedInt64()));
             }
 
             var isSound = keys.Count > 0 && keys[0].First == position && keys.DistinctBy(key => key.Key).Count() == keys.Count
@@ -60,7 +66,8 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
         }
     }
 
-    /// <summary>Encodes the metadata. If the keys do not all fit, it ends at the first that does not, and the next owner reprocesses everything after that.</summary>
+    /// <summary>Encodes the metadata. If the keys do not all fit, it ends at the first that does not, and the next owner reprocesses
+    /// everything after that.</summary>
     public string Write()
     {
         using var entries = new MemoryStream();

@@ -22,7 +22,8 @@ public sealed class ClusterLink(BrokerAdmin source, BrokerAdmin target, LinkOpti
         .Concat(OmissionsIn(status));
 
     /// <summary>Copies until it is cancelled. A topic that fails does not stop the others.</summary>
-    /// <param name="previous">The last status of an earlier run, which distinguishes the source's ACLs and quotas from this cluster's own.</param>
+    /// <param name="previous">The last status of an earlier run, which distinguishes the source's ACLs and quotas from this cluster's
+    /// own.</param>
     /// <returns>The status after each refresh, as readable entries.</returns>
     /// <exception cref="BrokerException">A cluster is unreachable for its request timeout, or both are the same.</exception>
     public async IAsyncEnumerable<IReadOnlyDictionary<string, string>> RunAsync(

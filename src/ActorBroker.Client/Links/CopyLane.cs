@@ -154,7 +154,8 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
 
     private void FailAll(BrokerException cause) => Array.ForEach(_partitions, partition => partition.Fail(cause));
 
-    private static async Task<T> AskAsync<T>(AdminRequestClient broker, IRequest request, CancellationToken ct, Func<int, byte[]>? into = null)
+    private static async Task<T> AskAsync<T>(
+        AdminRequestClient broker, IRequest request, CancellationToken ct, Func<int, byte[]>? into = null)
         where T : IResponse
     {
         using var timeout = new CancellationTokenSource(broker.Options.RequestTimeout, broker.Options.Clock);

@@ -38,5 +38,6 @@ public sealed class LinkOptions(string name)
         patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, text, ignoreCase: false));
 
     internal bool Selects(string topic) =>
-        (topic == InternalNames.Schemas ? CopiesSchemas : !InternalNames.HasPrefix(topic) && Matches(Topics, topic)) && !Matches(Exclude, topic);
+        (topic == InternalNames.Schemas ? CopiesSchemas : !InternalNames.HasPrefix(topic) && Matches(Topics, topic))
+            && !Matches(Exclude, topic);
 }

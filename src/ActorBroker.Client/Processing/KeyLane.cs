@@ -3,7 +3,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Processing;
 
-/// <summary>The queue of one key in one partition. It exists while the key has unfinished records, which are processed one at a time. The queue is <see cref="Held"/>, followed by a range of the log itself.</summary>
+/// <summary>The queue of one key in one partition. It exists while the key has unfinished records, which are processed one at a time. The
+/// queue is <see cref="Held"/>, followed by a range of the log itself.</summary>
 /// <remarks>Owner: <see cref="KeyLanes"/>.</remarks>
 /// <param name="key">See <see cref="KeyOf"/>.</param>
 internal sealed class KeyLane(PartitionLanes partition, ulong key)
@@ -12,12 +13,14 @@ internal sealed class KeyLane(PartitionLanes partition, ulong key)
 
     public ulong Key => key;
 
-    /// <summary>The buffered records, oldest first, each with its sequence number across all keys. The one in progress stays until it is finished.</summary>
+    /// <summary>The buffered records, oldest first, each with its sequence number across all keys. The one in progress stays until it is
+    /// finished.</summary>
     public Queue<(RawRecord Record, long Turn)> Held { get; } = new();
 
     public long HeldBytes { get; set; }
 
-    /// <summary>The key's records from here to <see cref="UnbufferedEnd"/> are unfinished and not buffered, so they must be re-read from the log.</summary>
+    /// <summary>The key's records from here to <see cref="UnbufferedEnd"/> are unfinished and not buffered, so they must be re-read from
+    /// the log.</summary>
     public Offset UnbufferedFrom { get; set; }
 
     /// <inheritdoc cref="UnbufferedFrom"/>
@@ -36,6 +39,7 @@ internal sealed class KeyLane(PartitionLanes partition, ulong key)
     /// <summary>When the next attempt is due, in Unix milliseconds; null if the key is not backing off.</summary>
     public long? DueMs { get; set; }
 
-    /// <summary>Identifies a key by a 64-bit hash. Colliding keys share a lane, which only adds ordering. A record without a key has its own lane.</summary>
+    /// <summary>Identifies a key by a 64-bit hash. Colliding keys share a lane, which only adds ordering. A record without a key has its
+    /// own lane.</summary>
     public static ulong KeyOf(RawRecord record) => record.Key is { } bytes ? XxHash3.HashToUInt64(bytes) : (ulong)record.Offset.Value;
 }

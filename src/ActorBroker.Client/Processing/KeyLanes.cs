@@ -6,7 +6,8 @@ namespace ActorBroker.Client.Processing;
 
 /// <summary>
 /// Schedules records: sequentially within a key, concurrently across keys, oldest first. No I/O.
-/// Memory is bounded, and no key can take all of it. A key's records beyond its share, and all its records during a retry backoff, are dropped from memory and re-read from the log later.
+/// Memory is bounded, and no key can take all of it. A key's records beyond its share, and all its records during a retry backoff, are
+/// dropped from memory and re-read from the log later.
 /// </summary>
 /// <param name="concurrency">The maximum number of records in progress.</param>
 /// <param name="countMax">Reading pauses at this many buffered records, or unfinished keys.</param>
@@ -26,7 +27,8 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
     /// <summary>Records in memory.</summary>
     public int Held { get; private set; }
 
-    /// <summary>Whether records can be re-read from the log. Buffered records never wait for a backoff, so room always becomes free.</summary>
+    /// <summary>Whether records can be re-read from the log. Buffered records never wait for a backoff, so room always becomes
+    /// free.</summary>
     public bool HasRoom => Held < countMax && _heldBytes < bytesMax;
 
     /// <summary>Whether there is room for a new record, and it could start soon.</summary>
@@ -53,7 +55,8 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         return opened;
     }
 
-    /// <summary>Drops a partition. Its records in progress still count against the concurrency limit until their outcome is reported.</summary>
+    /// <summary>Drops a partition. Its records in progress still count against the concurrency limit until their outcome is
+    /// reported.</summary>
     public void Close(PartitionLanes partition)
     {
         (partition.IsHalted, partition.IsClosed) = (true, true);
@@ -88,11 +91,17 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
     /// <param name="records">All records from <paramref name="from"/> up to, but excluding, <paramref name="end"/>.</param>
     public void Refill(PartitionLanes partition, Offset from, Offset end, IEnumerable<RawRecord> records)
     {
-        var takers = partition.Lanes.Values.Where(lane => lane is { HasUnbuffered: true, DueMs: null } && lane.UnbufferedFrom >= from && lane.UnbufferedFrom < end)
+        var takers = partition.Lanes.Values.Where(
+            lane => lane is { HasUnbuffered: true, DueMs: null } && lane.UnbufferedFrom >= from && lane.UnbufferedFrom < end)
             .ToDictionary(lane => lane.Key);
         foreach (var record in records)
         {
-            if (!takers.TryGetValue(KeyLane.KeyOf(record), out var lane) || record.Offset < lane.UnbufferedFrom || record.Offset >= lane.UnbufferedEnd) continue;
+            if (!takers.TryGetValue(KeyLane.KeyOf(record), out var lane) || record.Offset < lane.UnbufferedFrom
+                || record.Offset >= lane.UnbufferedEnd)
+            {
+                continue;
+            }
+
             if (MayHoldMore(lane))
             {
                 Hold(lane, record);
@@ -111,7 +120,8 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         }
     }
 
-    /// <summary>Returns the key whose first record should start now. Report its outcome with <see cref="Done"/>, <see cref="Failed"/> or <see cref="Interrupted"/>.</summary>
+    /// <summary>Returns the key whose first record should start now. Report its outcome with <see cref="Done"/>, <see cref="Failed"/> or
+    /// <see cref="Interrupted"/>.</summary>
     /// <returns>Null if none can start.</returns>
     public KeyLane? Begin()
     {
@@ -171,7 +181,8 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         return bytes;
     }
 
-    /// <summary>Any key may use the first half of the buffer. In the second half each is limited to its share, so that the buffer never fills while another key could start.</summary>
+    /// <summary>Any key may use the first half of the buffer. In the second half each is limited to its share, so that the buffer never
+    /// fills while another key could start.</summary>
     private bool MayHoldMore(KeyLane lane)
     {
         var hasCountLeft = Held < countMax / 2 || lane.Held.Count < countMax / 2 / concurrency;

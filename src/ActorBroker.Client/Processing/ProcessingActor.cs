@@ -7,7 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Processing;
 
-/// <summary>Implements <see cref="BrokerClient.ProcessAsync"/> on top of <see cref="KeyLanes"/>: takes records from a consumer, starts attempts, re-reads unbuffered records, commits, and handles revocations.</summary>
+/// <summary>Implements <see cref="BrokerClient.ProcessAsync"/> on top of <see cref="KeyLanes"/>: takes records from a consumer, starts
+/// attempts, re-reads unbuffered records, commits, and handles revocations.</summary>
 internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(200);
@@ -18,7 +19,8 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     private readonly ILoggingAdapter _logging = Context.GetLogger();
 
     /// <summary>The wall-clock time at the monotonic clock's zero, so that later clock changes do not move retries.</summary>
-    private readonly long _clockBaseMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds() - (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
+    private readonly long _clockBaseMs =
+        Context.System.Scheduler.Now.ToUnixTimeMilliseconds() - (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
     private Consumer<byte[]?, byte[]?> _consumer = null!;
     private ConsumerEnumerator<byte[]?, byte[]?> _records = null!;
     private Revoke? _revoke;
@@ -109,7 +111,8 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     public void Dispose() => _consumer?.DisposeAsync().AsTask().PipeTo(ActorRefs.Nobody);
 
-    private static ProgressNote NoteOf(AssignedPartition partition) => ProgressNote.Read(partition.FoundCommit!.Offset, partition.FoundCommit.Metadata);
+    private static ProgressNote NoteOf(AssignedPartition partition) =>
+        ProgressNote.Read(partition.FoundCommit!.Offset, partition.FoundCommit.Metadata);
 
     private void On<T>(Action<T> handle) => Receive<T>(message =>
     {
@@ -133,7 +136,9 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         if (_lanes.NextDueMs is { } dueMs && (_backoffTickAtMs is null || dueMs < _backoffTickAtMs))
         {
             _backoffTickAtMs = dueMs;
-            Timers.StartSingleTimer(new BackoffTick(), new BackoffTick(), TimeSpan.FromMilliseconds(Math.Clamp(dueMs - NowMs, 1, TimeSpan.MillisecondsPerHour)));
+            Timers.StartSingleTimer(
+                new BackoffTick(), new BackoffTick(),
+                TimeSpan.FromMilliseconds(Math.Clamp(dueMs - NowMs, 1, TimeSpan.MillisecondsPerHour)));
         }
     }
 
@@ -166,7 +171,9 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     }
 
     private Pulled Outcome(bool hasRecord) =>
-        hasRecord ? new Pulled(_records.Current, _records.CurrentOf, null) : new Pulled(null, null, new ClientClosedException("The consumer is disposed."));
+        hasRecord
+            ? new Pulled(_records.Current, _records.CurrentOf, null)
+            : new Pulled(null, null, new ClientClosedException("The consumer is disposed."));
 
     private void OnPulled(Pulled pulled)
     {
@@ -181,7 +188,9 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         var partition = LanesOf(of);
         if (record.Offset < partition.ReadEnd)
         {
-            _logging.Warning("{0} restarted at offset {1}: unprocessed records before offset {2} are gone", of.Partition, record.Offset, partition.ReadEnd);
+            _logging.Warning(
+                "{0} restarted at offset {1}: unprocessed records before offset {2} are gone", of.Partition, record.Offset,
+                partition.ReadEnd);
             Close(partition);
             partition = Open(of.Partition, ProgressNote.Of(record.Offset, []));
         }
@@ -189,13 +198,15 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         _lanes.Add(partition, record);
     }
 
-    private PartitionLanes LanesOf(AssignedPartition partition) => _lanes.Find(partition.Partition) ?? Open(partition.Partition, NoteOf(partition));
+    private PartitionLanes LanesOf(AssignedPartition partition) =>
+        _lanes.Find(partition.Partition) ?? Open(partition.Partition, NoteOf(partition));
 
     private PartitionLanes Open(TopicPartition partition, ProgressNote note)
     {
         var delayMaxMs = (long)(_consumer.Forwarder?.Retries?.DelayMax.TotalMilliseconds ?? 0);
         var opened = _lanes.Open(partition, note, NowMs + delayMaxMs);
-        _owned[opened] = new OwnedPartition(new PartitionBatches(_client.Admin, partition) { IsolationLevel = _job.Settings.IsolationLevel });
+        _owned[opened] = new OwnedPartition(
+            new PartitionBatches(_client.Admin, partition) { IsolationLevel = _job.Settings.IsolationLevel });
         return opened;
     }
 
@@ -207,7 +218,8 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
             owned.IsReading = true;
             var from = partition.NeedRefill.Min(lane => lane.UnbufferedFrom);
             _client.Admin.ReadRecordsAsync(owned.Batches, from, owned.Ended.Token).PipeTo(
-                Self, Self, read => new ReadAgain(partition, from, read.End, read.Records, null), error => new ReadAgain(partition, from, from, [], error));
+                Self, Self, read => new ReadAgain(partition, from, read.End, read.Records, null),
+                error => new ReadAgain(partition, from, from, [], error));
         }
     }
 
@@ -235,13 +247,15 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
             return false;
         }
 
-        if (error is not BrokerUnavailableException) _logging.Warning("Reading is interrupted: {0}", error.Message);    // the client logs that one itself
+        // The client logs that one itself.
+        if (error is not BrokerUnavailableException) _logging.Warning("Reading is interrupted: {0}", error.Message);
         return true;
     }
 
     // ---- attempts
 
-    private void Begin(KeyLane lane) => _job.Attempt(lane.Held.Peek().Record, lane.Failures, _consumer.Forwarder, _owned[lane.Partition].Ended.Token)
+    private void Begin(KeyLane lane) =>
+        _job.Attempt(lane.Held.Peek().Record, lane.Failures, _consumer.Forwarder, _owned[lane.Partition].Ended.Token)
         .PipeTo(Self, Self, delay => new Attempted(lane, delay, null), error => new Attempted(lane, null, error));
 
     private void OnAttempted(Attempted attempted)
@@ -277,9 +291,12 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         .Select(partition => (Of: partition, Note: partition.Progress(PositionOf(partition))))
         .ToDictionary(each => each.Of, each => new CommittedOffset(each.Note.Position, LeaderEpoch.None, each.Note.Write()));
 
-    /// <summary>The consumer's position is past the records taken from it, and past offsets without a record, such as markers and delayed records. During a revocation it may be past a record that was dropped here, so it is not used.</summary>
+    /// <summary>The consumer's position is past the records taken from it, and past offsets without a record, such as markers and delayed
+    /// records. During a revocation it may be past a record that was dropped here, so it is not used.</summary>
     private Offset PositionOf(PartitionLanes partition) =>
-        _consumer.Shared.Assigned.GetValueOrDefault(partition.Partition) is { IsGone: false, Position: { } position } ? position : Offset.None;
+        _consumer.Shared.Assigned.GetValueOrDefault(partition.Partition) is { IsGone: false, Position: { } position }
+            ? position
+            : Offset.None;
 
     private Task Send(Dictionary<PartitionLanes, CommittedOffset> commits) => _consumer.CommitAsync(commits.ToDictionary(
         each => each.Key.Partition, each => _keepsNotes ? each.Value : each.Value with { Metadata = "" }));
@@ -301,7 +318,8 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     private IEnumerable<PartitionLanes> LanesOf(Revoke revoke) => revoke.Revoked.Partitions.Select(_lanes.Find).OfType<PartitionLanes>();
 
-    /// <summary>Delays the rebalance for a limited time, because the next owner must not start a key whose record is still in progress here.</summary>
+    /// <summary>Delays the rebalance for a limited time, because the next owner must not start a key whose record is still in progress
+    /// here.</summary>
     private void OnRevoke(Revoke revoke)
     {
         _revoke = revoke;
@@ -321,7 +339,9 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         {
             if (partition.Running > 0 && !revoke.Revoked.AreLost)
             {
-                _logging.Warning("{0} is released while {1} of its records are still being processed, after {2}", partition.Partition, partition.Running, RevokeTimeout);
+                _logging.Warning(
+                    "{0} is released while {1} of its records are still being processed, after {2}", partition.Partition, partition.Running,
+                    RevokeTimeout);
             }
 
             Close(partition);
@@ -379,7 +399,8 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Attempted(KeyLane Lane, TimeSpan? Delay, Exception? Error) : IDeadLetterSuppression;
 
-    private sealed record ReadAgain(PartitionLanes Of, Offset From, Offset End, IReadOnlyList<RawRecord> Records, Exception? Error) : IDeadLetterSuppression;
+    private sealed record ReadAgain(PartitionLanes Of, Offset From, Offset End, IReadOnlyList<RawRecord> Records, Exception? Error)
+        : IDeadLetterSuppression;
 
     private sealed record Committed(Dictionary<PartitionLanes, CommittedOffset> Commits, Exception? Error) : IDeadLetterSuppression;
 

@@ -5,14 +5,16 @@ using Akka.Actor;
 namespace ActorBroker.Client.Processing;
 
 /// <summary>One call of <see cref="BrokerClient.ProcessAsync"/>, without the application's types.</summary>
-internal sealed record ProcessingJob(ImmutableArray<string> Topics, ConsumerSettings Settings, RetrySettings? Retry, int Concurrency, int MaxPending, Attempt Attempt)
+internal sealed record ProcessingJob(
+    ImmutableArray<string> Topics, ConsumerSettings Settings, RetrySettings? Retry, int Concurrency, int MaxPending, Attempt Attempt)
 {
     /// <summary>Fails with the reason that processing ended.</summary>
     public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <inheritdoc cref="BrokerClient.ProcessAsync"/>
     public static async Task RunAsync<TKey, TValue>(
-        BrokerClient client, ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler, CancellationToken ct)
+        BrokerClient client, ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler,
+        CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(handler);
@@ -25,7 +27,8 @@ internal sealed record ProcessingJob(ImmutableArray<string> Topics, ConsumerSett
             options.MaxPending,
             new Attempts<TKey, TValue>(options, handler).RunAsync);
         var actor = client.System.ActorOf(Props.Create(() => new ProcessingActor(client, job)));
-        await using var cancelled = ct.Register(() => actor.Tell(new OperationCanceledException(ct), ActorRefs.NoSender)).ConfigureAwait(false);
+        await using var cancelled = ct.Register(() => actor.Tell(new OperationCanceledException(ct), ActorRefs.NoSender)).ConfigureAwait(
+            false);
         await job.Ended.Task.ConfigureAwait(false);
     }
 }

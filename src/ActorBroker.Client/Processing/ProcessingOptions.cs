@@ -8,7 +8,8 @@ public sealed record ProcessingOptions<TKey, TValue>
     /// <summary>Topics to subscribe to.</summary>
     public required ImmutableArray<string> Topics { get; init; }
 
-    /// <summary>The consumer's options, with its group ID and optionally <see cref="ConsumerOptions{TKey, TValue}.Retry"/>. It must deliver at least once, commit periodically, and have no rebalance callbacks.</summary>
+    /// <summary>The consumer's options, with its group ID and optionally <see cref="ConsumerOptions{TKey, TValue}.Retry"/>. It must deliver
+    /// at least once, commit periodically, and have no rebalance callbacks.</summary>
     public required ConsumerOptions<TKey, TValue> Consumer { get; init; }
 
     /// <summary>Number of keys processed concurrently, from 1 to 100,000. Records without a key are unordered.</summary>
@@ -29,11 +30,15 @@ public sealed record ProcessingOptions<TKey, TValue>
         {
             { Topics.IsDefaultOrEmpty: true } => "There is no topic to subscribe to.",
             { Consumer.GroupId: null or "" } => "Processing needs a GroupId.",
-            { Consumer.Delivery: not Delivery.AtLeastOnce } or { Consumer.CommitMode.Interval: null } => "Processing delivers at least once, and commits periodically.",
-            { Consumer.OnAssigned: not null } or { Consumer.OnRevoked: not null } => "Processing handles rebalances itself: OnAssigned and OnRevoked cannot be set.",
+            { Consumer.Delivery: not Delivery.AtLeastOnce } or { Consumer.CommitMode.Interval: null } =>
+                "Processing delivers at least once, and commits periodically.",
+            { Consumer.OnAssigned: not null } or { Consumer.OnRevoked: not null } =>
+                "Processing handles rebalances itself: OnAssigned and OnRevoked cannot be set.",
             { ConcurrencyByKey: < 1 or > 100_000 } => $"ConcurrencyByKey is {ConcurrencyByKey}; it must be 1 to 100,000.",
-            _ when MaxPending < 2 * ConcurrencyByKey => $"MaxPending is {MaxPending}; it must be at least twice ConcurrencyByKey, which is {2 * ConcurrencyByKey}.",
-            { KeepsKeyOrder: true, Consumer.Retry: null } => "KeepsKeyOrder applies to retried records: set Retry in the consumer's options.",
+            _ when MaxPending < 2 * ConcurrencyByKey =>
+                $"MaxPending is {MaxPending}; it must be at least twice ConcurrencyByKey, which is {2 * ConcurrencyByKey}.",
+            { KeepsKeyOrder: true, Consumer.Retry: null } =>
+                "KeepsKeyOrder applies to retried records: set Retry in the consumer's options.",
             _ => null,
         };
         if (wrong is not null) throw new ArgumentException(wrong);

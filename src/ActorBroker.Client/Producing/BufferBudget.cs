@@ -1,6 +1,7 @@
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Accounts for a producer's buffer memory, which is reserved per record and released per batch. Waiters are served in order.</summary>
+/// <summary>Accounts for a producer's buffer memory, which is reserved per record and released per batch. Waiters are served in
+/// order.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class BufferBudget(long bytes)
 {

@@ -3,7 +3,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>Partitions keys by murmur2, like the Java client. Records without a key stick to one partition until its batch is closed, then move to the next.</summary>
+/// <summary>Partitions keys by murmur2, like the Java client. Records without a key stick to one partition until its batch is closed, then
+/// move to the next.</summary>
 public sealed class DefaultPartitioner : IPartitioner
 {
     private static int _instances;

@@ -4,8 +4,8 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Client;
 
 /// <summary>Records that consumers see later. These only set headers, which ActorBroker acts on; another broker delivers at once.</summary>
-/// <remarks>The <see cref="RecordMetadata.Offset"/> of such a record, and of others in its batch, is <see cref="Offset.None"/>. A delay above the topic's
-/// <c>delivery.delay.max.ms</c> fails the batch with a <see cref="ProduceException"/>.</remarks>
+/// <remarks>The <see cref="RecordMetadata.Offset"/> of such a record, and of others in its batch, is <see cref="Offset.None"/>. A delay
+/// above the topic's <c>delivery.delay.max.ms</c> fails the batch with a <see cref="ProduceException"/>.</remarks>
 public static class DelayedRecords
 {
     /// <summary>Returns the record with a delay that counts from its arrival at the broker, or from its transaction's commit.</summary>

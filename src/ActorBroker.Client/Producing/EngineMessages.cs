@@ -38,7 +38,8 @@ internal sealed record CloseTick;
 /// <summary>To the engine: records are written in a transaction from now on.</summary>
 internal sealed record BeginTransaction(ProducerIdentity Identity, TaskCompletionSource Done);
 
-/// <summary>To the engine: stop writing in the transaction, and fail its unwritten records. Completes <paramref name="Done"/> when nothing in flight could leak into the next transaction.</summary>
+/// <summary>To the engine: stop writing in the transaction, and fail its unwritten records. Completes <paramref name="Done"/> when nothing
+/// in flight could leak into the next transaction.</summary>
 internal sealed record CloseTransaction(Exception Why, TaskCompletionSource Done);
 
 /// <summary>To the engine: the result of AddPartitionsToTxn.</summary>

@@ -38,7 +38,8 @@ internal sealed class NodeLink(NodeId node)
     public void Opened(ProducerOpened opened)
     {
         Check.That(_sent.Count == 0);
-        (State, _creditBytes, _creditBatches, _bytesOut, AddsPartitionsImplicitly) = (NodeLinkState.Open, opened.CreditBytes, opened.CreditBatches, 0, opened.AddsPartitionsImplicitly);
+        (State, _creditBytes, _creditBatches, _bytesOut, AddsPartitionsImplicitly) =
+            (NodeLinkState.Open, opened.CreditBytes, opened.CreditBatches, 0, opened.AddsPartitionsImplicitly);
     }
 
     /// <summary>Drops the session until <see cref="Resume"/>, and returns the batches that were in flight.</summary>

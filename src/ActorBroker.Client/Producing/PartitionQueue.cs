@@ -1,15 +1,19 @@
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>A partition's closed batches in order, and the rules for sending them without duplicates or reordering. It has no clock and does no I/O.</summary>
+/// <summary>A partition's closed batches in order, and the rules for sending them without duplicates or reordering. It has no clock and
+/// does no I/O.</summary>
 /// <remarks>
 /// <para>The rules of an idempotent producer:</para>
 /// <list type="bullet">
 /// <item>A batch gets its sequence numbers when it is first sent, and keeps them as long as it may have been written.</item>
-/// <item>The oldest waiting batch goes first. The window from the oldest unacknowledged batch to the newest sent never exceeds the limit (5), because the broker deduplicates only that many.</item>
-/// <item>After an error, and with a new producer ID or epoch, only one batch is in flight until it is written, because a broker accepts any sequence number from an unknown producer.</item>
+/// <item>The oldest waiting batch goes first. The window from the oldest unacknowledged batch to the newest sent never exceeds the limit
+/// (5), because the broker deduplicates only that many.</item>
+/// <item>After an error, and with a new producer ID or epoch, only one batch is in flight until it is written, because a broker accepts any
+/// sequence number from an unknown producer.</item>
 /// <item>A failed batch leaves a sequence gap. If it was certainly not written and no later batch has numbers, its numbers are reused.
-/// Otherwise, once nothing is in flight, the epoch is bumped and the sequence restarts: batches that were certainly not written are renumbered, and the others fail too. The broker rejects late requests with the old epoch.</item>
+/// Otherwise, once nothing is in flight, the epoch is bumped and the sequence restarts: batches that were certainly not written are
+/// renumbered, and the others fail too. The broker rejects late requests with the old epoch.</item>
 /// </list>
 /// <para>Without idempotence, a retry can write duplicates, or reorder batches if several are in flight.</para>
 /// </remarks>
@@ -29,7 +33,8 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
 
     public int InFlight { get; private set; }
 
-    /// <summary>Whether the producer ID's epochs are exhausted. <see cref="Next"/> then returns null until it is called with a new ID.</summary>
+    /// <summary>Whether the producer ID's epochs are exhausted. <see cref="Next"/> then returns null until it is called with a new
+    /// ID.</summary>
     public bool NeedsNewProducerId => _isOutOfEpochs;
 
     /// <summary>The unfinished batches, oldest first.</summary>
@@ -123,7 +128,8 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
             batch.MayBeWritten = true;
         }
 
-        var isOutOfOrder = isIdempotent && error == SessionError.OutOfOrderSequence && (_mustBumpEpoch || !ReferenceEquals(_batches[0], batch));
+        var isOutOfOrder = isIdempotent && error == SessionError.OutOfOrderSequence
+            && (_mustBumpEpoch || !ReferenceEquals(_batches[0], batch));
         if (isOutOfOrder || SessionErrors.IsRetriable(error))
         {
             WaitAgain(batch);
@@ -193,7 +199,8 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
     }
 
     /// <summary>Errors that a broker detects before appending. Any other can follow an append.</summary>
-    private static bool IsCertainlyNotWritten(SessionError error) => error is SessionError.Overloaded or SessionError.InvalidRequest or SessionError.NotAllowed
+    private static bool IsCertainlyNotWritten(SessionError error) =>
+        error is SessionError.Overloaded or SessionError.InvalidRequest or SessionError.NotAllowed
         or SessionError.UnknownTopicOrPartition or SessionError.InvalidTopicName or SessionError.BatchTooLarge or SessionError.InvalidBatch
         or SessionError.OutOfOrderSequence or SessionError.InvalidProducerEpoch;
 

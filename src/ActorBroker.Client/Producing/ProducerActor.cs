@@ -11,7 +11,8 @@ public sealed record Produce<TKey, TValue>(ProducerRecord<TKey, TValue> Record, 
 public sealed record Produced(object? Correlation, RecordMetadata Metadata);
 
 /// <summary>Reply: the write failed, or its outcome is unknown.</summary>
-/// <param name="Error">The broker's error, or None for a client-side failure. <see cref="SessionError.Overloaded"/> can also mean that too many records are pending locally.</param>
+/// <param name="Error">The broker's error, or None for a client-side failure. <see cref="SessionError.Overloaded"/> can also mean that too
+/// many records are pending locally.</param>
 /// <param name="IsRetriable">Whether sending the record again may succeed.</param>
 /// <param name="Message">A human-readable message.</param>
 public sealed record ProduceFailed(object? Correlation, SessionError Error, bool IsRetriable, string Message);
@@ -19,7 +20,8 @@ public sealed record ProduceFailed(object? Correlation, SessionError Error, bool
 /// <summary>A producer as an actor.</summary>
 public static class ProducerActor
 {
-    /// <summary>Creates the props of an actor that handles <see cref="Produce{TKey, TValue}"/>. Order is preserved per sender and partition. When it stops, it still sends its accepted records and replies, for up to close-timeout.</summary>
+    /// <summary>Creates the props of an actor that handles <see cref="Produce{TKey, TValue}"/>. Order is preserved per sender and
+    /// partition. When it stops, it still sends its accepted records and replies, for up to close-timeout.</summary>
     /// <param name="options">Overrides of the configuration, or null.</param>
     /// <exception cref="ArgumentException">A TransactionalId is set. Producer actors do not support transactions.</exception>
     public static Props Props<TKey, TValue>(ProducerOptions<TKey, TValue>? options = null) => options?.TransactionalId is { } id
@@ -47,7 +49,8 @@ internal sealed class ProducerActor<TKey, TValue> : ReceiveActor
         if (!_pending.TryAdd())
         {
             Sender.Tell(new ProduceFailed(
-                command.Correlation, SessionError.Overloaded, true, $"{_pending.Limit} records of the producer actor are pending already (actor-max-pending)."));
+                command.Correlation, SessionError.Overloaded, true,
+                $"{_pending.Limit} records of the producer actor are pending already (actor-max-pending)."));
             return;
         }
 
@@ -76,7 +79,8 @@ internal sealed class ProducerActor<TKey, TValue> : ReceiveActor
         {
             pending.Remove();
             var known = error as BrokerException;
-            requester.Tell(new ProduceFailed(correlation, known?.Error ?? SessionError.None, known?.IsRetriable ?? false, error.Message), self);
+            requester.Tell(
+                new ProduceFailed(correlation, known?.Error ?? SessionError.None, known?.IsRetriable ?? false, error.Message), self);
         }
     }
 

@@ -46,7 +46,8 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
     }
 
     /// <summary>Encodes the batch with its current producer ID, epoch and sequence.</summary>
-    public void Seal(CompressionCodec codec, bool isTransactional) => Sealed = records.Seal(codec, ProducerId, ProducerEpoch, BaseSequence, isTransactional);
+    public void Seal(CompressionCodec codec, bool isTransactional) =>
+        Sealed = records.Seal(codec, ProducerId, ProducerEpoch, BaseSequence, isTransactional);
 
     /// <param name="logAppendTime">−1: records keep their own timestamps.</param>
     public void Succeed(Offset baseOffset, long logAppendTime)
@@ -54,7 +55,10 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
         for (var i = 0; i < records.Count; i++)
         {
             var outcome = _outcomes[i];
-            outcome.Succeed(new RecordMetadata(Partition, baseOffset == Offset.None ? Offset.None : baseOffset + i, logAppendTime >= 0 ? logAppendTime : outcome.TimestampMs));
+            outcome.Succeed(
+                new RecordMetadata(
+                    Partition, baseOffset == Offset.None ? Offset.None : baseOffset + i,
+                    logAppendTime >= 0 ? logAppendTime : outcome.TimestampMs));
         }
     }
 
@@ -81,7 +85,8 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
         };
         var maybe = MayBeWritten ? " They may be in the log all the same." : "";
         return new ProduceException(
-            Partition, error, isLate || SessionErrors.IsRetriable(error), $"{Words.Count(RecordCount, "record")} for {Partition} {(RecordCount == 1 ? "was" : "were")} {why}; {last}.{maybe}")
+            Partition, error, isLate || SessionErrors.IsRetriable(error),
+            $"{Words.Count(RecordCount, "record")} for {Partition} {(RecordCount == 1 ? "was" : "were")} {why}; {last}.{maybe}")
         { Reason = LastMessage };
     }
 

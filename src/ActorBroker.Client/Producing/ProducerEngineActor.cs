@@ -5,7 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The sending half of a producer: takes batches from the buffers and sends them to their partitions' leaders, with retries, in the order that <see cref="PartitionQueue"/> allows.</summary>
+/// <summary>The sending half of a producer: takes batches from the buffers and sends them to their partitions' leaders, with retries, in
+/// the order that <see cref="PartitionQueue"/> allows.</summary>
 /// <remarks>One per producer. Its children hold the sessions. It does not restart: a failure closes the producer.</remarks>
 internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 {
@@ -34,7 +35,9 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         _accumulator = shared.Accumulator;
         _watchdog = new ResponseWatchdog(shared);
         _checkInterval = _settings.DeliveryTimeout / 10 < CheckIntervalMax ? _settings.DeliveryTimeout / 10 : CheckIntervalMax;
-        _transactions = shared.Transactions is { } transactions ? new TransactionGate(transactions, _nodes.Values, _lanes, Drop, Pump, Self) : null;
+        _transactions = shared.Transactions is { } transactions
+            ? new TransactionGate(transactions, _nodes.Values, _lanes, Drop, Pump, Self)
+            : null;
         Receive<BatchStored>(OnStored);
         Receive<BuffersChanged>(_ => OnBuffersChanged());
         Receive<BatchRefused>(OnRefused);
@@ -415,7 +418,8 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         Pump(tick.Lane);
     }
 
-    /// <summary>If a partition has exhausted the producer ID's epochs, closes all sessions so that the next one allocates a new ID.</summary>
+    /// <summary>If a partition has exhausted the producer ID's epochs, closes all sessions so that the next one allocates a new
+    /// ID.</summary>
     private void RenewProducerId(PartitionLane lane)
     {
         if (!lane.Queue.NeedsNewProducerId)

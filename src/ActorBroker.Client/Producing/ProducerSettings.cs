@@ -81,11 +81,14 @@ internal sealed record ProducerSettings(
         ArgumentOutOfRangeException.ThrowIfGreaterThan(settings.MaxInFlight, MaxInFlightMax, nameof(options.MaxInFlight));
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(settings.DeliveryTimeout, TimeSpan.Zero, nameof(options.DeliveryTimeout));
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.CloseTimeout, TimeSpan.Zero, nameof(options.CloseTimeout));
-        ArgumentOutOfRangeException.ThrowIfLessThan(settings.TransactionTimeout, TimeSpan.FromMilliseconds(1), nameof(options.TransactionTimeout));
+        ArgumentOutOfRangeException.ThrowIfLessThan(
+            settings.TransactionTimeout, TimeSpan.FromMilliseconds(1), nameof(options.TransactionTimeout));
         if (settings.TransactionalId is { } id && (id.Length == 0 || settings is not { IsIdempotent: true, Acks: ProducerAcks.All }))
         {
             throw new ArgumentException(
-                id.Length == 0 ? "TransactionalId is empty: null is for a producer without transactions." : $"Transactions of '{id}' need acks = all and idempotence = on.", nameof(options));
+                id.Length == 0
+                    ? "TransactionalId is empty: null is for a producer without transactions."
+                    : $"Transactions of '{id}' need acks = all and idempotence = on.", nameof(options));
         }
 
         return settings;

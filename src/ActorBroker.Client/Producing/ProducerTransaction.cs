@@ -50,9 +50,11 @@ public sealed class ProducerTransaction : IAsyncDisposable
 
     /// <summary>Adds the given offsets of a consumer to the transaction.</summary>
     /// <param name="consumer">A consumer with a group and <see cref="CommitMode.Manual"/>.</param>
-    /// <param name="offsets">The next offsets to read, in partitions that the consumer owns. <see cref="ConsumerOptions{TKey, TValue}.OnRevoked"/> is the last chance to add those of revoked partitions.</param>
+    /// <param name="offsets">The next offsets to read, in partitions that the consumer owns.
+    /// <see cref="ConsumerOptions{TKey, TValue}.OnRevoked"/> is the last chance to add those of revoked partitions.</param>
     /// <inheritdoc cref="SendOffsetsAsync{TKey, TValue}(Consumer{TKey, TValue}, CancellationToken)"/>
-    public Task SendOffsetsAsync<TKey, TValue>(Consumer<TKey, TValue> consumer, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
+    public Task SendOffsetsAsync<TKey, TValue>(
+        Consumer<TKey, TValue> consumer, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(consumer);
         return _owner.CommitAsync(this, consumer.Progress(offsets), ct);
@@ -64,20 +66,25 @@ public sealed class ProducerTransaction : IAsyncDisposable
     public Task SendOffsetsAsync(string groupId, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
-        return _owner.CommitAsync(this, new GroupProgress(groupId, "", GroupIdentity.None, [.. offsets.Select(each => (each.Key, each.Value))]), ct);
+        return _owner.CommitAsync(
+            this, new GroupProgress(groupId, "", GroupIdentity.None, [.. offsets.Select(each => (each.Key, each.Value))]), ct);
     }
 
     internal Task SendOffsetsAsync(GroupProgress progress, CancellationToken ct) => _owner.CommitAsync(this, progress, ct);
 
     /// <summary>Flushes all records and commits, retrying for up to delivery-timeout.</summary>
-    /// <exception cref="TransactionException">A record was not written, or the broker rejected the commit. Abort; a new transaction may succeed.</exception>
-    /// <exception cref="ProducerFencedException">A newer producer has taken over, or the transaction timed out. This producer is unusable.</exception>
-    /// <exception cref="BrokerTimeoutException">The outcome is unknown. Call it again; the next transaction cannot begin until the outcome is known.</exception>
+    /// <exception cref="TransactionException">A record was not written, or the broker rejected the commit. Abort; a new transaction may
+    /// succeed.</exception>
+    /// <exception cref="ProducerFencedException">A newer producer has taken over, or the transaction timed out. This producer is
+    /// unusable.</exception>
+    /// <exception cref="BrokerTimeoutException">The outcome is unknown. Call it again; the next transaction cannot begin until the outcome
+    /// is known.</exception>
     public Task CommitAsync(CancellationToken ct = default) => _owner.CommitAsync(this, ct);
 
     /// <summary>Aborts the transaction, and fails unacknowledged sends.</summary>
     /// <exception cref="InvalidOperationException">It is committed, or may be.</exception>
-    /// <exception cref="BrokerTimeoutException">The broker was unreachable. It aborts the transaction itself after transaction-timeout.</exception>
+    /// <exception cref="BrokerTimeoutException">The broker was unreachable. It aborts the transaction itself after
+    /// transaction-timeout.</exception>
     public Task AbortAsync(CancellationToken ct = default) => _owner.AbortAsync(this, ct);
 
     /// <summary>Aborts the transaction if it is open, ignoring errors. The next transaction waits until this one has ended.</summary>

@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>The state machine of a producer's transactions, one at a time. The engine writes their records.</summary>
-/// <remarks>Callable from any thread, one call at a time. <see cref="Refusal"/> and <see cref="Fail"/> may be called concurrently.</remarks>
+/// <remarks>Callable from any thread, one call at a time. <see cref="Refusal"/> and <see cref="Fail"/> may be called
+/// concurrently.</remarks>
 internal sealed class ProducerTransactions(ProducerShared shared, string id, TransactionCalls calls) : IAsyncDisposable
 {
     private volatile ProducerTransaction? _current;
@@ -13,7 +14,8 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     private bool _needsEpochBump;    // the epoch must be bumped, because writes of an aborted transaction may still be in flight
     private int _isBusy;
 
-    public static InvalidOperationException NoneIsOpen() => new("This producer writes in transactions, and none is open: BeginTransactionAsync comes first.");
+    public static InvalidOperationException NoneIsOpen() =>
+        new("This producer writes in transactions, and none is open: BeginTransactionAsync comes first.");
 
     /// <summary>Returns why records are rejected, or null if they are accepted.</summary>
     public Exception? Refusal() => _fenced is { } fenced ? new ProducerFencedException(fenced.Message, fenced)
@@ -50,9 +52,11 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     }
 
     /// <summary>For the engine: adds partitions to the transaction, on brokers that do not add them implicitly.</summary>
-    public Task AddPartitionsAsync(ProducerIdentity identity, IReadOnlyCollection<TopicPartition> partitions) => calls.AddToTransactionAsync(identity, partitions, shared.Aborted);
+    public Task AddPartitionsAsync(ProducerIdentity identity, IReadOnlyCollection<TopicPartition> partitions) =>
+        calls.AddToTransactionAsync(identity, partitions, shared.Aborted);
 
-    /// <summary>Takes over the transactional ID, which ends any transaction of a previous producer. A group's pending offsets may wait for that.</summary>
+    /// <summary>Takes over the transactional ID, which ends any transaction of a previous producer. A group's pending offsets may wait for
+    /// that.</summary>
     public Task TakeOverAsync(CancellationToken ct) => ExclusivelyAsync(() => InitProducerIdAsync(ct));
 
     public Task<ProducerTransaction> BeginAsync(CancellationToken ct) => ExclusivelyAsync(async () =>
@@ -131,12 +135,14 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         {
             throw new InvalidOperationException(transaction.Stage == TransactionStage.Committed
                 ? "The transaction is committed."
-                : "Whether the transaction is committed is not known: CommitAsync, or BeginTransactionAsync for the next one, finds it out.");
+                : "Whether the transaction is committed is not known: CommitAsync, or BeginTransactionAsync for the next one, finds it "
+                    + "out.");
         }
 
         if (transaction.Stage is TransactionStage.Open or TransactionStage.Closed)
         {
-            await CloseAsync(transaction, new TransactionException(SessionError.None, false, "The transaction was aborted."), ct).ConfigureAwait(false);
+            await CloseAsync(
+                transaction, new TransactionException(SessionError.None, false, "The transaction was aborted."), ct).ConfigureAwait(false);
             transaction.Stage = transaction.HasReachedBroker && _fenced is null ? TransactionStage.Aborting : TransactionStage.Aborted;
         }
 
@@ -211,7 +217,8 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         catch (BrokerUnavailableException unavailable)
         {
             // This call sent nothing, but an earlier one may have reached a broker.
-            throw new BrokerTimeoutException($"The outcome of the transaction of '{id}' is not known. {unavailable.Message}", innerException: unavailable);
+            throw new BrokerTimeoutException(
+                $"The outcome of the transaction of '{id}' is not known. {unavailable.Message}", innerException: unavailable);
         }
         catch (BrokerException refused) when (refused is not (BrokerTimeoutException or ClientClosedException) && !refused.IsRetriable)
         {
@@ -252,7 +259,9 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     {
         if (progress.IsLost())
         {
-            throw new GroupException(SessionError.IllegalGeneration, $"Group '{progress.GroupId}' revoked partitions from this consumer after it had delivered records from them.");
+            throw new GroupException(
+                SessionError.IllegalGeneration,
+                $"Group '{progress.GroupId}' revoked partitions from this consumer after it had delivered records from them.");
         }
     }
 
@@ -280,15 +289,18 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
 
     /// <summary>Whether a new transaction with the same records may succeed.</summary>
     private static bool IsRetriable(Exception why) => why is BrokerException error && (error.IsRetriable || error.Error
-        is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress or SessionError.OutOfOrderSequence
+        is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress
+            or SessionError.OutOfOrderSequence
         or SessionError.InvalidTransactionState or SessionError.TransactionAbortable or SessionError.UnknownTransactionalId);
 
-    private static bool IsFenced(Exception error) => error is BrokerException { Error: SessionError.ProducerFenced or SessionError.InvalidProducerEpoch };
+    private static bool IsFenced(Exception error) =>
+        error is BrokerException { Error: SessionError.ProducerFenced or SessionError.InvalidProducerEpoch };
 
     private ProducerFencedException Fence(BrokerException refused)
     {
         var fenced = new ProducerFencedException(
-            $"This producer is fenced: another one has begun to use transactional id '{id}', or an operator has aborted its transaction, or it took longer than {shared.Settings.TransactionTimeout} (transaction-timeout). {refused.Message}",
+            $"This producer is fenced: another one has begun to use transactional id '{id}', or an operator has aborted its transaction, "
+                + $"or it took longer than {shared.Settings.TransactionTimeout} (transaction-timeout). {refused.Message}",
             refused)
         { MayBeCommitted = refused is ProducerFencedException { MayBeCommitted: true } };
         _fenced ??= fenced;
@@ -296,7 +308,8 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     }
 
     private TransactionException Failed(Exception why) => new(
-        (why as BrokerException)?.Error ?? SessionError.None, IsRetriable(why), $"The transaction of '{id}' cannot be committed, and has to be aborted: {why.Message}", why);
+        (why as BrokerException)?.Error ?? SessionError.None, IsRetriable(why),
+        $"The transaction of '{id}' cannot be committed, and has to be aborted: {why.Message}", why);
 }
 
 /// <summary>The state of a transaction.</summary>

@@ -51,7 +51,8 @@ internal sealed class RecordSender<TKey, TValue>(
 
     /// <param name="taken">Budget bytes that the caller has already reserved. They are used or released, and then set to 0.</param>
     /// <param name="bytes">The size that the record needs, with <see cref="Acceptance.NeedsRoom"/>.</param>
-    public Acceptance TryAccept(TopicSendQueue<TKey, TValue> queue, in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, ref long taken, out int bytes)
+    public Acceptance TryAccept(
+        TopicSendQueue<TKey, TValue> queue, in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, ref long taken, out int bytes)
     {
         bytes = 0;
         if (shared.Transactions?.Refusal() is { } refusal)
@@ -75,7 +76,10 @@ internal sealed class RecordSender<TKey, TValue>(
         catch (Exception error)
         {
             // From the application's serializer or partitioner, or a record too large for any batch.
-            outcome.Fail(error is BrokerException ? error : new RecordFormatException($"A record for topic {record.Topic} cannot be written: {error.Message}", error));
+            outcome.Fail(
+                error is BrokerException
+                    ? error
+                    : new RecordFormatException($"A record for topic {record.Topic} cannot be written: {error.Message}", error));
             return Acceptance.Done;
         }
         finally
@@ -117,13 +121,16 @@ internal sealed class RecordSender<TKey, TValue>(
         }
 
         var key = !hasKey ? NullableBytes.Null : _isKeyItsBytes ? (NullableBytes)(byte[])(object)record.Key! : scratch.Slice(0, keyEnd);
-        var value = !hasValue ? NullableBytes.Null : _isValueItsBytes ? (NullableBytes)(byte[])(object)record.Value! : scratch.Slice(keyEnd, scratch.Count);
+        var value = !hasValue ? NullableBytes.Null : _isValueItsBytes ? (NullableBytes)(byte[])(object)record.Value!
+            : scratch.Slice(keyEnd, scratch.Count);
         var serialized = new SerializedRecord(key, value, record.Headers);
         bytes = serialized.BytesMax;
         var budget = shared.Accumulator.Budget;
         if (bytes > budget.Total)
         {
-            throw new RecordFormatException($"A record of {bytes} bytes for topic {record.Topic} is larger than the producer's buffer of {budget.Total} bytes (buffer-bytes).");
+            throw new RecordFormatException(
+                $"A record of {bytes} bytes for topic {record.Topic} is larger than the producer's buffer of {budget.Total} bytes "
+                    + "(buffer-bytes).");
         }
 
         if (taken == bytes)

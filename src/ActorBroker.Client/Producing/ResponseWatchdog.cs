@@ -2,7 +2,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Detects a batch that will get no response: it has timed out, or its partition has a new leader. A hung node keeps its connections open, so nothing else reveals this.</summary>
+/// <summary>Detects a batch that will get no response: it has timed out, or its partition has a new leader. A hung node keeps its
+/// connections open, so nothing else reveals this.</summary>
 /// <remarks>Owner: the engine actor.</remarks>
 internal sealed class ResponseWatchdog(ProducerShared shared)
 {
@@ -37,7 +38,8 @@ internal sealed class ResponseWatchdog(ProducerShared shared)
 
         // Concurrent refreshes of the same view share one request. If it fails, the next check repeats it.
         _ = shared.Cluster.RefreshAsync([partition.Topic], createMissing: false, view.Number, shared.Aborted).ContinueWith(
-            static refreshed => refreshed.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            static refreshed => refreshed.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
         return null;
     }
 }

@@ -3,7 +3,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>One producer session with one node: opens it, relays batches and responses, and reports its end to the engine, its parent. The session ends with this actor.</summary>
+/// <summary>One producer session with one node: opens it, relays batches and responses, and reports its end to the engine, its parent. The
+/// session ends with this actor.</summary>
 internal sealed class SessionLinkActor : ReceiveActor, IWithTimers
 {
     private readonly ICanTell _node;

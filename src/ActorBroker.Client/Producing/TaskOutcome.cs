@@ -2,7 +2,8 @@ namespace ActorBroker.Client.Producing;
 
 /// <summary>Completes the task of a send. Its continuations run asynchronously.</summary>
 /// <param name="transactions">Notified of a failure; null without transactions.</param>
-internal sealed class TaskOutcome(ProducerTransactions? transactions) : TaskCompletionSource<RecordMetadata>(TaskCreationOptions.RunContinuationsAsynchronously), ISendOutcome
+internal sealed class TaskOutcome(ProducerTransactions? transactions)
+    : TaskCompletionSource<RecordMetadata>(TaskCreationOptions.RunContinuationsAsynchronously), ISendOutcome
 {
     public long TimestampMs { get; set; }
 

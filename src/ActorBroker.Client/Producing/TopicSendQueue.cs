@@ -3,7 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>A producer's state for one topic: its partition buffers, and the sends that wait for metadata or buffer space, in call order.</summary>
+/// <summary>A producer's state for one topic: its partition buffers, and the sends that wait for metadata or buffer space, in call
+/// order.</summary>
 /// <remarks>Thread-safe. While one send waits, all later sends to the topic queue behind it.</remarks>
 internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TKey, TValue> sender)
 {
@@ -44,7 +45,9 @@ internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TK
 
         if (!_shared.TryBeginWaiting())
         {
-            outcome.Fail(new BrokerException(SessionError.Overloaded, $"{_shared.Settings.MaxWaiting} sends of the producer wait already (max-waiting)."));
+            outcome.Fail(
+                new BrokerException(
+                    SessionError.Overloaded, $"{_shared.Settings.MaxWaiting} sends of the producer wait already (max-waiting)."));
             return;
         }
 
@@ -137,7 +140,8 @@ internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TK
                 : waiting.TopicError is { } last ? new BrokerTimeoutException(
                     $"Topic {topic} did not become available within {_shared.Settings.MaxBlock} (max-block): {last}.", last)
                 : new BrokerTimeoutException(
-                    $"A record for topic {topic} found no room within {_shared.Settings.MaxBlock} (max-block): {_shared.Accumulator.Budget.Taken} of {_shared.Settings.BufferBytes} bytes are taken, "
+                    $"A record for topic {topic} found no room within {_shared.Settings.MaxBlock} (max-block): "
+                        + $"{_shared.Accumulator.Budget.Taken} of {_shared.Settings.BufferBytes} bytes are taken, "
                     + $"and the topic {(Buffers.Length == 0 ? "is not known" : $"has {Words.Count(Buffers.Length, "partition")}")}."));
         }
         catch (BrokerUnavailableException never) when (never.WasNeverAvailable)
@@ -195,7 +199,9 @@ internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TK
         {
             var why = Wire.KafkaErrors.OfTopic(error, "Write on it, and Create if it does not exist yet");
             throw error is SessionError.None or SessionError.UnknownTopicOrPartition
-                ? new UnknownTopicOrPartitionException($"There is no {(partition is { } number && error == SessionError.None ? $"partition {number} of topic" : "topic")} {topic}.")
+                ? new UnknownTopicOrPartitionException(
+                    $"There is no {(partition is { } number && error == SessionError.None ? $"partition {number} of topic" : "topic")} "
+                        + $"{topic}.")
                 : SessionErrors.ToException(error, $"Topic {topic} cannot be written to: {error}{(why is null ? "" : $", {why}")}.");
         }
 
@@ -213,7 +219,9 @@ internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TK
         }
 
         // A topic that is missing from the view gets no buffers, so the next send requests its metadata again.
-        var count = view.Topics.TryGetValue(topic, out var found) && found.Error == SessionError.None && !found.Partitions.IsDefault ? found.Partitions.Length : 0;
+        var count = view.Topics.TryGetValue(topic, out var found) && found.Error == SessionError.None && !found.Partitions.IsDefault
+            ? found.Partitions.Length
+            : 0;
         var buffers = known.Buffers.Length == count ? known.Buffers : new PartitionBuffer?[count];
         known = new Known(view.Number, buffers);
         Volatile.Write(ref _known, known);
@@ -227,7 +235,8 @@ internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TK
         public static readonly Known Nothing = new(ClusterView.Empty.Number, []);
     }
 
-    private sealed class Waiting(in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, TimeSpan deadline, CancellationToken cancelled)
+    private sealed class Waiting(
+        in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, TimeSpan deadline, CancellationToken cancelled)
     {
         private CancellationTokenRegistration _registration;
         private int _isTaken;

@@ -6,7 +6,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The requests of one transactional ID to the transaction and group coordinators. Retriable errors are retried for up to delivery-timeout.</summary>
+/// <summary>The requests of one transactional ID to the transaction and group coordinators. Retriable errors are retried for up to
+/// delivery-timeout.</summary>
 /// <remarks>Source: KIP-98, KIP-360 and KIP-447; where the broker has it, KIP-890.</remarks>
 internal sealed class TransactionCalls(AdminRequestClient brokers, string id, ProducerSettings settings)
 {
@@ -29,7 +30,8 @@ internal sealed class TransactionCalls(AdminRequestClient brokers, string id, Pr
         {
             var response = await brokers.RequestAsync<InitProducerIdResponse>(broker, request, end).ConfigureAwait(false);
             KafkaErrors.ThrowIf(response.ErrorCode, failure, (ErrorCode)response.ErrorCode == ErrorCode.InvalidTransactionTimeout
-                ? $"TransactionTimeout is {settings.TransactionTimeout}, and the broker allows less (its transaction.max.timeout.ms: 15 minutes, unless it was changed)"
+                ? $"TransactionTimeout is {settings.TransactionTimeout}, and the broker allows less (its transaction.max.timeout.ms: 15 "
+                    + "minutes, unless it was changed)"
                 : null);
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, end), ct);
@@ -52,7 +54,8 @@ internal sealed class TransactionCalls(AdminRequestClient brokers, string id, Pr
         return TryAsync(failure, end => _coordinator.AskAsync(async broker =>
         {
             var response = await brokers.RequestAsync<AddPartitionsToTxnResponse>(broker, request, end).ConfigureAwait(false);
-            var codes = response.ResultsByTopicV3AndBelow.SelectMany(topic => topic.ResultsByPartition).Select(partition => partition.PartitionErrorCode);
+            var codes = response.ResultsByTopicV3AndBelow.SelectMany(topic => topic.ResultsByPartition)
+                .Select(partition => partition.PartitionErrorCode);
             // OPERATION_NOT_ATTEMPTED marks the partitions that did not cause the failure, so it comes last.
             var error = codes.Where(code => code != 0).OrderBy(code => code == (short)ErrorCode.OperationNotAttempted).FirstOrDefault();
             KafkaErrors.ThrowIf(error, failure);
@@ -77,10 +80,16 @@ internal sealed class TransactionCalls(AdminRequestClient brokers, string id, Pr
             GroupInstanceId = progress.InstanceId.Length == 0 ? null : progress.InstanceId,
             Topics = progress.Positions.ByTopic(
                 each => each.Partition,
-                each => new TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition { PartitionIndex = each.Partition.Partition, CommittedOffset = each.Position.Value },
+                each => new TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition
+                {
+                    PartitionIndex = each.Partition.Partition,
+                    CommittedOffset = each.Position.Value,
+                },
                 (topic, parts) => new TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic { Name = topic, Partitions = parts }),
         };
-        var coordinator = _group is { } last && last.Group == group ? last.Coordinator : new Coordinator(end => brokers.ToCoordinatorAsync(group, end));
+        var coordinator = _group is { } last && last.Group == group
+            ? last.Coordinator
+            : new Coordinator(end => brokers.ToCoordinatorAsync(group, end));
         _group = (group, coordinator);
         return TryAsync(failure, end => coordinator.AskAsync(async broker =>
         {
@@ -90,7 +99,9 @@ internal sealed class TransactionCalls(AdminRequestClient brokers, string id, Pr
             }
 
             var response = await brokers.RequestAsync<TxnOffsetCommitResponse>(broker, request, end).ConfigureAwait(false);
-            KafkaErrors.ThrowIf(response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode).FirstOrDefault(code => code != 0), failure);
+            KafkaErrors.ThrowIf(
+                response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode)
+                    .FirstOrDefault(code => code != 0), failure);
             return true;
         }, end), ct);
     }
@@ -98,20 +109,26 @@ internal sealed class TransactionCalls(AdminRequestClient brokers, string id, Pr
     /// <summary>Commits or aborts the transaction. Repeating the same outcome is harmless.</summary>
     /// <param name="isRepeated">Whether an earlier request was sent, and its response lost.</param>
     /// <returns>The producer's new ID and epoch; null if unchanged.</returns>
-    /// <exception cref="ProducerFencedException">A newer producer has taken over, or a repeated commit was rejected although the first may have succeeded.</exception>
+    /// <exception cref="ProducerFencedException">A newer producer has taken over, or a repeated commit was rejected although the first may
+    /// have succeeded.</exception>
     public Task<ProducerIdentity?> EndAsync(ProducerIdentity producer, bool isCommitted, bool isRepeated, CancellationToken ct)
     {
         var failure = $"The transaction of '{id}' is not {(isCommitted ? "committed" : "aborted")}";
-        var request = new EndTxnRequest { TransactionalId = id, ProducerId = producer.Id, ProducerEpoch = producer.Epoch, Committed = isCommitted };
+        var request =
+            new EndTxnRequest { TransactionalId = id, ProducerId = producer.Id, ProducerEpoch = producer.Epoch, Committed = isCommitted };
         return TryAsync(failure, end => _coordinator.AskAsync(async broker =>
         {
             var wasSent = isRepeated;
             isRepeated = true;
             var response = await brokers.RequestAsync<EndTxnResponse>(broker, request, end).ConfigureAwait(false);
-            if (wasSent && isCommitted && response.ErrorCode.ToSessionError() is SessionError.ProducerFenced or SessionError.InvalidProducerEpoch
+            if (wasSent && isCommitted
+                && response.ErrorCode.ToSessionError() is SessionError.ProducerFenced or SessionError.InvalidProducerEpoch
                 or SessionError.InvalidTransactionState or SessionError.TransactionAbortable or SessionError.UnknownTransactionalId)
             {
-                throw new ProducerFencedException($"Whether the transaction was committed before is not known: a response was lost, and the next one was {(ErrorCode)response.ErrorCode}.") { MayBeCommitted = true };
+                throw new ProducerFencedException(
+                    $"Whether the transaction was committed before is not known: a response was lost, and the next one was "
+                        + $"{(ErrorCode)response.ErrorCode}.")
+                { MayBeCommitted = true };
             }
 
             KafkaErrors.ThrowIf(response.ErrorCode, failure);
@@ -121,7 +138,8 @@ internal sealed class TransactionCalls(AdminRequestClient brokers, string id, Pr
 
     private Task<bool> AddToTransactionAsync(ProducerIdentity producer, string group, CancellationToken end)
     {
-        var request = new AddOffsetsToTxnRequest { TransactionalId = id, ProducerId = producer.Id, ProducerEpoch = producer.Epoch, GroupId = group };
+        var request =
+            new AddOffsetsToTxnRequest { TransactionalId = id, ProducerId = producer.Id, ProducerEpoch = producer.Epoch, GroupId = group };
         return _coordinator.AskAsync(async broker =>
         {
             var response = await brokers.RequestAsync<AddOffsetsToTxnResponse>(broker, request, end).ConfigureAwait(false);

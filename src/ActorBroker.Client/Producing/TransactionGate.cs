@@ -2,7 +2,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The engine's part of transactions: lets a batch be sent only in an open transaction, with the coordinator's current epoch, to a partition that was added to it.</summary>
+/// <summary>The engine's part of transactions: lets a batch be sent only in an open transaction, with the coordinator's current epoch, to a
+/// partition that was added to it.</summary>
 /// <remarks>Runs inside the engine actor.</remarks>
 /// <param name="drop">Fails all that is not acknowledged.</param>
 /// <param name="pump">Sends what may be sent to a partition.</param>
@@ -118,7 +119,8 @@ internal sealed class TransactionGate(
         CheckDrained();
     }
 
-    /// <summary>Completes a pending close once no write is in flight. Without an epoch bump per transaction, a late write would join the next one.</summary>
+    /// <summary>Completes a pending close once no write is in flight. Without an epoch bump per transaction, a late write would join the
+    /// next one.</summary>
     public void CheckDrained()
     {
         if (_closing is { } closing && !_isAdding && links.All(link => link.AddsPartitionsImplicitly || link.InFlight.Count == 0))
@@ -140,6 +142,7 @@ internal sealed class TransactionGate(
         var (identity, requested) = (_identity!, _toAdd.ToArray());
         _toAdd.Clear();
         transactions.AddPartitionsAsync(identity, [.. requested.Select(lane => lane.Partition)]).PipeTo(
-            self, self, () => new PartitionsAddedToTransaction(identity, requested, null), error => new PartitionsAddedToTransaction(identity, requested, error));
+            self, self, () => new PartitionsAddedToTransaction(identity, requested, null),
+            error => new PartitionsAddedToTransaction(identity, requested, error));
     }
 }

@@ -19,7 +19,8 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
         batches.RecordsMax = 1;    // start small, because the time per record is unknown
         if (shared.Transactions is { } transactions)
         {
-            await transactions.TakeOverAsync(ct).ConfigureAwait(false);    // first, because OffsetFetch may wait for an earlier producer's open transaction
+            // First, because OffsetFetch may wait for an earlier producer's open transaction.
+            await transactions.TakeOverAsync(ct).ConfigureAwait(false);
         }
 
         for (var pause = TimeSpan.Zero; await batches.MoveNextAsync().ConfigureAwait(false);)
@@ -38,7 +39,8 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
                 pause = TimeSpan.Zero;
                 AdaptBatchSize(shared.Cluster.Clock.GetElapsedTime(began));
             }
-            catch (BrokerException retriable) when (retriable.IsRetriable && retriable is not BrokerUnavailableException { WasNeverAvailable: true })
+            catch (BrokerException retriable)
+                when (retriable.IsRetriable && retriable is not BrokerUnavailableException { WasNeverAvailable: true })
             {
                 // The batch is redelivered, here or to its partition's new owner.
                 pause = shared.Cluster.Settings.MetadataBackoff.After(pause);
@@ -65,7 +67,8 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
     private async Task RunTransactionAsync(List<Task> sends)
     {
         await using var transaction = await producer.BeginTransactionAsync(ct).ConfigureAwait(false);
-        var made = await transform(batches.Current, ct).ConfigureAwait(false) ?? throw new InvalidOperationException("The function has returned null. For no records, it returns [].");
+        var made = await transform(batches.Current, ct).ConfigureAwait(false)
+            ?? throw new InvalidOperationException("The function has returned null. For no records, it returns [].");
         foreach (var record in made)
         {
             sends.Add(producer.SendAsync(record, ct));

@@ -11,7 +11,8 @@ internal sealed record RecordFailure(string Reason, string? Exception = null, Ti
     public static RecordFailure Of(Exception exception) => new(exception.Message, TextHeaders.TextOf(exception));
 
     /// <param name="what">"key" or "value".</param>
-    public static RecordFailure OfUnreadable(string what, Exception cause) => new($"the {what} cannot be read: {cause.Message}", TextHeaders.TextOf(cause), IsFinal: true);
+    public static RecordFailure OfUnreadable(string what, Exception cause) =>
+        new($"the {what} cannot be read: {cause.Message}", TextHeaders.TextOf(cause), IsFinal: true);
 }
 
 /// <summary>Accompanies a retriable record: its raw bytes, and any failure that the application reports while processing it.</summary>
@@ -55,5 +56,6 @@ internal sealed class Receipt(RawRecord record, RecordOrigin origin, int retries
 
     /// <summary>Marks the application as finished with the record.</summary>
     /// <returns>Its failure, or null if it was processed.</returns>
-    public RecordFailure? Close() => Interlocked.CompareExchange(ref _failure, None, null) is { } failure && !ReferenceEquals(failure, None) ? failure : null;
+    public RecordFailure? Close() =>
+        Interlocked.CompareExchange(ref _failure, None, null) is { } failure && !ReferenceEquals(failure, None) ? failure : null;
 }

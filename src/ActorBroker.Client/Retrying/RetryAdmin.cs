@@ -24,7 +24,8 @@ public static class RetryAdmin
         var topic = RetryTopics.RetryOf(groupId);
         try
         {
-            var configs = (await admin.DescribeConfigsAsync(topic, ct: ct).ConfigureAwait(false)).ToDictionary(entry => entry.Name, entry => entry.Value);
+            var configs = (await admin.DescribeConfigsAsync(topic, ct: ct).ConfigureAwait(false))
+                .ToDictionary(entry => entry.Name, entry => entry.Value);
             if (configs.GetValueOrDefault(DeliverySettingNames.RetryDelays) is not { Length: > 0 } delays) return null;
             var settings = RetrySettings.After(delays);
             settings = settings with
@@ -35,7 +36,8 @@ public static class RetryAdmin
             var delayMax = TextHeaders.Duration(configs.GetValueOrDefault(DeliverySettingNames.DelayMax) ?? "") ?? settings.Delays.Max();
             return new GroupRetries(settings, topic, RetryTopics.DeadLettersOf(groupId), delayMax);
 
-            double? Number(string name) => double.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var number) ? number : null;
+            double? Number(string name) =>
+                double.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var number) ? number : null;
         }
         catch (UnknownTopicOrPartitionException)
         {
@@ -44,11 +46,13 @@ public static class RetryAdmin
     }
 
     /// <summary>Creates or updates a group's retry and dead-letter topics. Pending records keep their due times.</summary>
-    /// <param name="topics">The topics that the group reads. New topics accept records as large and as old as these do, and the retry topic gets their largest partition count. Dead letters have unlimited retention.</param>
+    /// <param name="topics">The topics that the group reads. New topics accept records as large and as old as these do, and the retry topic
+    /// gets their largest partition count. Dead letters have unlimited retention.</param>
     /// <exception cref="ArgumentException">The settings are <see cref="RetrySettings.OfGroup"/>.</exception>
     /// <exception cref="BrokerException">The settings are invalid, or the group's name is not valid in a topic name.</exception>
     public static async Task SetRetriesAsync(
-        this BrokerAdmin admin, string groupId, RetrySettings settings, IReadOnlyCollection<string>? topics = null, CancellationToken ct = default)
+        this BrokerAdmin admin, string groupId, RetrySettings settings, IReadOnlyCollection<string>? topics = null,
+        CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(settings);
         if (settings.Delays.IsEmpty) throw new ArgumentException("OfGroup names no delays that could be set.", nameof(settings));
@@ -59,7 +63,8 @@ public static class RetryAdmin
             [DeliverySettingNames.RetryAttempts] = Text(settings.Attempts),
             [DeliverySettingNames.RetryBackoff] = Text(settings.Backoff),
         };
-        if (await admin.FindTopicAsync(retries, ct).ConfigureAwait(false) is null || await admin.FindTopicAsync(letters, ct).ConfigureAwait(false) is null)
+        if (await admin.FindTopicAsync(retries, ct).ConfigureAwait(false) is null
+            || await admin.FindTopicAsync(letters, ct).ConfigureAwait(false) is null)
         {
             var (partitions, fitting) = await FitAsync(admin, topics ?? [], ct).ConfigureAwait(false);
 
@@ -109,7 +114,8 @@ public static class RetryAdmin
         }
     }
 
-    private static async Task<(int Partitions, Dictionary<string, string> Configs)> FitAsync(BrokerAdmin admin, IReadOnlyCollection<string> topics, CancellationToken ct)
+    private static async Task<(int Partitions, Dictionary<string, string> Configs)> FitAsync(
+        BrokerAdmin admin, IReadOnlyCollection<string> topics, CancellationToken ct)
     {
         var partitions = -1;
         foreach (var topic in topics)
@@ -117,7 +123,9 @@ public static class RetryAdmin
             partitions = Math.Max(partitions, (await admin.FindTopicAsync(topic, ct).ConfigureAwait(false))?.Partitions.Length ?? -1);
         }
 
-        var configs = topics.Count == 0 ? [] : (await admin.DescribeConfigsAsync(topics, ct: ct).ConfigureAwait(false)).Values.SelectMany(each => each).ToArray();
+        var configs = topics.Count == 0
+            ? []
+            : (await admin.DescribeConfigsAsync(topics, ct: ct).ConfigureAwait(false)).Values.SelectMany(each => each).ToArray();
         Dictionary<string, string> fitting = [];
         if (Numbers(BatchBytes) is [_, ..] sizes) fitting[BatchBytes] = Text(Math.Min(sizes.Max() + HeaderRoomBytes, int.MaxValue));
         if (Numbers(Retention) is [_, ..] ages)
@@ -129,7 +137,9 @@ public static class RetryAdmin
 
         return (partitions, fitting);
 
-        long[] Numbers(string name) => [.. configs.Where(entry => entry.Name == name && entry.Value is not null).Select(entry => long.Parse(entry.Value!, CultureInfo.InvariantCulture))];
+        long[] Numbers(string name) =>
+            [.. configs.Where(entry => entry.Name == name && entry.Value is not null)
+                .Select(entry => long.Parse(entry.Value!, CultureInfo.InvariantCulture))];
     }
 
     private static string Text(IFormattable number) => number.ToString(null, CultureInfo.InvariantCulture);

@@ -4,7 +4,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Retrying;
 
-/// <summary>Forwards a consumer's failed records to its group's retry topic. Like the consumer, it waits while the cluster is unavailable.</summary>
+/// <summary>Forwards a consumer's failed records to its group's retry topic. Like the consumer, it waits while the cluster is
+/// unavailable.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class RetryForwarder(BrokerClient client, string groupId, RetrySettings settings) : IAsyncDisposable
 {
@@ -30,7 +31,9 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
     /// <summary>Returns the subscription with the retry topic added.</summary>
     /// <exception cref="ArgumentException">One is the group's dead-letter topic.</exception>
     public IEnumerable<string> With(IReadOnlyCollection<string> topics) => topics.Contains(RetryTopics.DeadLettersOf(groupId))
-        ? throw new ArgumentException($"Group {groupId} has retries, so it cannot read {RetryTopics.DeadLettersOf(groupId)}: records would loop forever.", nameof(topics))
+        ? throw new ArgumentException(
+            $"Group {groupId} has retries, so it cannot read {RetryTopics.DeadLettersOf(groupId)}: records would loop forever.",
+            nameof(topics))
         : topics.Append(Topic);
 
     /// <summary>Ensures that the group has its retry topics and settings.</summary>
@@ -43,7 +46,11 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
         {
             await RetryAsync($"The retries of group {groupId} are not set up yet", onUnavailable, async ct =>
             {
-                if (!settings.Delays.IsEmpty) await client.Admin.SetRetriesAsync(groupId, settings, [.. topics.Except([Topic])], ct).ConfigureAwait(false);
+                if (!settings.Delays.IsEmpty)
+                {
+                    await client.Admin.SetRetriesAsync(groupId, settings, [.. topics.Except([Topic])], ct).ConfigureAwait(false);
+                }
+
                 found = await client.Admin.FindRetriesAsync(groupId, ct).ConfigureAwait(false);
                 if (found is null && !settings.Delays.IsEmpty)
                 {
@@ -57,7 +64,9 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
         }
 
         return Retries = found ?? throw new GroupException(
-            SessionError.InvalidConfig, $"Group {groupId} has no retries: set them with `actorbroker groups retry {groupId} --delays 1s,30s,5m` or RetrySettings.After.");
+            SessionError.InvalidConfig,
+            $"Group {groupId} has no retries: set them with `actorbroker groups retry {groupId} --delays 1s,30s,5m` or "
+                + "RetrySettings.After.");
     }
 
     /// <summary>Finishes a record, forwarding it if it failed. The position may pass the record only after this completes.</summary>
@@ -78,7 +87,8 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
             Timestamp = receipt.Record.Timestamp,
             Headers = HeadersOf(receipt, failure.Delay > Retries?.DelayMax ? failure with { Delay = Retries!.DelayMax } : failure),
         };
-        return RetryAsync($"{receipt.Origin} is not scheduled for retry yet", _ => { }, end => _producer.SendAsync(record, end).WaitAsync(end), ct);
+        return RetryAsync(
+            $"{receipt.Origin} is not scheduled for retry yet", _ => { }, end => _producer.SendAsync(record, end).WaitAsync(end), ct);
     }
 
     public async ValueTask DisposeAsync()
@@ -95,7 +105,11 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
             TextHeaders.Of(RetryHeaders.Origin, $"{receipt.Origin}"),
             TextHeaders.Of(RetryHeaders.Attempt, receipt.Retries),
         ];
-        if (failure.Reason.Length > 0) headers.Add(TextHeaders.Of(RetryHeaders.Reason, TextHeaders.Shortened(failure.Reason, ReasonLengthMax)));
+        if (failure.Reason.Length > 0)
+        {
+            headers.Add(TextHeaders.Of(RetryHeaders.Reason, TextHeaders.Shortened(failure.Reason, ReasonLengthMax)));
+        }
+
         if (failure.Exception is { } exception) headers.Add(TextHeaders.Of(RetryHeaders.Exception, exception));
         if (failure.IsFinal) headers.Add(TextHeaders.Of(RetryHeaders.GiveUp, "true"));
         else if (failure.Delay is { } delay) headers.Add(TextHeaders.Of(DeliveryHeaders.After, (long)delay.TotalMilliseconds));
@@ -103,7 +117,8 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
     }
 
     /// <summary>Retries retriable errors indefinitely.</summary>
-    private async Task RetryAsync(string warning, Action<BrokerUnavailableException> onUnavailable, Func<CancellationToken, Task> attempt, CancellationToken ct)
+    private async Task RetryAsync(
+        string warning, Action<BrokerUnavailableException> onUnavailable, Func<CancellationToken, Task> attempt, CancellationToken ct)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, _closed.Token);
         try

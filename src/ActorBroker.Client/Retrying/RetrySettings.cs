@@ -34,15 +34,19 @@ public sealed record RetrySettings
     /// <param name="delays">In the setting's format: <c>1s,30s,5m</c>.</param>
     /// <inheritdoc cref="After(IEnumerable{TimeSpan})"/>
     public static RetrySettings After(string delays) => After(delays.Split(',', StringSplitOptions.TrimEntries).Select(text =>
-        TextHeaders.Duration(text) ?? throw new ArgumentException($"'{text}' is not a delay: write milliseconds, or 500ms, 30s, 5m, 2h, 1d.", nameof(delays))));
+        TextHeaders.Duration(text)
+            ?? throw new ArgumentException($"'{text}' is not a delay: write milliseconds, or 500ms, 30s, 5m, 2h, 1d.", nameof(delays))));
 
-    public bool Equals(RetrySettings? other) => other is not null && Delays.SequenceEqual(other.Delays) && Attempts == other.Attempts && Backoff == other.Backoff;
+    public bool Equals(RetrySettings? other) =>
+        other is not null && Delays.SequenceEqual(other.Delays) && Attempts == other.Attempts && Backoff == other.Backoff;
 
     public override int GetHashCode() => HashCode.Combine(Delays.Length, Attempts, Backoff);
 
     /// <summary><c>1s,30s,5m, 3 attempts</c></summary>
     public override string ToString() => Delays.IsEmpty ? "those of the group"
-        : string.Create(CultureInfo.InvariantCulture, $"{DelaysText}, {Words.Count(Attempts, "attempt")}{(Backoff == 1 ? "" : $", back-off {Backoff}")}");
+        : string.Create(
+            CultureInfo.InvariantCulture,
+            $"{DelaysText}, {Words.Count(Attempts, "attempt")}{(Backoff == 1 ? "" : $", back-off {Backoff}")}");
 
     internal string DelaysText => string.Join(',', Delays.Select(delay => DeliveryTimes.Format((long)delay.TotalMilliseconds)));
 
@@ -52,6 +56,7 @@ public sealed record RetrySettings
     internal TimeSpan DelayOf(int retry, TimeSpan longest) => retry <= Delays.Length ? Delays[retry - 1]
         : Delays[^1] == TimeSpan.Zero ? TimeSpan.Zero
 #pragma warning disable RS0030 // the user chooses the factor
-        : TimeSpan.FromMilliseconds(Math.Min(Delays[^1].TotalMilliseconds * Math.Pow(Backoff, retry - Delays.Length), longest.TotalMilliseconds));
+        : TimeSpan.FromMilliseconds(
+            Math.Min(Delays[^1].TotalMilliseconds * Math.Pow(Backoff, retry - Delays.Length), longest.TotalMilliseconds));
 #pragma warning restore RS0030
 }

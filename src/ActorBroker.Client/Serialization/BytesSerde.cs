@@ -3,7 +3,8 @@ using System.Buffers;
 namespace ActorBroker.Client;
 
 /// <summary>Bytes as they are; copied when read.</summary>
-internal sealed class BytesSerde : ISerializer<byte[]>, IDeserializer<byte[]>, ISerializer<ReadOnlyMemory<byte>>, IDeserializer<ReadOnlyMemory<byte>>
+internal sealed class BytesSerde : ISerializer<byte[]>, IDeserializer<byte[]>, ISerializer<ReadOnlyMemory<byte>>,
+    IDeserializer<ReadOnlyMemory<byte>>
 {
     public static readonly BytesSerde Instance = new();
 

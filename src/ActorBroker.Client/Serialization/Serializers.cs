@@ -31,8 +31,10 @@ public static class Serializers
     /// <param name="type">From a JsonSerializerContext: no reflection.</param>
     public static ISerializer<T> Json<T>(JsonTypeInfo<T> type) => new JsonSerde<T>(type);
 
-    /// <summary>Returns the built-in serializer for string, byte[], ReadOnlyMemory&lt;byte&gt;, Guid, int, long, their nullable forms, or Ignore.</summary>
-    /// <exception cref="ArgumentException">The type has none: it needs <see cref="Json{T}(JsonSerializerOptions)"/> or one of your own.</exception>
+    /// <summary>Returns the built-in serializer for string, byte[], ReadOnlyMemory&lt;byte&gt;, Guid, int, long, their nullable forms, or
+    /// Ignore.</summary>
+    /// <exception cref="ArgumentException">The type has none: it needs <see cref="Json{T}(JsonSerializerOptions)"/> or one of your
+    /// own.</exception>
     public static ISerializer<T> Default<T>() => Serdes.Find<T>() as ISerializer<T> ?? throw Serdes.NoDefault<T>("serializer");
 }
 
@@ -44,7 +46,8 @@ public static class Deserializers
 
     public static IDeserializer<byte[]> Bytes => BytesSerde.Instance;
 
-    /// <summary>Avoids copying from uncompressed batches. The value then keeps its whole fetch response, up to several megabytes, alive.</summary>
+    /// <summary>Avoids copying from uncompressed batches. The value then keeps its whole fetch response, up to several megabytes,
+    /// alive.</summary>
     public static IDeserializer<ReadOnlyMemory<byte>> Memory => BytesSerde.Instance;
 
     public static IDeserializer<Guid> Guid => GuidSerde.Instance;
@@ -109,5 +112,6 @@ internal static class Serdes
     };
 
     public static ArgumentException NoDefault<T>(string what) =>
-        new($"There is no default {what} of {typeof(T)}. Set one in the options: {(what == "serializer" ? "Serializers" : "Deserializers")}.Json<{typeof(T).Name}>(), or your own.");
+        new($"There is no default {what} of {typeof(T)}. Set one in the options: "
+            + $"{(what == "serializer" ? "Serializers" : "Deserializers")}.Json<{typeof(T).Name}>(), or your own.");
 }

@@ -18,7 +18,8 @@ internal sealed class Utf8Serde : ISerializer<string>, IDeserializer<string>
         }
         catch (EncoderFallbackException cause)
         {
-            throw new RecordFormatException($"The text of {value.Length} characters is not Unicode: half a surrogate pair at index {cause.Index}.", cause);
+            throw new RecordFormatException(
+                $"The text of {value.Length} characters is not Unicode: half a surrogate pair at index {cause.Index}.", cause);
         }
     }
 

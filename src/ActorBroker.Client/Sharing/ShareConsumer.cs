@@ -9,7 +9,8 @@ namespace ActorBroker.Client;
 /// A member of a share group (KIP-932): a work queue whose members read the same partitions, and acknowledge each record. Delivery is at
 /// least once. The locks of unacknowledged records are renewed in the background.
 /// </summary>
-/// <remarks>Thread-safe: several loops can read from one consumer. Reading throws <see cref="BrokerException"/> after a permanent error, such as a missing ACL, and retries all others.</remarks>
+/// <remarks>Thread-safe: several loops can read from one consumer. Reading throws <see cref="BrokerException"/> after a permanent error,
+/// such as a missing ACL, and retries all others.</remarks>
 public sealed class ShareConsumer<TKey, TValue> : IAsyncEnumerable<ShareRecord<TKey, TValue>>, IAsyncDisposable
 {
     private readonly ChannelReader<ShareRecord<TKey, TValue>> _records;

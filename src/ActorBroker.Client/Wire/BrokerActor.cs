@@ -48,7 +48,8 @@ internal sealed class BrokerActor : ReceiveActor
             return await AskAsync(_connection, request).ConfigureAwait(false);
         }
 
-        var clientId = (request as JoinGroup)?.ClientId ?? _connections.ClientId;    // the broker takes a member's client ID from its connection
+        // The broker takes a member's client ID from its connection.
+        var clientId = (request as JoinGroup)?.ClientId ?? _connections.ClientId;
         using var connection = await (_connections with { ClientId = clientId }).OpenAsync(_address).ConfigureAwait(false);
         return await AskAsync(connection, request).ConfigureAwait(false);
     }

@@ -21,7 +21,8 @@ public sealed record BrokerAddress(string Host, int Port)
 
         ushort port = DefaultPort;
         return text.Split(':') is [{ Length: > 0 } host, .. var rest] && !host.AsSpan().ContainsAny("/[]@ ")
-            && (rest is [] || (rest is [var number] && ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port > 0))
+            && (rest is []
+                || (rest is [var number] && ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port > 0))
             ? new BrokerAddress(host, port)
             : null;
     }

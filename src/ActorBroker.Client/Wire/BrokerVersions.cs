@@ -6,10 +6,12 @@ namespace ActorBroker.Client.Wire;
 /// <summary>Which version of each API to use with one broker.</summary>
 internal sealed class BrokerVersions
 {
-    /// <summary>The first version with tagged fields that this client uses, needed for <see cref="ListOffsetsRequest.ConfirmsLeader"/>. librdkafka's mock cluster lacks it.</summary>
+    /// <summary>The first version with tagged fields that this client uses, needed for <see cref="ListOffsetsRequest.ConfirmsLeader"/>.
+    /// librdkafka's mock cluster lacks it.</summary>
     private const short ListOffsetsTagged = 9;
 
-    // Later versions add topic IDs, batched groups or leader epochs, which this client does not need. librdkafka's mock cluster also encodes those epochs with the wrong size.
+    // Later versions add topic IDs, batched groups or leader epochs, which this client does not need. librdkafka's mock cluster also
+    // encodes those epochs with the wrong size.
     private static readonly Dictionary<ApiKey, short> OurMax = new()
     {
         [ApiKey.Metadata] = 12,    // version 13 adds a top-level error, for a rebootstrap that this client does not implement
@@ -35,7 +37,8 @@ internal sealed class BrokerVersions
 
     /// <summary>The versions before negotiation, which allow only ApiVersions (KIP-511).</summary>
     /// <param name="max">The ApiVersions version to try.</param>
-    public static BrokerVersions BeforeNegotiation(short max) => From(new ApiVersionsResponse { ApiKeys = [new() { ApiKey = (short)ApiKey.ApiVersions, MinVersion = 0, MaxVersion = max }] });
+    public static BrokerVersions BeforeNegotiation(short max) =>
+        From(new ApiVersionsResponse { ApiKeys = [new() { ApiKey = (short)ApiKey.ApiVersions, MinVersion = 0, MaxVersion = max }] });
 
     public static BrokerVersions From(ApiVersionsResponse response)
     {
@@ -45,11 +48,13 @@ internal sealed class BrokerVersions
             versions._theirs[(ApiKey)api.ApiKey] = (api.MinVersion, api.MaxVersion);
         }
 
-        versions._hasTransactionV2 = response.FinalizedFeatures.Exists(feature => feature is { Name: "transaction.version", MaxVersionLevel: >= 2 });
+        versions._hasTransactionV2 = response.FinalizedFeatures.Exists(
+            feature => feature is { Name: "transaction.version", MaxVersionLevel: >= 2 });
         return versions;
     }
 
-    /// <summary>Whether this API uses KIP-890: a write adds its partition to the transaction, and each transaction's end bumps the epoch.</summary>
+    /// <summary>Whether this API uses KIP-890: a write adds its partition to the transaction, and each transaction's end bumps the
+    /// epoch.</summary>
     public bool UsesTransactionV2(ApiKey key) => FirstTransactionV2.TryGetValue(key, out var first) && Choose(key) >= first;
 
     /// <summary>The highest version that both sides speak; null when there is none.</summary>

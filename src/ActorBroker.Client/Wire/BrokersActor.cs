@@ -3,7 +3,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Owns the connections of producers and consumers. Each broker in use has a <see cref="BrokerActor"/> with one connection for short requests, and each session has its own connection.</summary>
+/// <summary>Owns the connections of producers and consumers. Each broker in use has a <see cref="BrokerActor"/> with one connection for
+/// short requests, and each session has its own connection.</summary>
 internal sealed class BrokersActor : ReceiveActor
 {
     /// <summary>Messages that may wait for one connection.</summary>
@@ -52,7 +53,8 @@ internal sealed class BrokersActor : ReceiveActor
         {
             entry = _brokers[message.Address] = new BrokerEntry();
             _connections.OpenAsync(message.Address).PipeTo(
-                Self, Self, connection => new Connected(message.Address, connection), failure => new NotConnected(message.Address, (ConnectionLostException)failure));
+                Self, Self, connection => new Connected(message.Address, connection),
+                failure => new NotConnected(message.Address, (ConnectionLostException)failure));
         }
 
         if (entry.Broker is { } broker)
@@ -123,7 +125,8 @@ internal sealed class BrokersActor : ReceiveActor
             var (connections, address) = (_connections, connected.Request.Address);
             Func<Task<KafkaConnection>> connect = () => connections.OpenAsync(address);
             var responseTimeout = connections.ConnectTimeout;
-            Context.ActorOf(Props.Create(() => new ConsumerSessionActor(client, connection, connect, responseTimeout)), $"consumer-{++_sessions}");
+            Context.ActorOf(
+                Props.Create(() => new ConsumerSessionActor(client, connection, connect, responseTimeout)), $"consumer-{++_sessions}");
         }
     }
 

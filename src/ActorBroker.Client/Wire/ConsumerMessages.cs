@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Request: open a consumer's session on this node. Answered by <see cref="ConsumerOpened"/>, whose sender is the session.</summary>
+/// <summary>Request: open a consumer's session on this node. Answered by <see cref="ConsumerOpened"/>, whose sender is the
+/// session.</summary>
 /// <remarks>The session belongs to the sender: both watch each other, and one ends with the other.</remarks>
 internal sealed record OpenConsumer : ISessionRequest
 {
@@ -15,11 +16,13 @@ internal sealed record OpenConsumer : ISessionRequest
 /// <param name="CreditBytesMax">Largest credit of one stream.</param>
 internal sealed record ConsumerOpened(int CreditBytesMax) : ISessionReply;
 
-/// <summary>To a consumer session: stream a partition from an offset, within the credit. The replies are any number of <see cref="BatchesRead"/>, and one <see cref="StreamEnded"/> after an error.</summary>
+/// <summary>To a consumer session: stream a partition from an offset, within the credit. The replies are any number of
+/// <see cref="BatchesRead"/>, and one <see cref="StreamEnded"/> after an error.</summary>
 /// <param name="Stream">The stream's ID, unique in the session.</param>
 /// <param name="CurrentEpoch">The leader epoch in the client's metadata; <see cref="LeaderEpoch.None"/> skips the check.</param>
 /// <param name="CreditBytes">Bytes that the node may send before more is granted. The last batch may exceed it.</param>
-internal sealed record OpenStream(int Stream, TopicPartition Partition, Offset From, LeaderEpoch CurrentEpoch, int CreditBytes) : ISessionMessage
+internal sealed record OpenStream(int Stream, TopicPartition Partition, Offset From, LeaderEpoch CurrentEpoch, int CreditBytes)
+    : ISessionMessage
 {
     /// <summary>The same for all streams of a session.</summary>
     public IsolationLevel IsolationLevel { get; init; }

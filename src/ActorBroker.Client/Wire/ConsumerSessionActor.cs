@@ -8,7 +8,8 @@ using Akka.Event;
 namespace ActorBroker.Client.Wire;
 
 /// <summary>A consumer's session with one broker: keeps fetching for all streams that have credit.</summary>
-/// <remarks>A broker holds a fetch until it has data, so streams that become ready meanwhile use a second connection. The session ends with its client, or with either connection.</remarks>
+/// <remarks>A broker holds a fetch until it has data, so streams that become ready meanwhile use a second connection. The session ends with
+/// its client, or with either connection.</remarks>
 internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 {
     private const int StreamBytesMax = ByteSizes.MiB;
@@ -29,10 +30,12 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     private long _reads;
 
     /// <param name="connect">Makes another connection to the same broker.</param>
-    /// <param name="responseTimeout">The session ends when a response is this late. A hung broker keeps its connections open although it has lost its leaderships.</param>
+    /// <param name="responseTimeout">The session ends when a response is this late. A hung broker keeps its connections open although it
+    /// has lost its leaderships.</param>
     public ConsumerSessionActor(IActorRef client, KafkaConnection connection, Func<Task<KafkaConnection>> connect, TimeSpan responseTimeout)
     {
-        (_client, _connect, _lanes, _responseTimeout) = (client, connect, [new Lane { Connection = connection }, new Lane()], responseTimeout);
+        (_client, _connect, _lanes, _responseTimeout) =
+            (client, connect, [new Lane { Connection = connection }, new Lane()], responseTimeout);
         Receive<TimeoutTick>(_ => OnTimeoutTick());
         Receive<OpenStream>(OnOpen);
         Receive<GrantCredit>(OnGrant);
@@ -121,7 +124,13 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
     private void Fetch(Lane lane, FetchStream[] streams, bool isShort)
     {
-        var request = new FetchRequest { MaxWaitMs = isShort ? ShortWaitMs : FetchWaitMs, MinBytes = 1, MaxBytes = FetchBytesMax, IsolationLevel = (sbyte)streams[0].IsolationLevel };
+        var request = new FetchRequest
+        {
+            MaxWaitMs = isShort ? ShortWaitMs : FetchWaitMs,
+            MinBytes = 1,
+            MaxBytes = FetchBytesMax,
+            IsolationLevel = (sbyte)streams[0].IsolationLevel,
+        };
         var requested = new Dictionary<TopicPartition, FetchStream>(streams.Length);
 
         // A broker serves partitions in request order, and only the first may exceed its limit, so they take turns (KIP-74).
@@ -169,7 +178,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
             return;
         }
 
-        fetched.Lane.Throttle = TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs));    // the broker may delay the next fetch by this much
+        // The broker may delay the next fetch by this much.
+        fetched.Lane.Throttle = TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs));
         foreach (var stream in fetched.Requested.Values)
         {
             (stream.IsFetching, stream.IsIdle) = (false, true);
@@ -179,7 +189,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         {
             foreach (var reply in topic.Partitions)
             {
-                if (fetched.Requested.TryGetValue(new TopicPartition(topic.Topic, reply.PartitionIndex), out var stream) && _streams.ContainsKey(stream.Number))
+                if (fetched.Requested.TryGetValue(new TopicPartition(topic.Topic, reply.PartitionIndex), out var stream)
+                    && _streams.ContainsKey(stream.Number))
                 {
                     Take(stream, reply);
                 }
@@ -209,7 +220,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         {
             stream.Credit -= batches.Length;
             (stream.Next, stream.HighWatermark) = (next ?? stream.Next, highWatermark);
-            _client.Tell(new BatchesRead(stream.Number, highWatermark, logStart, batches) { Aborted = response.AbortedTransactions ?? [] }, Self);
+            _client.Tell(
+                new BatchesRead(stream.Number, highWatermark, logStart, batches) { Aborted = response.AbortedTransactions ?? [] }, Self);
         }
     }
 
@@ -219,7 +231,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     {
         next = null;
         var at = 0;
-        while (at < records.Length && BatchView.ReadHeader(records.Span[at..], int.MaxValue, out var batch) == BatchError.None && batch.IsWhole)
+        while (at < records.Length && BatchView.ReadHeader(records.Span[at..], int.MaxValue, out var batch) == BatchError.None
+            && batch.IsWhole)
         {
             next = batch.NextOffset;
             at += batch.SizeInBytes;
@@ -286,7 +299,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         public TimeSpan Throttle { get; set; }
     }
 
-    private sealed record Fetched(Lane Lane, Dictionary<TopicPartition, FetchStream> Requested, FetchResponse? Response, Exception? Failure) : IDeadLetterSuppression;
+    private sealed record Fetched(Lane Lane, Dictionary<TopicPartition, FetchStream> Requested, FetchResponse? Response, Exception? Failure)
+        : IDeadLetterSuppression;
 
     private sealed record TimeoutTick : IDeadLetterSuppression
     {

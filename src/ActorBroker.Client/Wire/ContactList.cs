@@ -3,7 +3,8 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Orders the addresses to try: the group's cached coordinator, the node that responded last, the other known nodes, then the contact points. A node that may be partitioned from the cluster, with stale metadata, comes last.</summary>
+/// <summary>Orders the addresses to try: the group's cached coordinator, the node that responded last, the other known nodes, then the
+/// contact points. A node that may be partitioned from the cluster, with stale metadata, comes last.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class ContactList(ImmutableArray<string> contactPoints)
 {

@@ -4,14 +4,16 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Translates the client's group messages to Kafka requests, and the responses back. All but FindCoordinator go to the coordinator.</summary>
+/// <summary>Translates the client's group messages to Kafka requests, and the responses back. All but FindCoordinator go to the
+/// coordinator.</summary>
 internal static class CoordinatorRequests
 {
     private const string ProtocolType = "consumer";
 
     /// <summary>Finds a group's coordinator. The first such request also makes a cluster set up its group storage.</summary>
     /// <returns>The coordinator, or null with the broker's error and message.</returns>
-    public static async Task<(BrokerAddress? Coordinator, SessionError Error, string Reason)> FindCoordinator(KafkaConnection broker, string group)
+    public static async Task<(BrokerAddress? Coordinator, SessionError Error, string Reason)> FindCoordinator(
+        KafkaConnection broker, string group)
     {
         var response = await broker.RequestAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = group }).ConfigureAwait(false);
         return response.ErrorCode == 0
@@ -29,7 +31,8 @@ internal static class CoordinatorRequests
             ProtocolType = ProtocolType,
             SessionTimeoutMs = request.SessionTimeoutMs,
             RebalanceTimeoutMs = request.RebalanceTimeoutMs,
-            Protocols = [.. request.Protocols.Select(protocol => new JoinGroupRequest.JoinGroupRequestProtocol { Name = protocol.Name, Metadata = protocol.Metadata })],
+            Protocols = [.. request.Protocols.Select(
+                protocol => new JoinGroupRequest.JoinGroupRequestProtocol { Name = protocol.Name, Metadata = protocol.Metadata })],
         }).ConfigureAwait(false);
         return new GroupJoined(
             response.ErrorCode.ToSessionError(),
@@ -50,7 +53,9 @@ internal static class CoordinatorRequests
             GroupInstanceId = NullIfEmpty(request.InstanceId),
             ProtocolType = ProtocolType,
             ProtocolName = NullIfEmpty(request.ProtocolName),
-            Assignments = [.. request.Assignments.Select(each => new SyncGroupRequest.SyncGroupRequestAssignment { MemberId = each.MemberId, Assignment = each.Assignment })],
+            Assignments =
+                [.. request.Assignments.Select(
+                    each => new SyncGroupRequest.SyncGroupRequestAssignment { MemberId = each.MemberId, Assignment = each.Assignment })],
         }).ConfigureAwait(false);
         return new GroupSynced(response.ErrorCode.ToSessionError(), response.ProtocolName ?? "", response.Assignment);
     }
@@ -82,7 +87,9 @@ internal static class CoordinatorRequests
                 TopicPartitions =
                 [
                     .. request.Owned.GroupBy(each => each.TopicId, each => each.Partition)
-                        .Select(topic => new ConsumerGroupHeartbeatRequest.TopicPartitionsData { TopicId = topic.Key, Partitions = [.. topic] }),
+                        .Select(
+                            topic =>
+                                new ConsumerGroupHeartbeatRequest.TopicPartitionsData { TopicId = topic.Key, Partitions = [.. topic] }),
                 ],
                 EndsWithConnection = true,
             },
@@ -92,7 +99,9 @@ internal static class CoordinatorRequests
             response.ErrorMessage ?? "",
             response.MemberEpoch,
             TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs),
-            response.Assignment is { } assignment ? [.. assignment.TopicPartitions.SelectMany(topic => topic.Partitions.Select(partition => (topic.TopicId, partition)))] : null)
+            response.Assignment is { } assignment
+                ? [.. assignment.TopicPartitions.SelectMany(topic => topic.Partitions.Select(partition => (topic.TopicId, partition)))]
+                : null)
         {
             ConnectionEnded = broker.Ended,
         };
@@ -106,7 +115,8 @@ internal static class CoordinatorRequests
             MemberId = request.MemberId,
             Members = [new() { MemberId = request.MemberId, GroupInstanceId = NullIfEmpty(request.InstanceId) }],
         }).ConfigureAwait(false);
-        return new GroupReply((response.ErrorCode != 0 || response.Members.Count == 0 ? response.ErrorCode : response.Members[0].ErrorCode).ToSessionError());
+        return new GroupReply(
+            (response.ErrorCode != 0 || response.Members.Count == 0 ? response.ErrorCode : response.Members[0].ErrorCode).ToSessionError());
     }
 
     public static async Task<ISessionReply> Commit(KafkaConnection broker, CommitGroupOffsets request) =>
@@ -133,7 +143,8 @@ internal static class CoordinatorRequests
                 (topic, parts) => new OffsetCommitRequest.OffsetCommitRequestTopic { Name = topic, Partitions = parts }),
         }).ConfigureAwait(false);
         var outcomes = response.Topics.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex);
-        return [.. request.Offsets.Select(offset => outcomes.GetValueOrDefault(offset.Partition)?.ErrorCode ?? (short)ErrorCode.UnknownServerError)];
+        return [.. request.Offsets.Select(
+            offset => outcomes.GetValueOrDefault(offset.Partition)?.ErrorCode ?? (short)ErrorCode.UnknownServerError)];
     }
 
     private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;

@@ -1,6 +1,7 @@
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Tracks whether any broker has ever responded to a client. Until then, a connection failure more likely means a wrong address than an outage.</summary>
+/// <summary>Tracks whether any broker has ever responded to a client. Until then, a connection failure more likely means a wrong address
+/// than an outage.</summary>
 /// <remarks>Thread-safe.</remarks>
 /// <param name="timeout">How long one call tries to reach the first broker.</param>
 internal sealed class FirstContact(TimeSpan timeout)

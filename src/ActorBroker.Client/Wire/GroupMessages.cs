@@ -4,10 +4,12 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Request: join or rejoin a group. The reply, <see cref="GroupJoined"/>, may wait until the other members have rejoined.</summary>
+/// <summary>Request: join or rejoin a group. The reply, <see cref="GroupJoined"/>, may wait until the other members have
+/// rejoined.</summary>
 /// <param name="MemberId">"" for a new member.</param>
 /// <param name="InstanceId">The static member's ID (KIP-345), or empty.</param>
-/// <param name="Protocols">The assignors in order of preference. Their metadata is in Kafka's consumer protocol, so a group can mix native and Kafka clients.</param>
+/// <param name="Protocols">The assignors in order of preference. Their metadata is in Kafka's consumer protocol, so a group can mix native
+/// and Kafka clients.</param>
 internal sealed record JoinGroup(
     string GroupId,
     string MemberId,
@@ -22,13 +24,16 @@ internal sealed record OfferedAssignor(string Name, ReadOnlyMemory<byte> Metadat
 /// <summary>Reply: the new generation, or an error. After an error, <paramref name="MemberId"/> is the ID to rejoin with, if any.</summary>
 /// <param name="Members">All members for the leader, nothing for the others.</param>
 internal sealed record GroupJoined(
-    SessionError Error, int Generation, string ProtocolName, string LeaderId, string MemberId, ImmutableArray<GroupJoinedMember> Members) : ISessionReply;
+    SessionError Error, int Generation, string ProtocolName, string LeaderId, string MemberId, ImmutableArray<GroupJoinedMember> Members)
+        : ISessionReply;
 
 internal sealed record GroupJoinedMember(string MemberId, string InstanceId, ReadOnlyMemory<byte> Metadata);
 
-/// <summary>Request: get a generation's assignment. The leader also submits all assignments. The reply is <see cref="GroupSynced"/>.</summary>
+/// <summary>Request: get a generation's assignment. The leader also submits all assignments. The reply is
+/// <see cref="GroupSynced"/>.</summary>
 internal sealed record SyncGroup(
-    string GroupId, int Generation, string MemberId, string InstanceId, string ProtocolName, ImmutableArray<GroupAssignment> Assignments) : ISessionRequest;
+    string GroupId, int Generation, string MemberId, string InstanceId, string ProtocolName, ImmutableArray<GroupAssignment> Assignments)
+        : ISessionRequest;
 
 internal sealed record GroupAssignment(string MemberId, ReadOnlyMemory<byte> Assignment);
 
@@ -55,7 +60,8 @@ internal sealed record ConsumerHeartbeat(
 /// <param name="Interval">Until the next heartbeat.</param>
 /// <param name="Assigned">Null if unchanged.</param>
 internal sealed record ConsumerHeartbeatReply(
-    SessionError Error, string Message, int Epoch, TimeSpan Interval, ImmutableArray<(Guid TopicId, int Partition)>? Assigned) : ISessionReply
+    SessionError Error, string Message, int Epoch, TimeSpan Interval, ImmutableArray<(Guid TopicId, int Partition)>? Assigned)
+        : ISessionReply
 {
     /// <summary>Completes when the connection that carried the heartbeat closes; null if unknown.</summary>
     public Task? ConnectionEnded { get; init; }

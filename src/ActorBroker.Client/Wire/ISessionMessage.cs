@@ -3,7 +3,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>An immutable message between the client's engines and its <c>Wire</c> actors, which translate to and from the Kafka protocol.</summary>
+/// <summary>An immutable message between the client's engines and its <c>Wire</c> actors, which translate to and from the Kafka
+/// protocol.</summary>
 /// <remarks>Either side may stop while one is in transit, and the other detects that, so it is not logged as a dead letter.</remarks>
 internal interface ISessionMessage : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 

@@ -10,11 +10,13 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Client.Wire;
 
 /// <summary>One connection to a broker. Requests are pipelined, and responses arrive in request order.</summary>
-/// <remarks>Thread-safe. It runs a write loop and a read loop. After the first error every request fails, and a new connection is needed.</remarks>
+/// <remarks>Thread-safe. It runs a write loop and a read loop. After the first error every request fails, and a new connection is
+/// needed.</remarks>
 internal sealed class KafkaConnection : IDisposable
 {
     /// <summary>Failure reason: the broker negotiated versions, then closed the connection at the first request.</summary>
-    public const string Starting = "it has closed the connection at the first request: it is starting, or requires authentication (security.protocol)";
+    public const string Starting =
+        "it has closed the connection at the first request: it is starting, or requires authentication (security.protocol)";
 
     /// <summary>Failure reason: closed before any response, as a TLS listener does with a plaintext client.</summary>
     public const string ClosedWithoutResponse = "it has closed the connection without a response";
@@ -35,7 +37,8 @@ internal sealed class KafkaConnection : IDisposable
 
     private readonly IBrokerSocket _socket;
     private readonly string _clientId;
-    private readonly Channel<InFlightRequest> _toWrite = Channel.CreateUnbounded<InFlightRequest>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<InFlightRequest> _toWrite = Channel.CreateUnbounded<InFlightRequest>(
+        new UnboundedChannelOptions { SingleReader = true });
     private readonly ConcurrentQueue<InFlightRequest> _inFlight = new();
     private readonly TaskCompletionSource<ConnectionLostException> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private BrokerVersions _versions = BrokerVersions.BeforeNegotiation(3);
@@ -43,14 +46,16 @@ internal sealed class KafkaConnection : IDisposable
     private bool _hasNegotiated;
     private bool _hasServed;    // a request after ApiVersions has had its response
 
-    private KafkaConnection(IBrokerSocket socket, BrokerAddress address, string clientId) => (_socket, Address, _clientId) = (socket, address, clientId);
+    private KafkaConnection(IBrokerSocket socket, BrokerAddress address, string clientId) =>
+        (_socket, Address, _clientId) = (socket, address, clientId);
 
     public BrokerAddress Address { get; }
 
     /// <summary>The API versions that the broker supports.</summary>
     public BrokerVersions Versions => Volatile.Read(ref _versions);
 
-    /// <summary>Supplies a buffer of at least the given size for a response, which keeps slices of it. If null, buffers are allocated.</summary>
+    /// <summary>Supplies a buffer of at least the given size for a response, which keeps slices of it. If null, buffers are
+    /// allocated.</summary>
     /// <remarks>Only for an unshared connection. Set it while no request is in flight.</remarks>
     public Func<int, byte[]>? ResponseBuffer { get; set; }
 
@@ -73,13 +78,16 @@ internal sealed class KafkaConnection : IDisposable
 
             socket = await network.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
             connection = new KafkaConnection(
-                security.UsesTls ? await TlsSocket.OpenAsync(socket, address.Host, security, cancellationToken).ConfigureAwait(false) : socket, address, clientId);
+                security.UsesTls
+                    ? await TlsSocket.OpenAsync(socket, address.Host, security, cancellationToken).ConfigureAwait(false)
+                    : socket, address, clientId);
             _ = connection.WriteAsync();
             _ = connection.ReadAsync();
             await connection.NegotiateVersionsAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             if (security.Mechanism is not null)
             {
-                await SaslClient.RunAsync(request => connection.RequestAsync<IResponse>(request), security, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await SaslClient.RunAsync(request => connection.RequestAsync<IResponse>(request), security, cancellationToken)
+                    .WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
             return connection;
@@ -93,7 +101,8 @@ internal sealed class KafkaConnection : IDisposable
 
                 // Cancellation may dispose the socket, and so surface as another exception.
                 _ when cause is OperationCanceledException || cancellationToken.IsCancellationRequested =>
-                    new ConnectionLostException(socket is null ? "no response" : $"{HandshakeTimedOut}: {NoResponseHint(security)}", cause: cause),
+                    new ConnectionLostException(
+                        socket is null ? "no response" : $"{HandshakeTimedOut}: {NoResponseHint(security)}", cause: cause),
                 _ => new ConnectionLostException(cause.Message, cause: cause),
             };
         }
@@ -259,7 +268,9 @@ internal sealed class KafkaConnection : IDisposable
         var length = BinaryPrimitives.ReadInt32BigEndian(bytes);
         return length >= sizeof(int) && length <= (Volatile.Read(ref _hasNegotiated) ? FrameBytesMax : FirstFrameBytesMax)
             ? length
-            : throw new InvalidResponseException($"its response claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one without TLS");
+            : throw new InvalidResponseException(
+                $"its response claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one "
+                    + "without TLS");
     }
 
     private void CompleteNext(ReadOnlyMemory<byte> frame)
@@ -288,9 +299,15 @@ internal sealed class KafkaConnection : IDisposable
     {
         var hasNegotiated = Volatile.Read(ref _hasNegotiated);
         // A peer that closes with unread data resets the connection.
-        var isClosed = cause is ClosedException || cause.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown };
+        var isClosed = cause is ClosedException
+            || cause.InnerException
+                is SocketException
+            {
+                SocketErrorCode: SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown,
+            };
         var reason = !isClosed ? cause.Message
-            : !hasNegotiated ? $"{ClosedWithoutResponse}: does it want {(_socket is TlsSocket ? "a client certificate that it trusts" : "TLS")}, "
+            : !hasNegotiated
+            ? $"{ClosedWithoutResponse}: does it want {(_socket is TlsSocket ? "a client certificate that it trusts" : "TLS")}, "
                 + "or do connections from here come faster than a quota allows (connection_creation_rate)?"
             : Volatile.Read(ref _hasServed) ? Closed
             : Starting;

@@ -49,7 +49,8 @@ internal static class KafkaErrors
         ErrorCode.GroupIdNotFound => SessionError.GroupNotFound,
         ErrorCode.FencedLeaderEpoch => SessionError.FencedLeaderEpoch,
         ErrorCode.UnknownLeaderEpoch => SessionError.UnknownLeaderEpoch,
-        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed => SessionError.NotAllowed,
+        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed
+            or ErrorCode.TransactionalIdAuthorizationFailed => SessionError.NotAllowed,
         ErrorCode.MemberIdRequired => SessionError.MemberIdRequired,
         ErrorCode.GroupMaxSizeReached => SessionError.GroupFull,
         ErrorCode.FencedInstanceId => SessionError.FencedInstance,
@@ -88,7 +89,8 @@ internal static class KafkaErrors
     };
 
     /// <summary>Formats the error's protocol name, followed by the broker's message.</summary>
-    public static string Explain(short code, string? message) => string.IsNullOrWhiteSpace(message) ? ((ErrorCode)code).ToString() : $"{(ErrorCode)code}{Separator}{message}";
+    public static string Explain(short code, string? message) =>
+        string.IsNullOrWhiteSpace(message) ? ((ErrorCode)code).ToString() : $"{(ErrorCode)code}{Separator}{message}";
 
     /// <summary>Reverses <see cref="Explain"/>; null if the text is not in that format.</summary>
     public static (ErrorCode Code, string? Message)? Parse(string explained)

@@ -20,7 +20,8 @@ internal static class MetadataRequests
         return new ClusterDescribed(
             response.ClusterId ?? "",
             new NodeId(response.ControllerId),
-            [.. response.Brokers.Select(node => new ClusterNode(new NodeId(node.NodeId), new BrokerAddress(node.Host, node.Port), node.Rack ?? ""))],
+            [.. response.Brokers.Select(
+                node => new ClusterNode(new NodeId(node.NodeId), new BrokerAddress(node.Host, node.Port), node.Rack ?? ""))],
             [.. response.Topics.Select(Topic)]);
     }
 
@@ -31,5 +32,6 @@ internal static class MetadataRequests
         topic.IsInternal,
         topic.Partitions.Count > 0 ? SessionError.None : topic.ErrorCode.ToSessionError(),
         [.. topic.Partitions.OrderBy(partition => partition.PartitionIndex).Select(partition => new ClusterPartition(
-            partition.PartitionIndex, new NodeId(partition.LeaderId), new LeaderEpoch(partition.LeaderEpoch), [.. partition.ReplicaNodes.Select(node => new NodeId(node))]))]);
+            partition.PartitionIndex, new NodeId(partition.LeaderId), new LeaderEpoch(partition.LeaderEpoch),
+            [.. partition.ReplicaNodes.Select(node => new NodeId(node))]))]);
 }

@@ -3,7 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Request: open a producer's session on this node. Answered by <see cref="ProducerOpened"/>, whose sender is the session.</summary>
+/// <summary>Request: open a producer's session on this node. Answered by <see cref="ProducerOpened"/>, whose sender is the
+/// session.</summary>
 /// <remarks>The session belongs to the sender: both watch each other, and one ends with the other.</remarks>
 /// <param name="IsIdempotent">Whether to allocate a producer ID if <paramref name="ProducerId"/> is −1.</param>
 /// <param name="ProducerId">The ID from an earlier session on any node; −1 for none.</param>
@@ -34,7 +35,8 @@ internal sealed record StoreBatch(long Number, TopicPartition Partition, sbyte A
 /// <param name="LogAppendTime">Milliseconds since 1970 where the topic uses the broker's clock, otherwise −1.</param>
 internal sealed record BatchStored(long Number, Offset BaseOffset, long LogAppendTime, Offset LogStart) : ISessionMessage;
 
-/// <summary>Reply: the write failed. After <see cref="SessionError.TimedOut"/> it may still have succeeded, and an idempotent producer retries.</summary>
+/// <summary>Reply: the write failed. After <see cref="SessionError.TimedOut"/> it may still have succeeded, and an idempotent producer
+/// retries.</summary>
 internal sealed record BatchRefused(long Number, SessionError Error, string Message) : ISessionMessage;
 
 /// <summary>In either direction: the session has ended. Earlier messages still get their replies.</summary>

@@ -28,7 +28,8 @@ internal sealed class ProducerSessionActor : ReceiveActor
 
     public ProducerSessionActor(IActorRef client, KafkaConnection connection, OpenProducer request, TimeSpan timeout)
     {
-        (_client, _connection, _timeoutMs, _transactionalId) = (client, connection, (int)timeout.TotalMilliseconds, request.TransactionalId);
+        (_client, _connection, _timeoutMs, _transactionalId) =
+            (client, connection, (int)timeout.TotalMilliseconds, request.TransactionalId);
         Receive<StoreBatch>(OnStore);
         Receive<SendTick>(_ => SendStaged());
         Receive<ProducerOpened>(opened => _client.Tell(opened, Self));
@@ -39,17 +40,22 @@ internal sealed class ProducerSessionActor : ReceiveActor
         connection.Ended.PipeTo(Self);
         if (request is { IsIdempotent: true, ProducerId: < 0 })
         {
-            connection.RequestAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = _timeoutMs })
+            connection.RequestAsync<InitProducerIdResponse>(
+                new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = _timeoutMs })
                 .PipeTo(Self, Self, Opened, failure => new RequestRefused(SessionError.None, $"no producer id: {failure.Message}"));
         }
         else
         {
             var joins = connection.Versions.UsesTransactionV2(ApiKey.Produce);
-            client.Tell(new ProducerOpened(request.ProducerId, request.ProducerEpoch, CreditBytes, CreditBatches) { AddsPartitionsImplicitly = joins }, Self);
+            client.Tell(
+                new ProducerOpened(
+                    request.ProducerId, request.ProducerEpoch, CreditBytes, CreditBatches)
+                { AddsPartitionsImplicitly = joins }, Self);
         }
     }
 
-    /// <summary>After acks=0 writes, makes one round trip before closing. Responses are in order, so it proves that the broker has read all batches.</summary>
+    /// <summary>After acks=0 writes, makes one round trip before closing. Responses are in order, so it proves that the broker has read all
+    /// batches.</summary>
     protected override void PostStop()
     {
         if (_hasSentWithoutAcks)
@@ -66,7 +72,9 @@ internal sealed class ProducerSessionActor : ReceiveActor
         ? new ProducerOpened(response.ProducerId, response.ProducerEpoch, CreditBytes, CreditBatches)
         : new RequestRefused(
             response.ErrorCode.ToSessionError(),
-            response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed ? "it may not write anywhere: that needs Write on a topic, or IdempotentWrite on the cluster" : $"no producer id: {(ErrorCode)response.ErrorCode}");
+            response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
+                ? "it may not write anywhere: that needs Write on a topic, or IdempotentWrite on the cluster"
+                : $"no producer id: {(ErrorCode)response.ErrorCode}");
 
     private void OnStore(StoreBatch command)
     {
@@ -159,8 +167,10 @@ internal sealed class ProducerSessionActor : ReceiveActor
                 }
 
                 object reply = (ErrorCode)result.ErrorCode is ErrorCode.None or ErrorCode.DuplicateSequenceNumber
-                    ? new BatchStored(batch.Number, new Offset(result.BaseOffset), result.LogAppendTimeMs, new Offset(result.LogStartOffset))
-                    : new BatchRefused(batch.Number, result.ErrorCode.ToSessionError(), KafkaErrors.Explain(result.ErrorCode, result.ErrorMessage));
+                    ? new BatchStored(
+                        batch.Number, new Offset(result.BaseOffset), result.LogAppendTimeMs, new Offset(result.LogStartOffset))
+                    : new BatchRefused(
+                        batch.Number, result.ErrorCode.ToSessionError(), KafkaErrors.Explain(result.ErrorCode, result.ErrorMessage));
                 client.Tell(reply, self);
             }
         }

@@ -15,10 +15,14 @@ internal static class SaslClient
     /// <exception cref="ConnectionLostException">The broker rejected the client, or its SCRAM signature is invalid.</exception>
     public static async Task RunAsync(Func<IRequest, Task<IResponse>> send, ClientSecurity security, CancellationToken cancel)
     {
-        var handshake = (SaslHandshakeResponse)await send(new SaslHandshakeRequest { Mechanism = security.Mechanism! }).ConfigureAwait(false);
+        var handshake = (SaslHandshakeResponse)await send(new SaslHandshakeRequest { Mechanism = security.Mechanism! }).ConfigureAwait(
+            false);
         if (handshake.ErrorCode != 0)
         {
-            throw Refused(handshake.Mechanisms.Count == 0 ? "the listener does not use SASL: use security.protocol=PLAINTEXT or SSL" : $"it does not support {security.Mechanism}, only {string.Join(", ", handshake.Mechanisms)}");
+            throw Refused(
+                handshake.Mechanisms.Count == 0
+                    ? "the listener does not use SASL: use security.protocol=PLAINTEXT or SSL"
+                    : $"it does not support {security.Mechanism}, only {string.Join(", ", handshake.Mechanisms)}");
         }
 
         if (Scram.Find(security.Mechanism!) is { } mechanism)
@@ -42,7 +46,8 @@ internal static class SaslClient
         var first = $"n={name},r={nonce}";
         var response = await ExchangeAsync(send, $"n,,{first}").ConfigureAwait(false);
         if (response.Split(',') is not [['r', '=', .. var nonces], ['s', '=', .. var salt], ['i', '=', .. var count], ..]
-            || !nonces.StartsWith(nonce, StringComparison.Ordinal) || nonces.Length == nonce.Length || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var iterations)
+            || !nonces.StartsWith(nonce, StringComparison.Ordinal) || nonces.Length == nonce.Length
+            || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var iterations)
             || iterations < Scram.IterationsMin)
         {
             throw Refused("its response is not a valid SCRAM message");
@@ -62,9 +67,13 @@ internal static class SaslClient
 
     private static async Task<string> ExchangeAsync(Func<IRequest, Task<IResponse>> send, string message)
     {
-        var response = (SaslAuthenticateResponse)await send(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }).ConfigureAwait(false);
-        return response.ErrorCode == 0 ? Encoding.UTF8.GetString(response.AuthBytes.Span) : throw Refused(response.ErrorMessage ?? ((ErrorCode)response.ErrorCode).ToString());
+        var response = (SaslAuthenticateResponse)await send(
+            new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }).ConfigureAwait(false);
+        return response.ErrorCode == 0
+            ? Encoding.UTF8.GetString(response.AuthBytes.Span)
+            : throw Refused(response.ErrorMessage ?? ((ErrorCode)response.ErrorCode).ToString());
     }
 
-    private static ConnectionLostException Refused(string why) => new($"{BrokerUnavailableException.AuthenticationFailed}: {why}", isPermanent: true);
+    private static ConnectionLostException Refused(string why) =>
+        new($"{BrokerUnavailableException.AuthenticationFailed}: {why}", isPermanent: true);
 }

@@ -39,7 +39,8 @@ internal sealed class SocketNetwork : IBrokerNetwork
     }
 
     /// <summary>Wraps a socket error with a readable message.</summary>
-    public static IOException Lost(Exception cause) => new(cause is ObjectDisposedException ? "the connection is closed" : cause.Message, cause);
+    public static IOException Lost(Exception cause) =>
+        new(cause is ObjectDisposedException ? "the connection is closed" : cause.Message, cause);
 
     private sealed class BrokerSocket(Socket socket) : IBrokerSocket
     {

@@ -27,7 +27,9 @@ internal sealed class TlsSocket : IBrokerSocket
             await stream.AuthenticateAsClientAsync(OptionsFor(host, security), cancel).ConfigureAwait(false);
             return new TlsSocket(stream);
         }
-        catch (Exception cause) when (cause is AuthenticationException or CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception cause)
+            when (cause is AuthenticationException or CryptographicException or IOException or UnauthorizedAccessException
+                or ArgumentException)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
@@ -71,7 +73,8 @@ internal sealed class TlsSocket : IBrokerSocket
         var options = new SslClientAuthenticationOptions { TargetHost = host };
         if (security.Authorities is { } file)
         {
-            options.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            options.CertificateChainPolicy =
+                new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
             options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(file);
         }
 
@@ -79,7 +82,8 @@ internal sealed class TlsSocket : IBrokerSocket
         {
             var others = new X509Certificate2Collection();
             others.ImportFromPemFile(certificate);
-            options.ClientCertificateContext = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(certificate, security.CertificateKey), others, offline: true);
+            options.ClientCertificateContext = SslStreamCertificateContext.Create(
+                X509Certificate2.CreateFromPemFile(certificate, security.CertificateKey), others, offline: true);
         }
 
         return options;
@@ -102,9 +106,11 @@ internal sealed class TlsSocket : IBrokerSocket
             set => throw new NotSupportedException();
         }
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => socket.ReceiveAsync(buffer);
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            socket.ReceiveAsync(buffer);
 
-        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => await socket.SendAsync([buffer]).ConfigureAwait(false);
+        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            await socket.SendAsync([buffer]).ConfigureAwait(false);
 
         public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

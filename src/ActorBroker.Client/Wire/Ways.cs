@@ -41,4 +41,5 @@ internal sealed record ForBroker(string Address, object Message, IActorRef Sende
 /// <param name="Reason">The failure, without the address.</param>
 /// <param name="IsPermanent">See <see cref="ConnectionLostException.IsPermanent"/>.</param>
 /// <remarks>There is one reply per message, so the last may arrive after the sender has stopped.</remarks>
-internal sealed record BrokerUnreachable(string Address, string Reason, bool IsPermanent) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+internal sealed record BrokerUnreachable(string Address, string Reason, bool IsPermanent) : INoSerializationVerificationNeeded,
+    IDeadLetterSuppression;

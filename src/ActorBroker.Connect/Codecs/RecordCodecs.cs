@@ -13,7 +13,8 @@ internal enum SchemaFormat
 }
 
 /// <summary>Encodes and decodes keys and values through a schema registry.</summary>
-/// <remarks>Not thread-safe. A registry failure throws <see cref="ConnectorException"/>; a bad record throws <see cref="FormatException"/>.</remarks>
+/// <remarks>Not thread-safe. A registry failure throws <see cref="ConnectorException"/>; a bad record throws
+/// <see cref="FormatException"/>.</remarks>
 internal sealed class RecordCodecs(RegistryClient registry)
 {
     private const int CachedSchemasMax = 2000;

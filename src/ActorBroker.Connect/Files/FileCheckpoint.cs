@@ -3,14 +3,16 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Connect.Files;
 
-/// <summary>The read offset in a file, with a fingerprint that identifies the file after a rename: hashes of its first bytes and of the bytes before the offset.</summary>
+/// <summary>The read offset in a file, with a fingerprint that identifies the file after a rename: hashes of its first bytes and of the
+/// bytes before the offset.</summary>
 /// <param name="Format">Unchanged by a rename.</param>
 internal sealed record FileCheckpoint(string Format, long Offset = 0, long HeadBytes = 0, string Head = "", string Tail = "")
 {
     /// <summary>The offset is within a line that was too long.</summary>
     public bool IsSkipping { get; init; }
 
-    /// <summary>The modification time, recorded once it is a few seconds old. The file is not reopened while this and its length are unchanged.</summary>
+    /// <summary>The modification time, recorded once it is a few seconds old. The file is not reopened while this and its length are
+    /// unchanged.</summary>
     public DateTime? Written { get; init; }
 
     /// <summary>As detected for the first record of a CSV file, so that later rows cannot change it.</summary>

@@ -30,18 +30,28 @@ internal sealed partial class FileSelection(ConnectorSettings settings)
     public List<ListedFile> List()
     {
         var (folder, pattern) = Directory.Exists(_from) ? (_from, "*") : (Path.GetDirectoryName(_from)!, Path.GetFileName(_from));
-        if (!Directory.Exists(folder)) throw new ConnectorException($"the worker has no folder {folder}: create it, or change the setting from, in which only the file name may have * and ?");
+        if (!Directory.Exists(folder))
+        {
+            throw new ConnectorException(
+                $"the worker has no folder {folder}: create it, or change the setting from, in which only the file name may have * and ?");
+        }
+
         List<ListedFile> files = [];
         foreach (var entry in new DirectoryInfo(folder).EnumerateFiles())
         {
             if (entry.Name.StartsWith('.') || IgnoredExtensions.Contains(entry.Extension.ToLowerInvariant())) continue;
-            if ((entry.LinkTarget is null ? entry : entry.ResolveLinkTarget(returnFinalTarget: true)) is not FileInfo { Exists: true } file) continue;
+            if ((entry.LinkTarget is null ? entry : entry.ResolveLinkTarget(returnFinalTarget: true)) is not FileInfo { Exists: true } file)
+            {
+                continue;
+            }
+
             var isNumbered = Rotation().Match(entry.Name) is { Success: true } number && !number.Groups["ending"].Success;
             var isWanted = Matches(entry.Name) || (isNumbered && Matches(OriginalOf(entry.Name)));
             files.Add(new(settings.AllowedPath(entry.FullName), file.Length, file.LastWriteTimeUtc, isWanted, isNumbered || !isWanted));
         }
 
-        return [.. files.OrderByDescending(file => file.IsRotated).ThenBy(file => file.Written).ThenBy(file => file.Path, StringComparer.Ordinal)];
+        return [.. files.OrderByDescending(file => file.IsRotated).ThenBy(file => file.Written)
+            .ThenBy(file => file.Path, StringComparer.Ordinal)];
 
         bool Matches(string name) => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false);
     }

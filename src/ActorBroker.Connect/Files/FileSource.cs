@@ -12,9 +12,11 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
     private readonly LineReader _reader = new(context.Settings);
     private readonly string _lastLine = context.Settings.Choice("last-line", "auto", "take", "wait");
     private readonly TimeSpan _settle = context.Settings.Duration("settle", TimeSpan.FromSeconds(5), TimeSpan.Zero, TimeSpan.FromDays(1));
-    private readonly TimeSpan _interval = context.Settings.Duration("interval", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1));
+    private readonly TimeSpan _interval = context.Settings.Duration(
+        "interval", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1));
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
+        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var marks = MarksOf(positions);
         for (var isFirst = true; ; isFirst = false)
@@ -44,7 +46,8 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
         return Task.FromResult<ConnectorLag?>(new(bytes, "bytes", isMissing ? $"there is no text file {_selection.From} yet" : null));
     }
 
-    private static Dictionary<string, FileCheckpoint> MarksOf(IReadOnlyDictionary<string, string> positions) => positions.ToDictionary(each => each.Key, each => FileCheckpoint.Parse(each.Value));
+    private static Dictionary<string, FileCheckpoint> MarksOf(IReadOnlyDictionary<string, string> positions) =>
+        positions.ToDictionary(each => each.Key, each => FileCheckpoint.Parse(each.Value));
 
     private void Fill(SourceBatch batch, FolderScan scan)
     {
@@ -58,7 +61,8 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
             for (var before = -1L; before < mark.Offset && mark.Offset < listed.Length && !batch.IsFull;)
             {
                 // The file was just rotated. Stop, because its remainder must precede the later files.
-                if (file is null || _reader.Read(file, listed.Path, mark, takesLastLine ? listed.Length : null, age >= _settle, batch) is not { } after)
+                if (file is null
+                    || _reader.Read(file, listed.Path, mark, takesLastLine ? listed.Length : null, age >= _settle, batch) is not { } after)
                 {
                     return;
                 }

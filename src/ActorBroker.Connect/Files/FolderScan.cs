@@ -14,7 +14,8 @@ internal sealed class FolderScan
 
         var wanted = Files.Where(listed => listed.IsSelected && listed.Length > 0).Select(listed => listed.Path).ToHashSet();
         var unmatched = before.Where(each => !Marks.ContainsKey(each.Key)).OrderByDescending(each => each.Value.Offset).ToList();
-        foreach (var listed in Files.Where(listed => listed.Length > 0 && !Marks.ContainsKey(listed.Path)).OrderByDescending(listed => listed.IsSelected))
+        foreach (var listed in Files.Where(listed => listed.Length > 0 && !Marks.ContainsKey(listed.Path))
+            .OrderByDescending(listed => listed.IsSelected))
         {
             using var file = listed.IsSelected ? OpenFile.At(listed.Path) : unmatched.Count > 0 ? OpenUnselected(listed.Path) : null;
             if (file is not { Length: > 0 }) continue;
@@ -56,7 +57,13 @@ internal sealed class FolderScan
         var index = unmatched.FindIndex(each => each.Value.Fits(file));
 
         // With copytruncate, lines written between the copy and the truncation were read but are missing from the copy.
-        if (index < 0) index = unmatched.FindIndex(each => each.Key != path && each.Key == FileSelection.OriginalOf(path) && file.Length < each.Value.Offset && each.Value.MatchesHead(file));
+        if (index < 0)
+        {
+            index = unmatched.FindIndex(
+                each => each.Key != path && each.Key == FileSelection.OriginalOf(path) && file.Length < each.Value.Offset
+                    && each.Value.MatchesHead(file));
+        }
+
         if (index < 0) return null;
         var mark = unmatched[index].Value;
         unmatched.RemoveAt(index);

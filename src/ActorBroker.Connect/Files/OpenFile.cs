@@ -27,12 +27,17 @@ internal sealed class OpenFile(SafeFileHandle handle) : IDisposable
     public ReadOnlySpan<byte> Read(long offset, int count)
     {
         var (bytes, filled) = (new byte[Math.Clamp(Length - offset, 0, count)], 0);
-        while (filled < bytes.Length && RandomAccess.Read(handle, bytes.AsSpan(filled), offset + filled) is > 0 and var read) filled += read;
+        while (filled < bytes.Length && RandomAccess.Read(handle, bytes.AsSpan(filled), offset + filled) is > 0 and var read)
+        {
+            filled += read;
+        }
+
         return bytes.AsSpan(0, filled);
     }
 
     /// <summary>Hashes the last <see cref="SampleBytes"/> bytes before an offset.</summary>
-    public string HashBefore(long end) => Convert.ToHexStringLower(SHA256.HashData(Read(Math.Max(0, end - SampleBytes), (int)Math.Min(end, SampleBytes))), 0, 8);
+    public string HashBefore(long end) =>
+        Convert.ToHexStringLower(SHA256.HashData(Read(Math.Max(0, end - SampleBytes), (int)Math.Min(end, SampleBytes))), 0, 8);
 
     public void Dispose() => handle.Dispose();
 }

@@ -10,7 +10,8 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Http;
 
 /// <summary>Polls a URL, and produces a record for each item that the previous response did not contain.</summary>
-/// <remarks>Source offsets: <c>cursor</c>; <c>etag</c>, of the response for that cursor; <c>seen</c>, a hash of each item of the last response; <c>largest</c>, the highest item count of a response; <c>alarm</c>; <c>links</c>, which release 1.0 did not store.</remarks>
+/// <remarks>Source offsets: <c>cursor</c>; <c>etag</c>, of the response for that cursor; <c>seen</c>, a hash of each item of the last
+/// response; <c>largest</c>, the highest item count of a response; <c>alarm</c>; <c>links</c>, which release 1.0 did not store.</remarks>
 internal sealed class PollSource(ConnectorContext context) : SourceConnector
 {
     /// <summary>The hashes of all items must fit in one record.</summary>
@@ -21,13 +22,15 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     private readonly string? _items = context.Settings.OptionalText("items");
     private readonly string? _cursor = context.Settings.OptionalText("cursor");
     private readonly string? _itemCursor = context.Settings.OptionalText("item-cursor") is not { } field ? null
-        : context.Settings.OptionalText("cursor") is null ? field : throw context.Settings.Wrong("item-cursor", "cannot be combined with the setting cursor: give one of them");
+        : context.Settings.OptionalText("cursor") is null ? field
+        : throw context.Settings.Wrong("item-cursor", "cannot be combined with the setting cursor: give one of them");
 
     private readonly string _parameter = context.Settings.OptionalText("cursor-parameter") ?? "cursor";
     private readonly int _responseMax = (int)context.Settings.Bytes("answer-max", 8 * ByteSizes.MiB, 16, 128 * ByteSizes.MiB);
     private readonly int _pagesMax = context.Settings.Count("pages-max", 100, 1, 10_000);
     private readonly bool _hasPagesMax = context.Settings.OptionalText("pages-max") is not null;
-    private readonly TimeSpan _interval = context.Settings.Duration("interval", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(7));
+    private readonly TimeSpan _interval = context.Settings.Duration(
+        "interval", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(7));
 
     private PageLinks Links => field ??= new(_peer.Address);
 
@@ -35,7 +38,8 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         $"{_peer} has more than {_pagesMax} pages (pages-max), {_responseMax} bytes (answer-max) or {ItemsMax} items, " +
         $"and the rest is not read: raise the limit, or set cursor = {LinkCursor} to read each page once";
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
+        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var state = new PollState(
             positions.GetValueOrDefault("cursor"), positions.GetValueOrDefault("etag"), positions.GetValueOrDefault("seen"))
@@ -69,10 +73,12 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     }
 
     private static JsonElement Find(JsonElement root, string? path) =>
-        (path?.Split('.') ?? []).Aggregate(root, (at, name) => at.ValueKind == JsonValueKind.Object && at.TryGetProperty(name, out var inner) ? inner : default);
+        (path?.Split('.') ?? []).Aggregate(
+            root, (at, name) => at.ValueKind == JsonValueKind.Object && at.TryGetProperty(name, out var inner) ? inner : default);
 
     private static string? CursorAt(JsonElement root, string? path) =>
-        path is not null && Find(root, path) is { ValueKind: JsonValueKind.String or JsonValueKind.Number } found && found.ToString() is [_, ..] text ? text : null;
+        path is not null && Find(root, path) is { ValueKind: JsonValueKind.String or JsonValueKind.Number } found
+            && found.ToString() is [_, ..] text ? text : null;
 
     private static HttpRequestMessage RequestOf(Uri address, string? etag)
     {
@@ -186,7 +192,10 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
             var hash = Convert.ToBase64String(SHA256.HashData(value), 0, 9);
             hashes.Add(hash);
             if (known.GetValueOrDefault(hash) > 0) known[hash]--;
-            else if ((row is null ? problem : _topic.Add(batch, value, row)) is { } reason) batch.Reject(value, $"{_peer}, item {hashes.Count}", reason);
+            else if ((row is null ? problem : _topic.Add(batch, value, row)) is { } reason)
+            {
+                batch.Reject(value, $"{_peer}, item {hashes.Count}", reason);
+            }
         }
 
         return string.Join(' ', hashes);
@@ -197,7 +206,8 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         if (!response.IsSuccess) throw new ConnectorException(_peer.Describe(response));
         if (response.IsTruncated)
         {
-            throw new ConnectorException($"the response of {_peer} has more than {_responseMax} bytes: ask for less, or raise the setting answer-max");
+            throw new ConnectorException(
+                $"the response of {_peer} has more than {_responseMax} bytes: ask for less, or raise the setting answer-max");
         }
 
         try
@@ -206,7 +216,8 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         }
         catch (JsonException)
         {
-            throw new ConnectorException($"the response is not JSON (see the settings from and headers.Accept): {_peer.Describe(response)}");
+            throw new ConnectorException(
+                $"the response is not JSON (see the settings from and headers.Accept): {_peer.Describe(response)}");
         }
     }
 

@@ -5,7 +5,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Connect.Http;
 
-/// <summary>An HTTP client for the configured server, with its credentials, timeout and retries. Error messages name only the host, because paths and queries may contain tokens.</summary>
+/// <summary>An HTTP client for the configured server, with its credentials, timeout and retries. Error messages name only the host, because
+/// paths and queries may contain tokens.</summary>
 internal sealed class RetryingHttpClient : IDisposable
 {
     private const int ExcerptLength = 500;
@@ -27,13 +28,25 @@ internal sealed class RetryingHttpClient : IDisposable
     public RetryingHttpClient(ConnectorContext context, string setting)
     {
         (_settings, _clock, _setting) = (context.Settings, context.Clock, setting);
-        Address = Uri.TryCreate(_settings.Text(setting, "an address, like https://example.org/orders"), UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" }
+        Address = Uri.TryCreate(_settings.Text(setting, "an address, like https://example.org/orders"), UriKind.Absolute, out var address)
+            && address is { Scheme: "http" or "https", UserInfo: "" }
             ? address
-            : throw new ConnectorException($"the setting {setting} must begin with http:// or https://, and have no credentials in it: use the settings user and password");
+            : throw new ConnectorException(
+                $"the setting {setting} must begin with http:// or https://, and have no credentials in it: use the settings user and "
+                    + "password");
         _headers = new(_settings.Section("headers"), StringComparer.OrdinalIgnoreCase);
         var password = _settings.Conceal(_settings.OptionalText("password") ?? "");
-        if (_settings.OptionalText("user") is { } user) _headers["Authorization"] = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}";
-        foreach (var secret in _headers.Values.SelectMany(value => value.Split(' ')).Append(Address.Query).Where(word => word.Length >= SecretLengthMin)) _settings.Conceal(secret);
+        if (_settings.OptionalText("user") is { } user)
+        {
+            _headers["Authorization"] = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}";
+        }
+
+        foreach (var secret in _headers.Values.SelectMany(value => value.Split(' ')).Append(Address.Query)
+            .Where(word => word.Length >= SecretLengthMin))
+        {
+            _settings.Conceal(secret);
+        }
+
         _headers.TryAdd("User-Agent", "ActorBroker");
         _authorities = _settings.OptionalText("authorities") is { } file ? _settings.SecretPath(file) : null;
         _timeout = _settings.Duration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
@@ -62,12 +75,16 @@ internal sealed class RetryingHttpClient : IDisposable
                 failure = Describe(response);
 
                 // Honor Retry-After on the last attempt too, because the restarted connector would not know of it.
-                var retryAfter = response.Headers.RetryAfter?.Delta ?? (response.Headers.RetryAfter?.Date - (response.Headers.Date ?? _clock.GetUtcNow()));
+                var retryAfter = response.Headers.RetryAfter?.Delta
+                    ?? (response.Headers.RetryAfter?.Date - (response.Headers.Date ?? _clock.GetUtcNow()));
                 if (retryAfter > TimeSpan.Zero) await Task.Delay(retryAfter < RetryAfterMax ? retryAfter.Value : RetryAfterMax, _clock, ct);
             }
-            catch (Exception cause) when (cause is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
+            catch (Exception cause)
+                when (cause is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
             {
-                failure = cause is OperationCanceledException ? $"{this} did not respond within {_timeout} (timeout)" : $"{this} is unreachable: {cause.GetBaseException().Message}";
+                failure = cause is OperationCanceledException
+                    ? $"{this} did not respond within {_timeout} (timeout)"
+                    : $"{this} is unreachable: {cause.GetBaseException().Message}";
             }
 
             if (attempt == Retries) throw new ConnectorException($"{failure}; tried {attempt + 1} times (retries)");
@@ -104,7 +121,8 @@ internal sealed class RetryingHttpClient : IDisposable
         {
             if (value.Any(character => character is < ' ' or > '~') || !request.Headers.TryAddWithoutValidation(name, value))
             {
-                throw new ConnectorException($"the setting headers.{name} cannot be sent: it must be one line of ASCII, and not a content header");
+                throw new ConnectorException(
+                    $"the setting headers.{name} cannot be sent: it must be one line of ASCII, and not a content header");
             }
         }
 
@@ -127,7 +145,8 @@ internal sealed class RetryingHttpClient : IDisposable
         };
         if (_authorities is not null)
         {
-            handler.SslOptions.CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            handler.SslOptions.CertificateChainPolicy =
+                new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
             handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(_authorities);
         }
 

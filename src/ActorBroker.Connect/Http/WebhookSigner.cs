@@ -8,7 +8,8 @@ namespace ActorBroker.Connect.Http;
 internal sealed class WebhookSigner(ConnectorSettings settings)
 {
     private const int KeyBytesMin = 24;
-    private readonly byte[][] _keys = [.. settings.List("secret").Select(secret => KeyOf(settings.Conceal(secret.Replace("whsec_", "", StringComparison.Ordinal))))];
+    private readonly byte[][] _keys =
+        [.. settings.List("secret").Select(secret => KeyOf(settings.Conceal(secret.Replace("whsec_", "", StringComparison.Ordinal))))];
 
     /// <returns>An empty string if no secret is configured.</returns>
     public string Sign(string id, long seconds, byte[] body) => string.Join(' ', _keys.Select(key =>
@@ -16,5 +17,6 @@ internal sealed class WebhookSigner(ConnectorSettings settings)
 
     private static byte[] KeyOf(string secret) => Base64.IsValid(secret, out var bytes) && bytes >= KeyBytesMin
         ? Convert.FromBase64String(secret)
-        : throw new ConnectorException($"the setting secret is not {KeyBytesMin} bytes or more in Base64: `openssl rand -base64 32` makes one");
+        : throw new ConnectorException(
+            $"the setting secret is not {KeyBytesMin} bytes or more in Base64: `openssl rand -base64 32` makes one");
 }

@@ -15,7 +15,8 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
     private const int KeyBytesMax = 1024;
     private readonly RetryingHttpClient _peer = new(context, "to");
     private readonly WebhookSigner _signer = new(context.Settings);
-    private readonly MediaTypeHeaderValue _type = MediaTypeHeaderValue.TryParse(context.Settings.OptionalText("content-type") ?? "application/json", out var type)
+    private readonly MediaTypeHeaderValue _type = MediaTypeHeaderValue.TryParse(
+        context.Settings.OptionalText("content-type") ?? "application/json", out var type)
         ? type
         : throw context.Settings.Wrong("content-type", "is not a content type, like text/plain");
 
@@ -72,7 +73,11 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
             },
         };
         if (_signer.Sign(id, seconds, body) is [_, ..] signature) request.Headers.Add("webhook-signature", signature);
-        if (record.Key is { Length: <= KeyBytesMax }) request.Headers.Add("record-key", HttpUtility.UrlEncode(record.Key).Replace("+", "%20", StringComparison.Ordinal));
+        if (record.Key is { Length: <= KeyBytesMax })
+        {
+            request.Headers.Add("record-key", HttpUtility.UrlEncode(record.Key).Replace("+", "%20", StringComparison.Ordinal));
+        }
+
         if (record.Value is null) request.Headers.Add("record-tombstone", "true");
         return request;
     }

@@ -5,7 +5,8 @@ using ActorBroker.Connect.Rows;
 namespace ActorBroker.Connect.Lake;
 
 /// <summary>The columns of one directory of Parquet files. They are stored with the offsets, and only grow and widen.</summary>
-/// <remarks>Each task stores its columns in a separate note and merges the notes of all tasks, so no task can undo another's widening.</remarks>
+/// <remarks>Each task stores its columns in a separate note and merges the notes of all tasks, so no task can undo another's
+/// widening.</remarks>
 internal sealed class LakeSchema
 {
     /// <summary>Each row costs a cell in each column, and all names have to fit one stored record.</summary>

@@ -111,7 +111,8 @@ internal sealed class LakeSink : SinkConnector
     }
 
     private RowChange RenameReserved(RowChange change) =>
-        change.RenameReserved([.. change.Key.Concat(change.Fields).Select(field => field.Key).Concat(change.Unchanged).Where(_reserved.Contains)]);
+        change.RenameReserved(
+            [.. change.Key.Concat(change.Fields).Select(field => field.Key).Concat(change.Unchanged).Where(_reserved.Contains)]);
 
     private string PeriodOf(DateTimeOffset time) => time.ToString(_period, CultureInfo.InvariantCulture);
 

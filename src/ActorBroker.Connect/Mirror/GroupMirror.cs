@@ -4,10 +4,12 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Advances the committed offsets of mirrored groups to match the source, while the groups have no members in the target cluster.</summary>
+/// <summary>Advances the committed offsets of mirrored groups to match the source, while the groups have no members in the target
+/// cluster.</summary>
 internal sealed class GroupMirror(BrokerAdmin source, BrokerAdmin target, MirrorSettings settings)
 {
-    /// <summary>Groups whose target offset is already at their first unconsumed record. They need no translation until an offset changes.</summary>
+    /// <summary>Groups whose target offset is already at their first unconsumed record. They need no translation until an offset
+    /// changes.</summary>
     private HashSet<GroupOffsets> _settled = [];
 
     /// <summary>Whether a translation reached its scan limit in the last pass.</summary>
@@ -34,15 +36,19 @@ internal sealed class GroupMirror(BrokerAdmin source, BrokerAdmin target, Mirror
         });
     }
 
-    private async Task<IEnumerable<GroupOffsets>> ReadOffsetsAsync(string group, Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
+    private async Task<IEnumerable<GroupOffsets>> ReadOffsetsAsync(
+        string group, Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
     {
         var originals = (await source.GroupOffsetsAsync(group, ct: ct)).Where(each => mirrored.ContainsKey(each.Key)).ToList();
         if (originals.Count == 0 || (await target.DescribeGroupAsync(group, ct: ct)).Members.Length > 0) return [];
         var own = await target.GroupOffsetsAsync(group, ct: ct);
-        return originals.Select(each => new GroupOffsets(group, each.Key, each.Value, own.GetValueOrDefault(mirrored[each.Key].Target.Partition)?.Offset ?? Offset.None));
+        return originals.Select(
+            each => new GroupOffsets(
+                group, each.Key, each.Value, own.GetValueOrDefault(mirrored[each.Key].Target.Partition)?.Offset ?? Offset.None));
     }
 
-    private async Task<List<OffsetUpdate>> TranslateAsync(GroupOffsets[] candidates, Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
+    private async Task<List<OffsetUpdate>> TranslateAsync(
+        GroupOffsets[] candidates, Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
     {
         List<OffsetUpdate> updates = [];
         if (candidates.Length == 0) return updates;
@@ -55,21 +61,29 @@ internal sealed class GroupMirror(BrokerAdmin source, BrokerAdmin target, Mirror
             var translator = new OffsetTranslator(readers.Key, ends[copy].Offset);
             foreach (var groupOffsets in readers.OrderBy(groupOffsets => groupOffsets.Target))
             {
-                var (translated, isFinal) = await translator.TranslateAsync(Offset.Max(groupOffsets.Target, starts[copy].Offset), groupOffsets.Source.Offset, ct);
+                var (translated, isFinal) = await translator.TranslateAsync(
+                    Offset.Max(groupOffsets.Target, starts[copy].Offset), groupOffsets.Source.Offset, ct);
                 IsBehind |= !isFinal;
                 if (isFinal && translated < ends[copy].Offset) _settled.Add(groupOffsets with { Target = translated });
-                if (translated > groupOffsets.Target) updates.Add(new(groupOffsets.Group, copy, groupOffsets.Target, CommittedOffset.InCopy(translated, groupOffsets.Source.Metadata)));
+                if (translated > groupOffsets.Target)
+                {
+                    updates.Add(
+                        new(groupOffsets.Group, copy, groupOffsets.Target,
+                            CommittedOffset.InCopy(translated, groupOffsets.Source.Metadata)));
+                }
             }
         }
 
         return updates;
     }
 
-    /// <summary>Keeps any offset that was committed during the translation. The coordinator rejects the commit if the group has gained members.</summary>
+    /// <summary>Keeps any offset that was committed during the translation. The coordinator rejects the commit if the group has gained
+    /// members.</summary>
     private async Task CommitAsync(string group, IEnumerable<OffsetUpdate> updates, CancellationToken ct)
     {
         var own = await target.GroupOffsetsAsync(group, ct: ct);
-        var offsets = updates.Where(update => (own.GetValueOrDefault(update.Copy)?.Offset ?? Offset.None) == update.From).DistinctBy(update => update.Copy).ToDictionary(update => update.Copy, update => update.To);
+        var offsets = updates.Where(update => (own.GetValueOrDefault(update.Copy)?.Offset ?? Offset.None) == update.From)
+            .DistinctBy(update => update.Copy).ToDictionary(update => update.Copy, update => update.To);
         if (offsets.Count > 0) await target.AlterGroupOffsetsAsync(group, offsets, ct: ct);
     }
 

@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Connect.Mirror;
 
 /// <summary>The source offsets of a mirror, and the batch that will store their changes.</summary>
-/// <remarks>Entries: <c>orders-3</c>, the next offset at the source; <c>topic orders</c>, the topic IDs at the source and the target; <c>settings orders</c>, the last known settings at the source; <c>alarm …</c>, a message for the operator.</remarks>
+/// <remarks>Entries: <c>orders-3</c>, the next offset at the source; <c>topic orders</c>, the topic IDs at the source and the target;
+/// <c>settings orders</c>, the last known settings at the source; <c>alarm …</c>, a message for the operator.</remarks>
 internal sealed class MirrorOffsets(IReadOnlyDictionary<string, string> stored)
 {
     private const string AlarmPrefix = "alarm ";
@@ -13,7 +14,8 @@ internal sealed class MirrorOffsets(IReadOnlyDictionary<string, string> stored)
 
     public SourceBatch Batch { get; set; } = new();
 
-    public IEnumerable<string> Alarms => _all.Where(each => each.Key.StartsWith(AlarmPrefix, StringComparison.Ordinal)).Select(each => each.Value).OfType<string>().Order();
+    public IEnumerable<string> Alarms =>
+        _all.Where(each => each.Key.StartsWith(AlarmPrefix, StringComparison.Ordinal)).Select(each => each.Value).OfType<string>().Order();
 
     public string? this[string name]
     {
@@ -24,13 +26,18 @@ internal sealed class MirrorOffsets(IReadOnlyDictionary<string, string> stored)
         }
     }
 
-    public Offset? NextOf(TopicPartition partition) => this[$"{partition}"] is { } text ? new Offset(long.Parse(text, CultureInfo.InvariantCulture)) : null;
+    public Offset? NextOf(TopicPartition partition) =>
+        this[$"{partition}"] is { } text ? new Offset(long.Parse(text, CultureInfo.InvariantCulture)) : null;
 
     /// <param name="text">Null clears the alarm.</param>
     public void Alarm(string subject, string? text) => this[AlarmPrefix + subject] = text;
 
     public void ForgetOffsets(string topic)
     {
-        foreach (var name in _all.Keys.Where(name => name.LastIndexOf('-') == topic.Length && name.StartsWith(topic, StringComparison.Ordinal)).ToList()) this[name] = null;
+        foreach (var name in _all.Keys.Where(
+            name => name.LastIndexOf('-') == topic.Length && name.StartsWith(topic, StringComparison.Ordinal)).ToList())
+        {
+            this[name] = null;
+        }
     }
 }

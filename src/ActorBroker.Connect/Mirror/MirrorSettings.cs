@@ -40,9 +40,12 @@ internal sealed class MirrorSettings(ConnectorContext context)
     public bool WantsGroup(string group) => Matches(_groups, group);
 
     public async Task<TopicDescription[]> TopicsAsync(BrokerAdmin source, CancellationToken ct) =>
-        [.. (await source.ListTopicsAsync(ct: ct)).Where(topic => Matches(_topics, topic.Name) && !Matches([.. _excluded, InternalNames.Prefix + "*", context.Name + InternalNames.DeadLettersSuffix], topic.Name))];
+        [.. (await source.ListTopicsAsync(ct: ct)).Where(
+            topic => Matches(_topics, topic.Name)
+                && !Matches([.. _excluded, InternalNames.Prefix + "*", context.Name + InternalNames.DeadLettersSuffix], topic.Name))];
 
-    public IEnumerable<string> Unmatched(TopicDescription[] topics) => _topics.Where(pattern => !topics.Any(topic => Matches([pattern], topic.Name)));
+    public IEnumerable<string> Unmatched(TopicDescription[] topics) =>
+        _topics.Where(pattern => !topics.Any(topic => Matches([pattern], topic.Name)));
 
     private static Transforms TransformsOf(ConnectorSettings settings) =>
         new Transforms(settings) is { Filters: false, RoutesByField: false } transforms
@@ -50,7 +53,8 @@ internal sealed class MirrorSettings(ConnectorContext context)
             : throw new ConnectorException("a mirror copies whole partitions with their groups' offsets, so it takes neither the setting "
                 + "filter nor a route with {field:NAME}: select with the settings topics and exclude, or filter in a sink");
 
-    private static bool Matches(IEnumerable<string> patterns, string name) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+    private static bool Matches(IEnumerable<string> patterns, string name) =>
+        patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
     private static ClientSecurity SecurityOf(ConnectorSettings settings)
     {
@@ -58,6 +62,8 @@ internal sealed class MirrorSettings(ConnectorContext context)
         given["sasl.password"] = settings.Conceal(settings.OptionalText("sasl.password") ?? "");
         foreach (var name in AuthenticationFiles) given[name] = settings.OptionalText(name) is { } file ? settings.SecretPath(file) : "";
         var security = ClientSecurity.Of(given);
-        return security is { Mechanism: null, User.Length: > 0 } ? throw settings.Wrong("sasl.username", "needs security.protocol = sasl_ssl or sasl_plaintext") : security;
+        return security is { Mechanism: null, User.Length: > 0 }
+            ? throw settings.Wrong("sasl.username", "needs security.protocol = sasl_ssl or sasl_plaintext")
+            : security;
     }
 }

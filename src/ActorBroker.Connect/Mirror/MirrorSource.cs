@@ -11,7 +11,8 @@ internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(100);
     private readonly MirrorSettings _settings = new(context);
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
+        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
         using var source = new BrokerAdmin(_settings.Source);
         var known = new MirrorOffsets(positions);

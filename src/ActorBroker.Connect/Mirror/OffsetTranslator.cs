@@ -2,7 +2,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Translates committed offsets by scanning the mirrored partition up to the first record that the group has not consumed at the source.</summary>
+/// <summary>Translates committed offsets by scanning the mirrored partition up to the first record that the group has not consumed at the
+/// source.</summary>
 /// <remarks>Groups usually have similar offsets, so the scanned ranges are cached for the next group.</remarks>
 internal sealed class OffsetTranslator(MirroredPartition partition, Offset end)
 {
@@ -31,7 +32,10 @@ internal sealed class OffsetTranslator(MirroredPartition partition, Offset end)
     private async Task<ScannedRange> ReadAsync(Offset from, CancellationToken ct)
     {
         var slice = await partition.Target.ReadAsync(from, Partitions.SliceBytes, ct: ct);
-        var range = new ScannedRange(from, slice.Next, [.. Partitions.RecordsOf(slice, partition.Target.Partition).Select(record => (record.Offset, partition.Trail.OriginOf(record.Headers)))]);
+        var range = new ScannedRange(
+            from, slice.Next,
+            [.. Partitions.RecordsOf(slice, partition.Target.Partition)
+                .Select(record => (record.Offset, partition.Trail.OriginOf(record.Headers)))]);
         if (_read.Count == SlicesMax) _read.Dequeue();
         _read.Enqueue(range);
         return range;

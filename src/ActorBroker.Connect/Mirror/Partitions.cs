@@ -36,10 +36,14 @@ internal static class Partitions
         while (reader.MoveNext())
         {
             var record = reader.Current;
-            records.Add(new(partition, record.Offset, record.Timestamp, record.Key.ToArray(), record.Value.ToArray(), record.Headers.ToList(), batch.Epoch));
+            records.Add(
+                new(partition, record.Offset, record.Timestamp, record.Key.ToArray(), record.Value.ToArray(), record.Headers.ToList(),
+                    batch.Epoch));
         }
 
         return reader.Error == BatchError.None ? records
-            : throw new ConnectorException($"the records of {partition} from offset {batch.BaseOffset} on cannot be read ({reader.Error}): name the topic in the setting exclude");
+            : throw new ConnectorException(
+                $"the records of {partition} from offset {batch.BaseOffset} on cannot be read ({reader.Error}): name the topic in the "
+                    + "setting exclude");
     }
 }

@@ -15,7 +15,9 @@ internal sealed class RecordMirror(BrokerAdmin source, MirrorSettings settings, 
     {
         if (mirrored.Count == 0) return;
         var ends = await source.OffsetsAsync(mirrored.Keys, Partitions.CommittedEnd, ct: ct);
-        TopicPartition[] due = [.. mirrored.Keys.Where(each => positions.NextOf(each) != ends[each].Offset).OrderBy(each => _servedAt.GetValueOrDefault(each))];
+        TopicPartition[] due =
+            [.. mirrored.Keys.Where(each => positions.NextOf(each) != ends[each].Offset)
+                .OrderBy(each => _servedAt.GetValueOrDefault(each))];
         if (due.Length == 0) return;
         var starts = await source.OffsetsAsync(due, OffsetSpec.Earliest, ct: ct);
         foreach (var some in due.Chunk(ReadsAtOnce).TakeWhile(_ => !positions.Batch.IsFull))
@@ -35,7 +37,9 @@ internal sealed class RecordMirror(BrokerAdmin source, MirrorSettings settings, 
         var next = positions.NextOf(partition) ?? start;
         if (next < start && !settings.SkipsGaps)
         {
-            throw new ConnectorException($"the source has deleted offsets {next} to {start.Value - 1} of {partition} before they were copied: the setting gaps = skip continues without them");
+            throw new ConnectorException(
+                $"the source has deleted offsets {next} to {start.Value - 1} of {partition} before they were copied: the setting gaps = "
+                    + "skip continues without them");
         }
 
         try
@@ -61,14 +65,21 @@ internal sealed class RecordMirror(BrokerAdmin source, MirrorSettings settings, 
             {
                 // A transform may supply the key, and must mask the dead letter too.
                 var (key, value) = (record.Key, record.Value);
-                if ((settings.Transforms.Apply(ref key, ref value, headers) ?? rules.WhyRefused(key, record.TimestampMs, nowMs)) is { } reason)
+                if ((settings.Transforms.Apply(ref key, ref value, headers) ?? rules.WhyRefused(key, record.TimestampMs, nowMs))
+                    is { } reason)
                 {
                     positions.Batch.Rejections.Add(new Rejection(key, value, headers, settings.Route(partition.Topic), reason));
                     continue;
                 }
             }
 
-            positions.Batch.Add(new(partition.Topic, record.Key, record.Value) { Partition = partition.Partition, Headers = headers, Timestamp = record.Timestamp });
+            positions.Batch.Add(
+                new(partition.Topic, record.Key, record.Value)
+                {
+                    Partition = partition.Partition,
+                    Headers = headers,
+                    Timestamp = record.Timestamp,
+                });
         }
 
         return slice.Next;

@@ -5,16 +5,19 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Copies changes of topic settings. A value that is set on the target stays until the same setting changes at the source.</summary>
+/// <summary>Copies changes of topic settings. A value that is set on the target stays until the same setting changes at the
+/// source.</summary>
 internal sealed class SettingsMirror(BrokerAdmin target, MirrorOffsets positions)
 {
     private const string Limit = "max.message.bytes";
     private const int LimitMin = 16 * ByteSizes.MiB;
 
-    /// <summary>Copied even if they are defaults at the source, because the target's defaults might delete records that the source retains.</summary>
+    /// <summary>Copied even if they are defaults at the source, because the target's defaults might delete records that the source
+    /// retains.</summary>
     private static readonly string[] RetentionSettings = ["cleanup.policy", "retention.ms", "retention.bytes"];
 
-    /// <summary>Prefixes of settings that are not copied: they are cluster-specific, or would overwrite or reject record timestamps.</summary>
+    /// <summary>Prefixes of settings that are not copied: they are cluster-specific, or would overwrite or reject record
+    /// timestamps.</summary>
     private static readonly string[] LocalPrefixes =
         ["min.insync.", "unclean.", "leader.", "follower.", "remote.", "local.", "link.", "table.", "message.timestamp."];
 
@@ -25,13 +28,15 @@ internal sealed class SettingsMirror(BrokerAdmin target, MirrorOffsets positions
     public async Task AlignAsync(string topic, string copy, IReadOnlyList<ConfigEntry>? entries, CancellationToken ct)
     {
         if (positions[NameOf(topic)] is not { } stored) return;
-        positions.Alarm(NameOf(topic), entries is null ? $"the source does not return the settings of {topic}: allow DescribeConfigs there" : null);
+        positions.Alarm(
+            NameOf(topic), entries is null ? $"the source does not return the settings of {topic}: allow DescribeConfigs there" : null);
         if (entries is null) return;
         var (before, wanted) = (JsonSerializer.Deserialize<Dictionary<string, string>>(stored)!, Wanted(entries));
         var changed = wanted.Keys.Union(before.Keys).Where(name => wanted.GetValueOrDefault(name) != before.GetValueOrDefault(name));
         if (before.Count == 0)
         {
-            changed = changed.Except((await target.DescribeConfigsAsync(copy, ct: ct)).Where(own => !own.IsDefault).Select(own => own.Name));
+            changed = changed.Except(
+                (await target.DescribeConfigsAsync(copy, ct: ct)).Where(own => !own.IsDefault).Select(own => own.Name));
         }
 
         await AlterAsync(copy, [.. changed], wanted, ct);
@@ -42,9 +47,12 @@ internal sealed class SettingsMirror(BrokerAdmin target, MirrorOffsets positions
 
     private static Dictionary<string, string> Wanted(IReadOnlyList<ConfigEntry> entries)
     {
-        var wanted = entries.Where(entry => entry.Value is not null && (entry.Source == ConfigSource.Topic || entry.Name == Limit || RetentionSettings.Contains(entry.Name)))
+        var wanted = entries.Where(
+            entry => entry.Value is not null
+                && (entry.Source == ConfigSource.Topic || entry.Name == Limit || RetentionSettings.Contains(entry.Name)))
             .Where(entry => !DeliverySettingNames.MakesWait(entry.Name))    // the source has already applied the delay
-            .Where(entry => !LocalPrefixes.Any(start => entry.Name.StartsWith(start, StringComparison.Ordinal))).ToDictionary(entry => entry.Name, entry => entry.Value!);
+            .Where(entry => !LocalPrefixes.Any(start => entry.Name.StartsWith(start, StringComparison.Ordinal)))
+            .ToDictionary(entry => entry.Name, entry => entry.Value!);
         wanted["message.timestamp.type"] = "CreateTime";
         wanted["message.timestamp.after.max.ms"] = $"{long.MaxValue}";
 
@@ -58,12 +66,16 @@ internal sealed class SettingsMirror(BrokerAdmin target, MirrorOffsets positions
         if (names.Length == 0) return;
         try
         {
-            await target.AlterConfigsAsync(copy, wanted.Where(each => names.Contains(each.Key)).ToDictionary(), [.. names.Except(wanted.Keys)], ct: ct);
+            await target.AlterConfigsAsync(
+                copy, wanted.Where(each => names.Contains(each.Key)).ToDictionary(), [.. names.Except(wanted.Keys)], ct: ct);
             foreach (var name in names) positions.Alarm($"{copy} {name}", null);
         }
         catch (BrokerException refusal) when (refusal.Error == SessionError.InvalidConfig)
         {
-            if (names is [var only]) positions.Alarm($"{copy} {only}", wanted.ContainsKey(only) ? $"{only} is not mirrored: {refusal.Message}" : null);
+            if (names is [var only])
+            {
+                positions.Alarm($"{copy} {only}", wanted.ContainsKey(only) ? $"{only} is not mirrored: {refusal.Message}" : null);
+            }
             else foreach (var name in names) await AlterAsync(copy, [name], wanted, ct);
         }
     }

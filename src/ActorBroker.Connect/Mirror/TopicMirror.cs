@@ -17,10 +17,16 @@ internal sealed class TopicMirror(BrokerAdmin sourceAdmin, BrokerAdmin targetAdm
     {
         var cluster = await targetAdmin.DescribeClusterAsync(ct: ct);
         var (source, own) = ((await sourceAdmin.DescribeClusterAsync(ct: ct)).ClusterId, cluster.ClusterId);
-        if (source == own) throw new ConnectorException($"the setting from leads to this cluster itself, {own}: name brokers of the other one");
+        if (source == own)
+        {
+            throw new ConnectorException($"the setting from leads to this cluster itself, {own}: name brokers of the other one");
+        }
+
         if ((positions["cluster"] ??= source) != source)
         {
-            throw new ConnectorException($"the setting from leads to cluster {source}, and the offsets are of {positions["cluster"]}: give that cluster a connector of its own");
+            throw new ConnectorException(
+                $"the setting from leads to cluster {source}, and the offsets are of {positions["cluster"]}: give that cluster a connector "
+                    + "of its own");
         }
 
         var (topics, audit) = (await settings.TopicsAsync(sourceAdmin, ct), await AuditTopicAsync(cluster, ct));
@@ -35,13 +41,21 @@ internal sealed class TopicMirror(BrokerAdmin sourceAdmin, BrokerAdmin targetAdm
         foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0 && topic.Name != skipped))
         {
             var name = settings.Route(topic.Name);
-            if (InternalNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are reserved for internal topics");
+            if (InternalNames.HasPrefix(name))
+            {
+                throw new ConnectorException(
+                    $"{topic.Name} is routed to {name}: names that begin with __ are reserved for internal topics");
+            }
 
             // Otherwise, two renaming mirrors in opposite directions would create empty copies of each other's copies forever.
             if (!copies.TryGetValue(name, out var copy) && name != topic.Name && await IsUnusedAsync(sourceAdmin, topic, ct)) continue;
             copy ??= await targetAdmin.EnsureTopicAsync(new NewTopic(name, topic.Partitions.Length), ct);
             var trail = new ProvenanceHeader(source, own, topic.Name, await PairAsync(topic, copy, ct), name);
-            if (copy.Partitions.Length < topic.Partitions.Length) await targetAdmin.AddPartitionsAsync(name, topic.Partitions.Length, ct: ct);
+            if (copy.Partitions.Length < topic.Partitions.Length)
+            {
+                await targetAdmin.AddPartitionsAsync(name, topic.Partitions.Length, ct: ct);
+            }
+
             await _configs.AlignAsync(topic.Name, name, configs.GetValueOrDefault(topic.Name), ct);
             aligned.Add((topic, name, trail));
         }
@@ -74,7 +88,8 @@ internal sealed class TopicMirror(BrokerAdmin sourceAdmin, BrokerAdmin targetAdm
         if (positions[$"topic {topic.Name}"]?.Split(' ') is [var id, var copyId] && copyId == $"{copy.Id}")
         {
             return id == $"{topic.Id}" || id == $"{Guid.Empty}" ? id : throw new ConnectorException(
-                $"topic {topic.Name} was deleted and created again at the source: delete {copy.Name} here to have it copied again, or name it in the setting exclude");
+                $"topic {topic.Name} was deleted and created again at the source: delete {copy.Name} here to have it copied again, or name "
+                    + "it in the setting exclude");
         }
 
         positions[$"topic {topic.Name}"] = $"{topic.Id} {copy.Id}";

@@ -37,7 +37,8 @@ internal sealed class CapturePlan(Capture capture)
         await AcceptRequestsAsync(ct);
     }
 
-    /// <summary>Repeats the startup checks. The server reports new columns only with the next change, and many other alterations not at all.</summary>
+    /// <summary>Repeats the startup checks. The server reports new columns only with the next change, and many other alterations not at
+    /// all.</summary>
     /// <param name="mayReschedule">False while the stream catches up with a snapshot.</param>
     /// <returns>Whether the stream must end for a new plan.</returns>
     public async Task<bool> ReviewAsync(bool mayReschedule, CancellationToken ct)

@@ -170,7 +170,8 @@ internal sealed class ChangeDecoder(Capture capture, SourceTable[] tables, Incre
         capture.Add(change);
     }
 
-    /// <summary>Whether the pending snapshot will emit this row, including this change. Before that, readers would lack its TOAST values.</summary>
+    /// <summary>Whether the pending snapshot will emit this row, including this change. Before that, readers would lack its TOAST
+    /// values.</summary>
     private async Task<bool> IsPendingInSnapshotAsync(SourceTable table, string?[] row, CancellationToken ct)
     {
         if (_progress[table] is not { IsDone: false, IsRepeated: false } at) return false;

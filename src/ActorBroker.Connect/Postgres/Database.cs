@@ -35,7 +35,8 @@ internal sealed class Database(string address) : IAsyncDisposable
             if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
         }
 
-        if (string.IsNullOrEmpty(address.Password) && address.Passfile is null) address.Password = "-";    // otherwise Npgsql sends the password of the worker's OS account
+        // Otherwise Npgsql sends the password of the worker's OS account.
+        if (string.IsNullOrEmpty(address.Password) && address.Passfile is null) address.Password = "-";
         if (!address.ShouldSerialize("GSS Encryption Mode")) address.GssEncryptionMode = GssEncryptionMode.Disable;
         if (!address.ShouldSerialize("Command Timeout")) address.CommandTimeout = 600;
         (address.Pooling, address.TcpKeepAliveTime) = (false, 30);
@@ -48,7 +49,8 @@ internal sealed class Database(string address) : IAsyncDisposable
 
     public static string Quote(IEnumerable<string> names) => string.Join(", ", names.Select(Quote));
 
-    public static string Literal(string text) => $"E'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
+    public static string Literal(string text) =>
+        $"E'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
 
     public static string ArrayOf(IEnumerable<uint> ids) => $"{{{string.Join(',', ids)}}}";
 
@@ -58,11 +60,16 @@ internal sealed class Database(string address) : IAsyncDisposable
 
     public async Task<int> VersionAsync(CancellationToken ct) => (await OpenAsync(ct)).PostgreSqlVersion.Major;
 
-    /// <summary>Creates a command that returns its results in text format. The server infers the types of the arguments <c>$1</c>, <c>$2</c> and so on.</summary>
+    /// <summary>Creates a command that returns its results in text format. The server infers the types of the arguments <c>$1</c>,
+    /// <c>$2</c> and so on.</summary>
     public async Task<NpgsqlCommand> CommandAsync(string sql, CancellationToken ct, params string[] arguments)
     {
         var command = new NpgsqlCommand(sql, await OpenAsync(ct)) { AllResultTypesAreUnknown = true };
-        foreach (var argument in arguments) command.Parameters.Add(new NpgsqlParameter { Value = argument, NpgsqlDbType = NpgsqlTypes.NpgsqlDbType.Unknown });
+        foreach (var argument in arguments)
+        {
+            command.Parameters.Add(new NpgsqlParameter { Value = argument, NpgsqlDbType = NpgsqlTypes.NpgsqlDbType.Unknown });
+        }
+
         return command;
     }
 

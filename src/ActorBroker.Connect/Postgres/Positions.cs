@@ -4,14 +4,17 @@ using NpgsqlTypes;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>Orders changes by the LSN of their transaction's commit, then by their index in the transaction. A change's own LSN is neither unique nor increasing.</summary>
+/// <summary>Orders changes by the LSN of their transaction's commit, then by their index in the transaction. A change's own LSN is neither
+/// unique nor increasing.</summary>
 internal readonly record struct ChangePosition(ulong Commit, long Index)
 {
     /// <summary>The name of the source offset before which all changes are in the topics.</summary>
     public const string Name = "changes";
 
     public static ChangePosition? Read(IReadOnlyDictionary<string, string> positions) =>
-        positions.GetValueOrDefault(Name)?.Split('#') is [var commit, var index] ? new(Lsn(commit), long.Parse(index, CultureInfo.InvariantCulture)) : null;
+        positions.GetValueOrDefault(Name)?.Split('#') is [var commit, var index]
+            ? new(Lsn(commit), long.Parse(index, CultureInfo.InvariantCulture))
+            : null;
 
     public static ulong Lsn(string? text) => text is null ? 0 : (ulong)NpgsqlLogSequenceNumber.Parse(text);
 
@@ -21,17 +24,20 @@ internal readonly record struct ChangePosition(ulong Commit, long Index)
 }
 
 /// <summary>The progress of a table's snapshot.</summary>
-/// <param name="Id">The table's OID when its rows were read. <paramref name="Shape"/> and <paramref name="Layout"/> are from the same moment.</param>
+/// <param name="Id">The table's OID when its rows were read. <paramref name="Shape"/> and <paramref name="Layout"/> are from the same
+/// moment.</param>
 /// <param name="After">The last key that is in the topic; null before the first chunk and after the last.</param>
 /// <param name="IsRepeated">Whether an earlier snapshot has already written all rows.</param>
-internal sealed record SnapshotPosition(bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "", TableLayout? Layout = null)
+internal sealed record SnapshotPosition(
+    bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "", TableLayout? Layout = null)
 {
     public const string Prefix = "snapshot ";
 
     /// <summary>Null unless a requested snapshot is in progress.</summary>
     public IncrementalPosition? Incremental { get; init; }
 
-    public static SnapshotPosition Parse(string? text) => text is null ? new() : JsonSerializer.Deserialize<SnapshotPosition>(text, JsonText.Options)!;
+    public static SnapshotPosition Parse(string? text) =>
+        text is null ? new() : JsonSerializer.Deserialize<SnapshotPosition>(text, JsonText.Options)!;
 
     public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }

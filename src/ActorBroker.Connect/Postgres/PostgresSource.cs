@@ -5,7 +5,9 @@ using ActorBroker.Connect.Running;
 namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Captures the rows of tables, and then their changes, by logical replication.</summary>
-/// <remarks>A snapshot is always written at its WAL position in the order of changes, so a row never reverts to an older state. An interrupted snapshot therefore resumes with a new snapshot, after the changes up to its position. The same applies to an added or altered table.</remarks>
+/// <remarks>A snapshot is always written at its WAL position in the order of changes, so a row never reverts to an older state. An
+/// interrupted snapshot therefore resumes with a new snapshot, after the changes up to its position. The same applies to an added or
+/// altered table.</remarks>
 internal sealed class PostgresSource : SourceConnector
 {
     private const string EncodingOffset = "encoding";

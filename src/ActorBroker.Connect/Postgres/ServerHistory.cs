@@ -3,7 +3,8 @@ using Npgsql.Replication;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>Detects a changed server history. An LSN identifies the same changes only on the same server, and on timelines that branched off after it.</summary>
+/// <summary>Detects a changed server history. An LSN identifies the same changes only on the same server, and on timelines that branched
+/// off after it.</summary>
 internal static class ServerHistory
 {
     /// <summary>The name of the source offset that holds the system identifier and the timeline.</summary>
@@ -22,10 +23,13 @@ internal static class ServerHistory
 
         // Each line holds a parent timeline, the LSN of the switch, and the reason.
         var history = (string)(await ReadSingleRow(replication, $"TIMELINE_HISTORY {server.Timeline}", ct))[1];
-        return history.Split('\n').Any(line => line.Split('\t') is [var left, var switchLsn, ..] && left == timeline && ChangePosition.Lsn(switchLsn) >= position.Commit) ? now : null;
+        return history.Split('\n').Any(
+            line => line.Split('\t') is [var left, var switchLsn, ..] && left == timeline
+                && ChangePosition.Lsn(switchLsn) >= position.Commit) ? now : null;
     }
 
-    /// <summary>The private method behind <see cref="ReplicationConnection.TimelineHistory"/>, which fails in Npgsql 10 because it expects bytes where servers send text.</summary>
+    /// <summary>The private method behind <see cref="ReplicationConnection.TimelineHistory"/>, which fails in Npgsql 10 because it expects
+    /// bytes where servers send text.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern Task<object[]> ReadSingleRow(ReplicationConnection connection, string command, CancellationToken ct);
 }

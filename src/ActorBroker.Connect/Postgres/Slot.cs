@@ -135,7 +135,8 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
         catch (PostgresException refused)
             when (refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.ConfigurationLimitExceeded)
         {
-            // The record is written before the wait for a long transaction. Without a free slot, the server's periodic records must suffice.
+            // The record is written before the wait for a long transaction. Without a free slot, the server's periodic records
+            // must suffice.
         }
     }
 

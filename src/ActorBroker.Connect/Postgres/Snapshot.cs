@@ -26,7 +26,8 @@ internal sealed class Snapshot(Capture capture) : IAsyncDisposable
         return _origin.Position;
     }
 
-    /// <summary>Reads the rows that the table's topic does not have yet. A table without a key cannot resume, so it is read in full.</summary>
+    /// <summary>Reads the rows that the table's topic does not have yet. A table without a key cannot resume, so it is read in
+    /// full.</summary>
     public async IAsyncEnumerable<SourceBatch> ReadAsync(SourceTable table, [EnumeratorCancellation] CancellationToken ct)
     {
         await _database.QueryAsync("SAVEPOINT unlocked", ct);

@@ -42,7 +42,8 @@ internal sealed record SourceTable(uint Id, string Schema, string Name, bool IsP
 
     public string Sql => $"{Quote(Schema)}.{Quote(Name)}";
 
-    /// <summary>Excludes inheritance children, whose changes are reported separately. Includes partitions, whose changes are reported as the table's.</summary>
+    /// <summary>Excludes inheritance children, whose changes are reported separately. Includes partitions, whose changes are reported as
+    /// the table's.</summary>
     public string RowsSql => IsPartitioned ? Sql : $"ONLY {Sql}";
 
     public string KeySql => Quote(Key.Select(part => part.Name));

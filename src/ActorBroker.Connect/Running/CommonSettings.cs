@@ -7,12 +7,16 @@ namespace ActorBroker.Connect.Running;
 /// <summary>The settings that the framework reads for every connector.</summary>
 internal sealed class CommonSettings(ConnectorSettings settings, string name, bool isSink)
 {
-    private readonly IReadOnlyList<string> _topics = isSink ? settings.List("topics", "which topics to read, comma-separated; * is a wildcard") : [];
+    private readonly IReadOnlyList<string> _topics = isSink
+        ? settings.List("topics", "which topics to read, comma-separated; * is a wildcard")
+        : [];
 
     public Transforms Transforms { get; } = new(settings);
 
     /// <summary>Null if a rejected record stops the connector.</summary>
-    public string? DeadLetterTopic { get; } = settings.Flag("dead-letters", byDefault: true) ? name + InternalNames.DeadLettersSuffix : null;
+    public string? DeadLetterTopic { get; } = settings.Flag("dead-letters", byDefault: true)
+        ? name + InternalNames.DeadLettersSuffix
+        : null;
 
     /// <summary>The partition count of the topics that the connector creates.</summary>
     public int Partitions { get; } = isSink ? 1 : settings.Count("partitions", 1, 1, 1000);
@@ -26,20 +30,24 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
     public string WithoutSecrets(string text) => settings.WithoutSecrets(text);
 
     /// <summary>Whether a sink consumes a topic. It never consumes its own dead letter topic, which would loop.</summary>
-    public bool Reads(string topic) => topic != DeadLetterTopic && (_topics.Contains(topic) || (!NeedsWholeName(topic) && _topics.Any(pattern => Matches(pattern, topic))));
+    public bool Reads(string topic) => topic != DeadLetterTopic
+        && (_topics.Contains(topic) || (!NeedsWholeName(topic) && _topics.Any(pattern => Matches(pattern, topic))));
 
     /// <summary>Returns the alarm for configured names and patterns that match none of these topics; null if all match.</summary>
-    public string? AlarmFor(IEnumerable<string> topics) => _topics.Where(pattern => !topics.Any(topic => Matches(pattern, topic))).ToArray() switch
-    {
-        [] => null,
-        var missing when missing.FirstOrDefault(pattern => pattern.Contains('*', StringComparison.Ordinal) && NeedsWholeName(pattern)) is { } unmatchable =>
-            $"{unmatchable} matches nothing: name retry, dead-letter and internal topics in full",
-        var missing => $"there is no topic {string.Join(", ", missing)} yet",
-    };
+    public string? AlarmFor(IEnumerable<string> topics) =>
+        _topics.Where(pattern => !topics.Any(topic => Matches(pattern, topic))).ToArray() switch
+        {
+            [] => null,
+            var missing when missing.FirstOrDefault(
+                pattern => pattern.Contains('*', StringComparison.Ordinal) && NeedsWholeName(pattern)) is { } unmatchable =>
+                $"{unmatchable} matches nothing: name retry, dead-letter and internal topics in full",
+            var missing => $"there is no topic {string.Join(", ", missing)} yet",
+        };
 
     private static bool Matches(string pattern, string topic) => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false);
 
     /// <summary>Whether wildcards skip the topic: it is an internal, retry or dead letter topic, or tracks replayed dead letters.</summary>
     private static bool NeedsWholeName(string topic) => InternalNames.HasPrefix(topic) || RetryTopics.GroupOf(topic) is not null
-        || DeadLetterAdmin.IsDeadLetterTopic(topic) || topic.EndsWith("dead-letters" + InternalNames.ReplayedSuffix, StringComparison.Ordinal);
+        || DeadLetterAdmin.IsDeadLetterTopic(topic)
+        || topic.EndsWith("dead-letters" + InternalNames.ReplayedSuffix, StringComparison.Ordinal);
 }

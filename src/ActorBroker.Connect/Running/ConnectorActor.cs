@@ -36,7 +36,9 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     {
         (_site, _description, _task, _jobs) = (site, description, task, new ConnectorJobs(site, description, task));
         _producer = site.Client.CreateProducer<string, string>(new() { CloseTimeout = TimeSpan.FromSeconds(1) });
-        _status = new ConnectorStatus(description.Revision, site.Options.Worker, description.Goal == ConnectorGoal.Pause ? ConnectorState.Paused : ConnectorState.Starting);
+        _status = new ConnectorStatus(
+            description.Revision, site.Options.Worker,
+            description.Goal == ConnectorGoal.Pause ? ConnectorState.Paused : ConnectorState.Starting);
         Receive<RunBegan>(m => _run = m.Run);
         Receive<Progressed>(OnProgressed);
         Receive<RunFailed>(OnFailed);
@@ -54,11 +56,17 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 
     protected override void PreStart()
     {
-        if (_description.Goal != ConnectorGoal.Delete) Timers.StartPeriodicTimer(nameof(MeasureTick), new MeasureTick(), TimeSpan.Zero, _site.Options.MeasureInterval);
+        if (_description.Goal != ConnectorGoal.Delete)
+        {
+            Timers.StartPeriodicTimer(nameof(MeasureTick), new MeasureTick(), TimeSpan.Zero, _site.Options.MeasureInterval);
+        }
+
         if (_description.Goal == ConnectorGoal.Pause) return;
         var (self, end) = (Self, _end.Token);
         Context.ActorOf(BackoffSupervisor.Props(Backoff
-            .OnStop(Props.Create(() => new RunActor(_jobs, self, end)), "run", _site.Options.BackoffMin, _site.Options.BackoffMax, randomFactor: 0.2, maxNrOfRetries: -1)
+            .OnStop(
+                Props.Create(() => new RunActor(_jobs, self, end)), "run", _site.Options.BackoffMin, _site.Options.BackoffMax,
+                randomFactor: 0.2, maxNrOfRetries: -1)
             .WithAutoReset(_site.Options.BackoffMax)));
     }
 
@@ -77,7 +85,11 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         (_positions, _keptUpAt) = (progressed.Positions, Clock.GetTimestamp());
         _openedAt ??= _keptUpAt;
         _deadLettersInRow = progressed.Records > 0 ? 0 : _deadLettersInRow + progressed.DeadLetters;
-        _status = _status with { Records = _status.Records + progressed.Records, DeadLetters = _status.DeadLetters + progressed.DeadLetters };
+        _status = _status with
+        {
+            Records = _status.Records + progressed.Records,
+            DeadLetters = _status.DeadLetters + progressed.DeadLetters,
+        };
 
         // A restart does not prove recovery: a failing connector must process a record first.
         if (_status.State != ConnectorState.Failing || progressed.Records + progressed.DeadLetters > 0) Enter(ConnectorState.Running);
@@ -86,7 +98,8 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private void OnFailed(RunFailed failed)
     {
         if (failed.Reason != _status.Error) _log.Warning("Connector {0} failed; restarting: {1}", _description.Name, failed.Reason);
-        (_status, _openedAt) = (_status with { State = ConnectorState.Failing, Error = failed.Reason, Failures = _status.Failures + 1 }, null);
+        (_status, _openedAt) =
+            (_status with { State = ConnectorState.Failing, Error = failed.Reason, Failures = _status.Failures + 1 }, null);
         PublishStatus();
     }
 
@@ -107,14 +120,16 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         _positions ??= measured.Positions;
         if (_deadLettersInRow >= DeadLettersInRowMax && measured.Lag is { Alarm: null } lag)
         {
-            var rejected = $"the last {DeadLettersInRowMax} records were all rejected: see {_description.Name}{InternalNames.DeadLettersSuffix}";
+            var rejected =
+                $"the last {DeadLettersInRowMax} records were all rejected: see {_description.Name}{InternalNames.DeadLettersSuffix}";
             measured = measured with { Lag = lag with { Alarm = rejected } };
         }
 
         if (measured.Lag?.Alarm is { } alarm && alarm != _status.Lag?.Alarm) _log.Warning("Connector {0}: {1}", _description.Name, alarm);
         _status = _status with { Lag = measured.Lag };
         if (measured is { Error: null, Lag: null or { Amount: 0 } }) _keptUpAt = Clock.GetTimestamp();
-        if (_openedAt is { } opened && (_status.State != ConnectorState.Failing || Clock.GetElapsedTime(opened, _keptUpAt) > _site.Options.MeasureInterval))
+        if (_openedAt is { } opened
+            && (_status.State != ConnectorState.Failing || Clock.GetElapsedTime(opened, _keptUpAt) > _site.Options.MeasureInterval))
         {
             var isStalled = Clock.GetElapsedTime(_keptUpAt) > StallTime + measured.Linger;
             Enter(measured.IsDisabled ? ConnectorState.Paused : isStalled ? ConnectorState.Stalled : ConnectorState.Running);

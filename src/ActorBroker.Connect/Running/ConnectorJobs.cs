@@ -11,11 +11,13 @@ internal sealed record Measured(
     ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Error = null)
     : IDeadLetterSuppression
 {
-    /// <summary>A topic setting has disabled the connector. It is reported as paused, because released clients know no other state.</summary>
+    /// <summary>A topic setting has disabled the connector. It is reported as paused, because released clients know no other
+    /// state.</summary>
     public bool IsDisabled { get; init; }
 }
 
-/// <summary>Invokes a connector's code. Each call creates a new instance, runs outside any actor, and redacts secrets from exceptions.</summary>
+/// <summary>Invokes a connector's code. Each call creates a new instance, runs outside any actor, and redacts secrets from
+/// exceptions.</summary>
 internal sealed class ConnectorJobs(WorkerContext site, ConnectorDescription description, ConnectorTask task)
 {
     private const int ReasonLengthMax = 2000;
@@ -79,8 +81,10 @@ internal sealed class ConnectorJobs(WorkerContext site, ConnectorDescription des
         try
         {
             var create = site.Options.Kinds.GetValueOrDefault(description.Kind)
-                ?? throw new ConnectorException($"there is no kind {description.Kind}: this worker has {string.Join(", ", site.Options.Kinds.Keys.Order())}");
-            await using var connector = create(new ConnectorContext(description.Name, description.Lineage, settings, site.Client, site.Options.Clock));
+                ?? throw new ConnectorException(
+                    $"there is no kind {description.Kind}: this worker has {string.Join(", ", site.Options.Kinds.Keys.Order())}");
+            await using var connector = create(
+                new ConnectorContext(description.Name, description.Lineage, settings, site.Client, site.Options.Clock));
             if (connector is SourceConnector source) source.ReadOffsetsOf = ReadOffsetsAsync;
             var common = new CommonSettings(settings, description.Name, connector is SinkConnector);
             settings.RefuseUnknown();

@@ -14,11 +14,17 @@ internal sealed class ConnectorMeter : IDisposable
     public ConnectorMeter()
     {
         Gauge("lag", "Lag behind the source, in the connector's unit.", status => status.Lag?.Amount);
-        Flag("stuck", "1 while the connector is failing or stalled.", status => status.State is ConnectorState.Failing or ConnectorState.Stalled);
+        Flag(
+            "stuck", "1 while the connector is failing or stalled.",
+            status => status.State is ConnectorState.Failing or ConnectorState.Stalled);
         Flag("alarm", "1 while its source needs attention, such as a replication slot that retains too much WAL.",
             status => status.Lag?.Alarm is not null);
-        _meter.CreateObservableCounter("actorbroker.connector.records", () => Each(status => status.Records), "{record}", "Records delivered since the connector started on this worker.");
-        _meter.CreateObservableCounter("actorbroker.connector.dead_letters", () => Each(status => status.DeadLetters), "{record}", "Records rejected since the connector started on this worker.");
+        _meter.CreateObservableCounter(
+            "actorbroker.connector.records", () => Each(status => status.Records), "{record}",
+            "Records delivered since the connector started on this worker.");
+        _meter.CreateObservableCounter(
+            "actorbroker.connector.dead_letters", () => Each(status => status.DeadLetters), "{record}",
+            "Records rejected since the connector started on this worker.");
     }
 
     public void Show(string connector, int task, ConnectorStatus status) => _statuses[(connector, task)] = status;

@@ -71,7 +71,8 @@ internal sealed class ConnectorTransactions(
         RefuseInternal(topic);
         var found = await site.Client.Admin.EnsureTopicAsync(
             new NewTopic(topic, common.Partitions, Configs: new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}" }), ct);
-        var limit = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct)).FirstOrDefault(entry => entry.Name == LimitSetting)?.Value;
+        var limit = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct))
+            .FirstOrDefault(entry => entry.Name == LimitSetting)?.Value;
         return _topics[topic] = (found.Partitions.Length, limit is null ? ByteSizes.MiB : long.Parse(limit, CultureInfo.InvariantCulture));
     }
 
@@ -91,7 +92,8 @@ internal sealed class ConnectorTransactions(
 
     /// <param name="done">The number of processed records, for the status.</param>
     public async Task CommitAsync(
-        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> positions, int done, CancellationToken ct)
+        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> positions,
+        int done, CancellationToken ct)
     {
         List<ProducerRecord<byte[], byte[]>> all = [.. records];
         foreach (var rejection in rejections) all.Add(await DeadLetterAsync(rejection, ct));
@@ -130,17 +132,22 @@ internal sealed class ConnectorTransactions(
         throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are reserved for internal topics");
     }
 
-    /// <summary>Fails early if a topic was deleted, because the producer would wait until its records time out. The next run recreates the topic.</summary>
+    /// <summary>Fails early if a topic was deleted, because the producer would wait until its records time out. The next run recreates the
+    /// topic.</summary>
     private async Task SendAsync(List<ProducerRecord<byte[], byte[]>> records, CancellationToken ct)
     {
         Task sent = Task.WhenAll(records.Select(record => _producer.SendAsync(record, ct)));
         while (true)
         {
-            await sent.WaitAsync(site.Options.MeasureInterval, site.Options.Clock, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await sent.WaitAsync(site.Options.MeasureInterval, site.Options.Clock, ct).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             if (sent.IsCompleted) break;
             ct.ThrowIfCancellationRequested();
             var present = (await site.Client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name);
-            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone) throw new ConnectorException($"topic {gone} was deleted: it is recreated empty");
+            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone)
+            {
+                throw new ConnectorException($"topic {gone} was deleted: it is recreated empty");
+            }
         }
 
         await sent;
@@ -156,7 +163,10 @@ internal sealed class ConnectorTransactions(
         var headers = DeadLetter.HeadersFor(own, reason, origin, now);
         return SourceBatch.BytesOf(key, value, headers) <= (await TopicAsync(topic, isFresh: false, ct)).BytesMax
             ? new(topic, key, value) { Headers = headers }
-            : new(topic, Excerpt(key), Excerpt(value)) { Headers = DeadLetter.HeadersFor([], $"{reason} (this is only its beginning)", origin, now) };
+            : new(
+                topic, Excerpt(key),
+                Excerpt(value))
+            { Headers = DeadLetter.HeadersFor([], $"{reason} (this is only its beginning)", origin, now) };
 
         static byte[]? Excerpt(byte[]? bytes) => bytes?[..Math.Min(bytes.Length, ExcerptMax)];
     }

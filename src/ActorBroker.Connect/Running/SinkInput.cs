@@ -20,7 +20,8 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     /// <summary>Caches unknown schema IDs for one batch, to avoid a registry request per record.</summary>
     private readonly Dictionary<int, UnknownSchemaException> _unknown = [];
 
-    /// <summary>Cached, so that a sink that passes bytes through does not wait for the registry again. It ends the run of a sink that reads rows.</summary>
+    /// <summary>Cached, so that a sink that passes bytes through does not wait for the registry again. It ends the run of a sink that reads
+    /// rows.</summary>
     private ConnectorException? _registryFailure;
 
     /// <returns>The records for the sink. The others are filtered out, or rejected in the batch.</returns>

@@ -9,7 +9,9 @@ using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>Consumes topics and delivers their records to a sink in batches.</summary>
-/// <remarks>Stored offsets: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, the end of the repeatable batch in flight; <c>topic orders</c>, the ID of the topic that the offsets refer to; <c>tasks</c>, the task count that wrote them. All tasks share one set of entries, and each writes those of its partitions.</remarks>
+/// <remarks>Stored offsets: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, the end of the repeatable batch in flight; <c>topic
+/// orders</c>, the ID of the topic that the offsets refer to; <c>tasks</c>, the task count that wrote them. All tasks share one set of
+/// entries, and each writes those of its partitions.</remarks>
 internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSettings common, ConnectorTransactions log)
 {
     public const string RecoveryAdvice = "`actorbroker connect offsets NAME --reset` starts over with the retained records";
@@ -42,7 +44,8 @@ internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSett
         var same = topics.Where(topic => positions.GetValueOrDefault(IdOf(topic)) == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
         return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm);
 
-        Offset NextOf(TopicPartition partition) => (same.Contains(partition.Topic) ? OffsetOf(positions, $"{partition}") : null) ?? starts[partition].Offset;
+        Offset NextOf(TopicPartition partition) =>
+            (same.Contains(partition.Topic) ? OffsetOf(positions, $"{partition}") : null) ?? starts[partition].Offset;
     }
 
     public async Task RunAsync(CancellationToken ct)
@@ -64,7 +67,8 @@ internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSett
         }
         catch (OffsetOutOfRangeException gone)
         {
-            throw new ConnectorException($"records of {gone.Partition} from offset {gone.Offset} on were deleted before they were read: {RecoveryAdvice}", gone);
+            throw new ConnectorException(
+                $"records of {gone.Partition} from offset {gone.Offset} on were deleted before they were read: {RecoveryAdvice}", gone);
         }
     }
 
@@ -94,7 +98,11 @@ internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSett
         foreach (var (name, id) in topics.Select(topic => (IdOf(topic), $"{topic.Id}")))
         {
             if (!log.Positions.TryGetValue(name, out var known)) ids[name] = id;
-            else if (known != id) throw new ConnectorException($"{name} was deleted and created again, so the stored offsets refer to other records: {RecoveryAdvice}");
+            else if (known != id)
+            {
+                throw new ConnectorException(
+                    $"{name} was deleted and created again, so the stored offsets refer to other records: {RecoveryAdvice}");
+            }
         }
 
         if (ids.Count > 0) await log.CommitAsync([], [], ids, 0, ct);
@@ -103,18 +111,22 @@ internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSett
 
     private Consumer<byte[], byte[]> Read(IEnumerable<TopicPartition> partitions)
     {
-        var consumer = site.Client.CreateConsumer<byte[], byte[]>(new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error });
-        consumer.Assign(partitions.Select(each => new TopicPartitionStart(each, OffsetOf(log.Positions, $"{each}") is { } next ? Start.At(next) : Start.Earliest)
-        {
-            End = OffsetOf(log.Positions, Writing(each)),
-        }));
+        var consumer = site.Client.CreateConsumer<byte[], byte[]>(
+            new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error });
+        consumer.Assign(
+            partitions.Select(
+                each => new TopicPartitionStart(each, OffsetOf(log.Positions, $"{each}") is { } next ? Start.At(next) : Start.Earliest)
+                {
+                    End = OffsetOf(log.Positions, Writing(each)),
+                }));
         return consumer;
     }
 
     /// <summary>Redelivers the batch that was in flight when the previous run ended.</summary>
     private async Task RepeatAsync(TopicPartition[] partitions, CancellationToken ct)
     {
-        var ends = partitions.Where(each => log.Positions.ContainsKey(Writing(each))).ToDictionary(each => each, each => OffsetOf(log.Positions, Writing(each))!.Value);
+        var ends = partitions.Where(each => log.Positions.ContainsKey(Writing(each)))
+            .ToDictionary(each => each, each => OffsetOf(log.Positions, Writing(each))!.Value);
         if (ends.Count == 0) return;
         await using var consumer = Read(ends.Keys);
         await DeliverAsync(await consumer.ToListAsync(ct), ends, ct);
@@ -137,8 +149,13 @@ internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSett
 
             // The consumer's position skips transaction markers, but never a record that is not yet delivered.
             var ends = partitions.Select(each => (each, Position: consumer.Position(each)))
-                .Where(at => at.Position > (OffsetOf(log.Positions, $"{at.each}") ?? Offset.Zero)).ToDictionary(at => at.each, at => at.Position!.Value);
-            foreach (var record in records.Where(record => ends.GetValueOrDefault(record.TopicPartition) <= record.Offset)) ends[record.TopicPartition] = record.Offset + 1;
+                .Where(at => at.Position > (OffsetOf(log.Positions, $"{at.each}") ?? Offset.Zero))
+                .ToDictionary(at => at.each, at => at.Position!.Value);
+            foreach (var record in records.Where(record => ends.GetValueOrDefault(record.TopicPartition) <= record.Offset))
+            {
+                ends[record.TopicPartition] = record.Offset + 1;
+            }
+
             if (ends.Count > 0) await DeliverAsync(records, ends, ct);
         }
     }
@@ -154,7 +171,8 @@ internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSett
             records.Add(record);
             bytes += SourceBatch.BytesOf(record.Key, record.Value, record.Headers);
         }
-        while (records.Count < _batching.RecordsMax && bytes < _batching.BytesMax && await feed.WaitAsync(_batching.Linger + LingerMin - _clock.GetElapsedTime(began)));
+        while (records.Count < _batching.RecordsMax && bytes < _batching.BytesMax
+            && await feed.WaitAsync(_batching.Linger + LingerMin - _clock.GetElapsedTime(began)));
         return records;
     }
 
@@ -184,7 +202,8 @@ internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSett
             .. from record in records
                let key = (record.TopicPartition, record.Offset)
                where batch.Rejected.ContainsKey(key)
-               select new Rejection(record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[key]),
+               select new Rejection(
+                   record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[key]),
         ];
         var positions = batch.Notes.ToDictionary(each => Note + each.Key, string? (each) => each.Value);
         foreach (var (partition, end) in ends) (positions[$"{partition}"], positions[Writing(partition)]) = ($"{end}", null);

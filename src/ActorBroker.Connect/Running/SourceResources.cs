@@ -11,7 +11,8 @@ internal sealed class SourceResources(WorkerContext site, string connector)
 
     private readonly CompactedTopic _topic = new(site.Client, $"{site.Catalog.GroupId}.{Name}");
 
-    public async Task<ImmutableDictionary<string, string>> AddToAsync(ImmutableDictionary<string, string> positions, CancellationToken ct) =>
+    public async Task<ImmutableDictionary<string, string>> AddToAsync(
+        ImmutableDictionary<string, string> positions, CancellationToken ct) =>
         (await _topic.ReadAsync(waitsForTransactions: true, ct)).TryGetValue(connector, out var entry)
             ? positions.SetItem(Name, entry.Value)
             : positions;

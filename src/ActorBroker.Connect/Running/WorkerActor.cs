@@ -7,7 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>A member of the consumer group on the connector descriptions topic. Runs a <see cref="ConnectorActor"/> for each task that is placed in its assigned partitions.</summary>
+/// <summary>A member of the consumer group on the connector descriptions topic. Runs a <see cref="ConnectorActor"/> for each task that is
+/// placed in its assigned partitions.</summary>
 internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);

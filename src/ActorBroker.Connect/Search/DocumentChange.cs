@@ -31,7 +31,8 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
     public bool Rebuilds(JsonNode own) =>
         Row.Action == RowAction.Upsert && ((string?)own["lineage"] != Lineage || (long?)own["replayed"] < Row.Record.Offset.Value);
 
-    /// <summary>Returns the change's lines in a bulk request. An update cannot have an external version, so the whole document is written.</summary>
+    /// <summary>Returns the change's lines in a bulk request. An update cannot have an external version, so the whole document is
+    /// written.</summary>
     /// <param name="masked">These fields may be stored in the clear, from before the mask was set.</param>
     public byte[] Lines(IReadOnlySet<string> masked)
     {
@@ -46,7 +47,8 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
             // A flattened field is stored as its members.
             var kept = stored.ContainsKey(name)
                 ? stored.Where(field => field.Key == name).ToList()
-                : [.. stored.Where(field => field.Key.StartsWith($"{name}_", StringComparison.Ordinal) && !Row.Fields.ContainsKey(field.Key))];
+                : [.. stored.Where(
+                    field => field.Key.StartsWith($"{name}_", StringComparison.Ordinal) && !Row.Fields.ContainsKey(field.Key))];
             foreach (var (part, content) in kept)
             {
                 var isHidden = content is not null && (masked.Contains(name) || masked.Contains(part));
@@ -63,6 +65,8 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
     private static string IdOf(JsonObject key)
     {
         var text = JsonText.TextOf(key.Count == 1 ? key.GetAt(0).Value ?? key : key)!;
-        return Encoding.UTF8.GetByteCount(text) is > 0 and <= IdBytesMax ? text : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+        return Encoding.UTF8.GetByteCount(text) is > 0 and <= IdBytesMax
+            ? text
+            : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 }

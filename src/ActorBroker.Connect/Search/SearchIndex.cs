@@ -47,7 +47,8 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         var id = found is null ? null : (string?)found[name]?["settings"]?["index"]?["uuid"] ?? Alias;
         if (notes.TryGetValue(Note, out var known) && id != known && id != Alias)
         {
-            throw new ConnectorException($"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.RecoveryAdvice}");
+            throw new ConnectorException(
+                $"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.RecoveryAdvice}");
         }
 
         if (found is null) return false;

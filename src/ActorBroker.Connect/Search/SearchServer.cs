@@ -70,7 +70,8 @@ internal sealed class SearchServer(RetryingHttpClient peer)
         var response = await SendAsync(HttpMethod.Post, "_bulk", body.ToArray(), "application/x-ndjson", ct);
         if (response.Status == 413)
         {
-            return changes.Length == 1 ? [new(413, "too_large", $"{body.Length} bytes are more than the server takes (http.max_content_length)")]
+            return changes.Length == 1
+                ? [new(413, "too_large", $"{body.Length} bytes are more than the server takes (http.max_content_length)")]
                 : [.. await BulkAsync(changes[..(changes.Length / 2)], ct), .. await BulkAsync(changes[(changes.Length / 2)..], ct)];
         }
 
@@ -83,12 +84,18 @@ internal sealed class SearchServer(RetryingHttpClient peer)
     public async Task<JsonObject?[]> GetAsync(IReadOnlyList<DocumentChange> changes, bool isOriginEnough, CancellationToken ct)
     {
         if (changes.Count == 0) return [];
-        var wanted = new JsonObject { ["docs"] = new JsonArray([.. changes.Select(change => new JsonObject { ["_index"] = change.Index, ["_id"] = change.Id })]) };
+        var wanted =
+            new JsonObject
+            {
+                ["docs"] = new JsonArray([.. changes.Select(change => new JsonObject { ["_index"] = change.Index, ["_id"] = change.Id })]),
+            };
         var response = await SendAsync(HttpMethod.Post, isOriginEnough ? $"_mget?_source_includes={Own}" : "_mget", wanted, ct);
         return [.. Each(response, "docs", changes.Count, "documents are not read").Select(found => (bool?)found!["found"] switch
         {
-            null => throw new ConnectorException($"a document of the index {found["_index"]} is not read: {JsonText.TextOf(found["error"])}"),
-            true when found["_source"] is null && !isOriginEnough => throw new ConnectorException($"the index {found["_index"]} keeps no _source, which unchanged fields are taken from: use one that does"),
+            null =>
+                throw new ConnectorException($"a document of the index {found["_index"]} is not read: {JsonText.TextOf(found["error"])}"),
+            true when found["_source"] is null && !isOriginEnough => throw new ConnectorException(
+                $"the index {found["_index"]} keeps no _source, which unchanged fields are taken from: use one that does"),
             _ => found["_source"] as JsonObject,
         })];
     }
@@ -107,9 +114,12 @@ internal sealed class SearchServer(RetryingHttpClient peer)
     }
 
     private JsonArray Each(HttpResponse response, string name, int count, string failure) =>
-        Read(response, failure)[name] is JsonArray all && all.Count == count ? all : throw Failed(response, $"{failure}, as {count} {name} are expected");
+        Read(response, failure)[name] is JsonArray all && all.Count == count
+            ? all
+            : throw Failed(response, $"{failure}, as {count} {name} are expected");
 
-    private JsonObject Read(HttpResponse response, string failure) => response.IsTruncated ? throw Failed(response, $"{failure}, as the response has more than {ResponseBytesMax} bytes")
+    private JsonObject Read(HttpResponse response, string failure) =>
+        response.IsTruncated ? throw Failed(response, $"{failure}, as the response has more than {ResponseBytesMax} bytes")
         : (response.IsSuccess ? JsonText.ObjectOf(response.Body, out _) : null) ?? throw Failed(response, failure);
 
     private ConnectorException Failed(HttpResponse response, string failure) => new($"{failure}: {peer.Describe(response)}");
@@ -118,7 +128,11 @@ internal sealed class SearchServer(RetryingHttpClient peer)
         SendAsync(method, path, body is null ? null : JsonText.BytesOf(body), "application/json", ct);
 
     private Task<HttpResponse> SendAsync(HttpMethod method, string path, byte[]? body, string type, CancellationToken ct) => peer.SendAsync(
-        () => new(method, $"{peer.Address.GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}") { Content = body is null ? null : new ByteArrayContent(body) { Headers = { ContentType = new(type) } } },
+        () => new(
+            method, $"{peer.Address.GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}")
+        {
+            Content = body is null ? null : new ByteArrayContent(body) { Headers = { ContentType = new(type) } },
+        },
         ResponseBytesMax,
         ct);
 }

@@ -4,10 +4,12 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Search;
 
-/// <summary>Replicates topics to Elasticsearch or OpenSearch indexes. Offsets are the external document versions, so the server rejects stale writes.</summary>
+/// <summary>Replicates topics to Elasticsearch or OpenSearch indexes. Offsets are the external document versions, so the server rejects
+/// stale writes.</summary>
 internal sealed class SearchSink : SinkConnector
 {
-    /// <summary>The number of stored documents that are read at once. It is small, because fields are omitted as unchanged only if they are large.</summary>
+    /// <summary>The number of stored documents that are read at once. It is small, because fields are omitted as unchanged only if they are
+    /// large.</summary>
     private const int PartialMax = 16;
 
     /// <summary>The servers' metadata fields, which a document may not contain, and the sink's own.</summary>

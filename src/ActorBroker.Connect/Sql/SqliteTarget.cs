@@ -16,7 +16,8 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
     private const int DigitsMax = 15;
     private const int TooBig = 18, Constraint = 19, Mismatch = 20, NotNull = 1299;
     private static readonly string[] NumericTypes = ["INT", "REAL", "FLOA", "DOUB", "NUM", "DEC", "BOOL", "DATE", "TIME"];
-    private readonly SqliteConnection _connection = new(new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ConnectionString);
+    private readonly SqliteConnection _connection = new(
+        new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ConnectionString);
 
     /// <summary>The prepared table's columns for which an empty text means null.</summary>
     private HashSet<string> _numeric = [];
@@ -76,8 +77,10 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
     public async Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
     {
         string[] columns = [.. key.Union(rows[0].Keys)];
-        await using var update = new SqliteCommand($"UPDATE {Quote(table)} SET ({Quote(columns)}) = ({Places(columns)}) WHERE ({Quote(key)}) = ({Places(key)})", _connection);
-        await using var insert = new SqliteCommand($"INSERT INTO {Quote(table)} ({Quote(columns)}) VALUES ({Places(columns)})", _connection);
+        await using var update = new SqliteCommand(
+            $"UPDATE {Quote(table)} SET ({Quote(columns)}) = ({Places(columns)}) WHERE ({Quote(key)}) = ({Places(key)})", _connection);
+        await using var insert = new SqliteCommand(
+            $"INSERT INTO {Quote(table)} ({Quote(columns)}) VALUES ({Places(columns)})", _connection);
         foreach (var values in rows.Select(row => Array.ConvertAll(columns, name => ValueOf(row, name))))
         {
             if (await Bind(update, values).ExecuteNonQueryAsync(ct) == 0) await Bind(insert, values).ExecuteNonQueryAsync(ct);
@@ -95,7 +98,8 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
 
     private static string[] Checked(IEnumerable<string> columns) => columns.ToArray() switch
     {
-        { Length: > ColumnsMax } all => throw new DataException($"the table would have {all.Length} columns, and SQLite takes {ColumnsMax}"),
+        { Length: > ColumnsMax } all =>
+            throw new DataException($"the table would have {all.Length} columns, and SQLite takes {ColumnsMax}"),
         var all when all.GroupBy(name => name, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } clash =>
             throw new DataException($"{string.Join(" and ", clash)} are one column to SQLite"),
         var all => all,

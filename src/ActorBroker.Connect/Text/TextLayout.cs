@@ -16,7 +16,8 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
     /// <param name="isFinal">Whether the input ends with <paramref name="head"/>.</param>
     /// <param name="isSettled">Whether waiting would show no more.</param>
     /// <returns>Null if more input is needed.</returns>
-    /// <exception cref="FormatException">The input is unusable or ambiguous. The caller prefixes the message with the input's name.</exception>
+    /// <exception cref="FormatException">The input is unusable or ambiguous. The caller prefixes the message with the input's
+    /// name.</exception>
     public static TextLayout? Detect(ReadOnlySpan<byte> head, TextFormat format, TextOptions options, bool isFinal, bool isSettled)
     {
         if (head is [(byte)'P', (byte)'K', 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..] && format != TextFormat.Lines)

@@ -25,7 +25,8 @@ internal sealed class TextRecords
 
     /// <param name="isSkipping">The <see cref="IsSkipping"/> of the previous piece.</param>
     /// <param name="isFinal">Whether the last line ends with the piece, even without a line end.</param>
-    /// <exception cref="FormatException">The rest of the input cannot be read. The caller prefixes the message with the input's name.</exception>
+    /// <exception cref="FormatException">The rest of the input cannot be read. The caller prefixes the message with the input's
+    /// name.</exception>
     public TextRecords(TextLayout layout, ReadOnlySpan<byte> piece, bool isSkipping, bool isFinal)
     {
         var width = layout.Encoding.Width;
@@ -92,7 +93,8 @@ internal sealed class TextRecords
         if (!isDecoded)
         {
             return new(
-                at, line, $"it is not in {_layout.Encoding}: name the encoding, such as windows-1252, with {_layout.Options.Prefix}encoding");
+                at, line,
+                $"it is not in {_layout.Encoding}: name the encoding, such as windows-1252, with {_layout.Options.Prefix}encoding");
         }
 
         if (line.AsSpan().Trim(" \t"u8).IsEmpty) return null;

@@ -18,7 +18,8 @@ public static class FrameReader
 
     /// <summary>Checks whether <paramref name="bytes"/> starts with a complete frame.</summary>
     /// <param name="frameBytesMax">The maximum accepted length.</param>
-    /// <param name="length">The declared length; 0 if the length field is incomplete. The frame's content starts at <see cref="LengthBytes"/>.</param>
+    /// <param name="length">The declared length; 0 if the length field is incomplete. The frame's content starts at
+    /// <see cref="LengthBytes"/>.</param>
     public static FrameOutcome Look(ReadOnlySpan<byte> bytes, int frameBytesMax, out int length)
     {
         length = 0;

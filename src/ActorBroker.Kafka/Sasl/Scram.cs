@@ -25,13 +25,17 @@ public static class Scram
     public static string NameOf(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512";
 
     /// <summary>Returns the SCRAM mechanism with this name, or null.</summary>
-    public static ScramMechanism? Find(string name) => Enum.GetValues<ScramMechanism>().Select(each => (ScramMechanism?)each).FirstOrDefault(each => NameOf(each!.Value) == name);
+    public static ScramMechanism? Find(string name) =>
+        Enum.GetValues<ScramMechanism>().Select(each => (ScramMechanism?)each).FirstOrDefault(each => NameOf(each!.Value) == name);
 
-    public static int HashBytes(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
+    public static int HashBytes(ScramMechanism mechanism) =>
+        mechanism == ScramMechanism.Sha256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
 
     /// <summary>Derives the salted password. The cost grows with the iteration count, to slow down password guessing.</summary>
-    public static byte[] SaltedPassword(ScramMechanism mechanism, string password, byte[] salt, int iterations) => Rfc2898DeriveBytes.Pbkdf2(
-        Encoding.UTF8.GetBytes(password), salt, iterations, mechanism == ScramMechanism.Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512, HashBytes(mechanism));
+    public static byte[] SaltedPassword(ScramMechanism mechanism, string password, byte[] salt, int iterations) =>
+        Rfc2898DeriveBytes.Pbkdf2(
+        Encoding.UTF8.GetBytes(password), salt, iterations,
+        mechanism == ScramMechanism.Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512, HashBytes(mechanism));
 
     /// <summary>The stored credential, in PostgreSQL's format: <c>SCRAM-SHA-256$4096:salt$StoredKey:ServerKey</c>.</summary>
     public static string Keep(ScramMechanism mechanism, string password, byte[] salt, int iterations = IterationsMin)
@@ -39,7 +43,9 @@ public static class Scram
         var salted = SaltedPassword(mechanism, password, salt, iterations);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{NameOf(mechanism)}${iterations}:{Convert.ToBase64String(salt)}${Convert.ToBase64String(Hash(mechanism, ClientKey(mechanism, salted)))}:{Convert.ToBase64String(ServerKey(mechanism, salted))}");
+            $"{NameOf(mechanism)}${iterations}:"
+                + $"{Convert.ToBase64String(salt)}${Convert.ToBase64String(Hash(mechanism, ClientKey(mechanism, salted)))}:"
+                + $"{Convert.ToBase64String(ServerKey(mechanism, salted))}");
     }
 
     public static byte[] ClientKey(ScramMechanism mechanism, byte[] saltedPassword) => Hmac(mechanism, saltedPassword, "Client Key"u8);
@@ -49,7 +55,8 @@ public static class Scram
     public static byte[] Hmac(ScramMechanism mechanism, ReadOnlySpan<byte> key, ReadOnlySpan<byte> text) =>
         mechanism == ScramMechanism.Sha256 ? HMACSHA256.HashData(key, text) : HMACSHA512.HashData(key, text);
 
-    public static byte[] Hash(ScramMechanism mechanism, ReadOnlySpan<byte> text) => mechanism == ScramMechanism.Sha256 ? SHA256.HashData(text) : SHA512.HashData(text);
+    public static byte[] Hash(ScramMechanism mechanism, ReadOnlySpan<byte> text) =>
+        mechanism == ScramMechanism.Sha256 ? SHA256.HashData(text) : SHA512.HashData(text);
 
     /// <summary>XORs with the ClientSignature, which turns the ClientKey into the ClientProof, or the proof back into the key.</summary>
     /// <param name="said">The AuthMessage: the first messages of both sides, and the client's final message without its proof.</param>

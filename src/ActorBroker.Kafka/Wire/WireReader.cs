@@ -3,12 +3,14 @@ using System.Text;
 
 namespace ActorBroker.Kafka.Wire;
 
-/// <summary>Reads the protocol's primitive types from one untrusted frame. The first invalid field sets <see cref="Error"/>, and every later read returns a default value.</summary>
+/// <summary>Reads the protocol's primitive types from one untrusted frame. The first invalid field sets <see cref="Error"/>, and every
+/// later read returns a default value.</summary>
 /// <remarks>Never throws. Byte fields are slices of the frame. All numbers are big endian.</remarks>
 public ref struct WireReader(ReadOnlyMemory<byte> frame)
 {
     /// <summary>Replaces invalid bytes with '?'. U+FFFD takes three bytes, so the text would grow when it is encoded again.</summary>
-    private static readonly Encoding Utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("?"));
+    private static readonly Encoding Utf8 = Encoding.GetEncoding(
+        "utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("?"));
 
     private readonly ReadOnlyMemory<byte> _frame = frame;
     private readonly ReadOnlySpan<byte> _bytes = frame.Span;
@@ -142,7 +144,8 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         return Take(length, out _) ? _frame.Slice(start, length) : ReadOnlyMemory<byte>.Empty;
     }
 
-    /// <summary>The element count of an array, or −1 for null. It is checked against the rest of the frame, so that a hostile count cannot cause a large allocation.</summary>
+    /// <summary>The element count of an array, or −1 for null. It is checked against the rest of the frame, so that a hostile count cannot
+    /// cause a large allocation.</summary>
     /// <param name="elementBytesMin">Smallest size of one element.</param>
     public int ReadArrayCount(bool isFlexible, int elementBytesMin)
     {

@@ -5,8 +5,10 @@ using System.Text;
 
 namespace ActorBroker.Kafka.Wire;
 
-/// <summary>Writes the protocol's primitive types into pooled memory. Large byte fields are not copied, but spliced in as separate segments.</summary>
-/// <remarks>Not thread-safe. Dispose it once the bytes are sent. Spliced memory still belongs to the caller, and must stay valid until then.</remarks>
+/// <summary>Writes the protocol's primitive types into pooled memory. Large byte fields are not copied, but spliced in as separate
+/// segments.</summary>
+/// <remarks>Not thread-safe. Dispose it once the bytes are sent. Spliced memory still belongs to the caller, and must stay valid until
+/// then.</remarks>
 public sealed class WireWriter : IDisposable
 {
     private const int FirstChunkBytes = 256;

@@ -69,7 +69,8 @@ public sealed class BatchBuffer
     /// <summary>Writes the header and returns the batch. Add no records afterwards; call again to change the producer fields.</summary>
     /// <param name="codec">The same in each call. Where compressing does not help, the batch stays plain.</param>
     /// <param name="producerId">−1: none, then epoch and sequence are −1, too.</param>
-    public ReadOnlyMemory<byte> Seal(CompressionCodec codec, long producerId, short producerEpoch, int baseSequence, bool isTransactional = false)
+    public ReadOnlyMemory<byte> Seal(
+        CompressionCodec codec, long producerId, short producerEpoch, int baseSequence, bool isTransactional = false)
     {
         Check.That(Count > 0);
         if (codec != CompressionCodec.None && _compressed is null) Compress(codec);

@@ -4,14 +4,17 @@ namespace ActorBroker.Log;
 /// <remarks>Follows Kafka's produce rules for magic 2. The protocol layer maps each error to a Kafka error code.</remarks>
 public static class BatchCheck
 {
-    /// <summary>Validates one partition's records field of a produce request, including every record. Never throws; allocates nothing for an uncompressed batch, and little for a compressed one.</summary>
+    /// <summary>Validates one partition's records field of a produce request, including every record. Never throws; allocates nothing for
+    /// an uncompressed batch, and little for a compressed one.</summary>
     /// <param name="records">Must be exactly one batch.</param>
     /// <param name="batchBytesMax">Largest whole batch accepted, in bytes. What it holds may be up to
     /// <see cref="RecordReader.DecompressedBytesMax"/>.</param>
     /// <param name="batch">Valid only if the result is <see cref="BatchError.None"/>.</param>
-    /// <param name="times">What the records say; the batch's header may say something else (<see cref="BatchView.StampCreateTime"/>).</param>
+    /// <param name="times">What the records say; the batch's header may say something else
+    /// (<see cref="BatchView.StampCreateTime"/>).</param>
     /// <param name="keysRequired">The topic is compacted: a record without a key is <see cref="BatchError.MissingKey"/>.</param>
-    public static BatchError Check(ReadOnlySpan<byte> records, int batchBytesMax, out BatchView batch, out RecordTimes times, bool keysRequired = false)
+    public static BatchError Check(
+        ReadOnlySpan<byte> records, int batchBytesMax, out BatchView batch, out RecordTimes times, bool keysRequired = false)
     {
         times = default;
         var error = BatchView.Read(records, batchBytesMax, out batch);
@@ -22,7 +25,8 @@ public static class BatchCheck
     }
 
     /// <summary>Checks a batch without returning its timestamps.</summary>
-    public static BatchError Check(ReadOnlySpan<byte> records, int batchBytesMax, out BatchView batch) => Check(records, batchBytesMax, out batch, out _);
+    public static BatchError Check(ReadOnlySpan<byte> records, int batchBytesMax, out BatchView batch) =>
+        Check(records, batchBytesMax, out batch, out _);
 
     /// <summary>Checks the records alone, unpacking them piece by piece when needed. Never throws.</summary>
     /// <param name="batch">Its header must be good.</param>

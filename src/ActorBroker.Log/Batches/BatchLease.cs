@@ -13,7 +13,8 @@ public sealed class BatchLease : IDisposable
 
     private BatchLease(byte[] buffer, int length) => (_buffer, _length) = (buffer, length);
 
-    internal BatchLease(SharedBytes shared, int start, int length) => (_shared, _buffer, _start, _length) = (shared, shared.Array, start, length);
+    internal BatchLease(SharedBytes shared, int start, int length) =>
+        (_shared, _buffer, _start, _length) = (shared, shared.Array, start, length);
 
     /// <summary>Number of valid bytes.</summary>
     public int Length => _length;

@@ -183,7 +183,8 @@ public readonly ref struct BatchView
         BinaryPrimitives.WriteUInt32BigEndian(batch[CrcAt..], Crc32C.Of(batch[CrcFrom..]));
     }
 
-    /// <summary>Updates the header after compaction: extends the offset range up to the next retained batch, and clears the transactional flag of a data batch. Recomputes the CRC only if something changes.</summary>
+    /// <summary>Updates the header after compaction: extends the offset range up to the next retained batch, and clears the transactional
+    /// flag of a data batch. Recomputes the CRC only if something changes.</summary>
     /// <param name="batch">Exactly one whole batch.</param>
     /// <param name="lastOffsetDelta">Not below that of its last record.</param>
     /// <param name="keepsProducer">Keeps the producer fields, from which the producer's sequence number is recovered.</param>
@@ -193,7 +194,12 @@ public readonly ref struct BatchView
         var isProduced = BinaryPrimitives.ReadInt64BigEndian(batch[ProducerIdAt..]) != -1;
         var attributes = batch[AttributesAt + 1];
         if ((attributes & ControlBit) == 0) batch[AttributesAt + 1] &= unchecked((byte)~TransactionalBit);
-        if (batch[AttributesAt + 1] == attributes && BinaryPrimitives.ReadInt32BigEndian(batch[LastOffsetDeltaAt..]) == lastOffsetDelta && (keepsProducer || !isProduced)) return;
+        if (batch[AttributesAt + 1] == attributes && BinaryPrimitives.ReadInt32BigEndian(batch[LastOffsetDeltaAt..]) == lastOffsetDelta
+            && (keepsProducer || !isProduced))
+        {
+            return;
+        }
+
         BinaryPrimitives.WriteInt32BigEndian(batch[LastOffsetDeltaAt..], lastOffsetDelta);
         if (!keepsProducer)
         {

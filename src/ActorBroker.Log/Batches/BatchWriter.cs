@@ -15,7 +15,8 @@ public sealed class BatchWriter
     private long _maxTimestamp = -1;
     private int _lastDelta = -1;
 
-    /// <summary>A writer with another batch's header fields, for rewriting some of its records with <see cref="Add(Record)"/>. Keeps the offset range, epoch, codec, producer, timestamp type and flags.</summary>
+    /// <summary>A writer with another batch's header fields, for rewriting some of its records with <see cref="Add(Record)"/>. Keeps the
+    /// offset range, epoch, codec, producer, timestamp type and flags.</summary>
     public static BatchWriter Like(BatchView batch) => new()
     {
         BaseOffset = batch.BaseOffset,
@@ -48,7 +49,8 @@ public sealed class BatchWriter
     /// them.</summary>
     public long? MaxTimestamp { get; set; }
 
-    /// <summary>When tombstones and markers may be removed, in milliseconds since 1970, UTC. Stored as the base timestamp; set it before adding records.</summary>
+    /// <summary>When tombstones and markers may be removed, in milliseconds since 1970, UTC. Stored as the base timestamp; set it before
+    /// adding records.</summary>
     public long? DeleteHorizon { get; set; }
 
     public bool IsTransactional { get; set; }

@@ -18,7 +18,12 @@ public static class CompactedBatch
             foreach (var record in records) Check.That(record.Offset < offset);
         }
 
-        var rest = new BatchWriter { BaseOffset = offset, LastOffsetDelta = checked((int)(first.LastOffset - offset)), Epoch = first.Epoch }.ToArray();
+        var rest = new BatchWriter
+        {
+            BaseOffset = offset,
+            LastOffsetDelta = checked((int)(first.LastOffset - offset)),
+            Epoch = first.Epoch,
+        }.ToArray();
         var following = given.Bytes.Span[first.SizeInBytes..];
         var buffer = ArrayPool<byte>.Shared.Rent(rest.Length + following.Length);
         rest.CopyTo(buffer, 0);

@@ -35,7 +35,8 @@ public static class ControlRecord
     /// <param name="marker">A whole control batch of a producer.</param>
     public static bool IsCommit(BatchView marker) => TransactionEnd.Of(marker).IsCommitted;
 
-    /// <summary>The number in the value of an <see cref="ControlType.Abort"/> or <see cref="ControlType.Commit"/> record; −1: it has none.</summary>
+    /// <summary>The number in the value of an <see cref="ControlType.Abort"/> or <see cref="ControlType.Commit"/> record; −1: it has
+    /// none.</summary>
     public static long ReadNumber(Record record) =>
         record.Value.Span is { Length: >= NumberedMarkerBytes } value ? BinaryPrimitives.ReadInt64BigEndian(value[EndMarkerBytes..]) : -1;
 
@@ -45,7 +46,8 @@ public static class ControlRecord
     /// <param name="number">
     /// Increases with each of the producer's transactions, so a late duplicate marker cannot end the next one. −1 for none.
     /// </param>
-    public static byte[] EndMarker(ControlType type, long producerId, short producerEpoch, int coordinatorEpoch, long timestampMs, long number = -1)
+    public static byte[] EndMarker(
+        ControlType type, long producerId, short producerEpoch, int coordinatorEpoch, long timestampMs, long number = -1)
     {
         Check.That(type is ControlType.Abort or ControlType.Commit);
         Check.That(producerId >= 0);

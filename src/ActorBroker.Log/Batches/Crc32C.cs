@@ -5,7 +5,8 @@ using System.Runtime.CompilerServices;
 namespace ActorBroker.Log;
 
 /// <summary>CRC-32C (Castagnoli, reflected 0x82f63b78, initial and final xor all ones): the checksum of record batches.</summary>
-/// <remarks>The CPU instruction processes eight bytes with a latency of three cycles and a throughput of one per cycle. Long input is therefore split into three interleaved lanes, which are combined by advancing each lane's checksum over zero bytes.</remarks>
+/// <remarks>The CPU instruction processes eight bytes with a latency of three cycles and a throughput of one per cycle. Long input is
+/// therefore split into three interleaved lanes, which are combined by advancing each lane's checksum over zero bytes.</remarks>
 public static class Crc32C
 {
     private const int LaneBytes = 512;

@@ -17,8 +17,10 @@ public static class OwnRecords
     /// <summary>Whether the batch has such records; the markers of transactions are for consumers.</summary>
     public static bool IsOwn(in BatchView batch) => batch.IsControl && !batch.IsTransactional;
 
-    /// <summary>Whether consumers receive an empty batch instead. This includes a producer's batch whose records are all delayed, which is stored empty to keep its sequence numbers.</summary>
-    public static bool IsReplaced(in BatchView batch) => IsOwn(batch) || (batch.RecordCount == 0 && batch.ProducerId >= 0 && !batch.IsControl);
+    /// <summary>Whether consumers receive an empty batch instead. This includes a producer's batch whose records are all delayed, which is
+    /// stored empty to keep its sequence numbers.</summary>
+    public static bool IsReplaced(in BatchView batch) =>
+        IsOwn(batch) || (batch.RecordCount == 0 && batch.ProducerId >= 0 && !batch.IsControl);
 
     /// <summary>The same batches, with the same offsets, and none of those records.</summary>
     /// <param name="batches">Whole batches; disposed.</param>

@@ -7,11 +7,13 @@ internal static class PayloadScan
     /// <param name="batch">A whole batch, its CRC checked.</param>
     /// <param name="plainBytesMax">Bound on the unpacked payload, in bytes; above it <see cref="BatchError.TooLarge"/>.</param>
     /// <returns>The error in the scanned part; the visitor can end the scan early.</returns>
-    public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor) where TVisitor : struct, IRecordVisitor =>
+    public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor)
+        where TVisitor : struct, IRecordVisitor =>
         Run(batch, plainBytesMax, ref visitor, out _);
 
     /// <summary>Also computes <see cref="RecordTimes.MayAskForDelay"/>.</summary>
-    public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor, out bool mayAskForDelay) where TVisitor : struct, IRecordVisitor
+    public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor, out bool mayAskForDelay)
+        where TVisitor : struct, IRecordVisitor
     {
         var scan = new RecordScan<TVisitor>(batch, visitor);
         var error = BatchError.None;

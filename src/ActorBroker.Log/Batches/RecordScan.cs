@@ -50,7 +50,8 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
 
     /// <summary>Takes the next piece of the plain payload.</summary>
     /// <param name="isLast">Nothing follows this piece.</param>
-    /// <returns>The number of bytes consumed; pass the rest again with the next chunk. −1 if the scan has ended; see <see cref="Error"/>.</returns>
+    /// <returns>The number of bytes consumed; pass the rest again with the next chunk. −1 if the scan has ended; see
+    /// <see cref="Error"/>.</returns>
     public int Take(ReadOnlySpan<byte> piece, bool isLast)
     {
         var at = 0;
@@ -208,7 +209,8 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
 
         // A header's key comes first, and cannot be null.
         var isHeaderKey = _next == Part.Headers && _headerPartsLeft % 2 == 0;
-        MayAskForDelay |= isHeaderKey && length >= DelayPrefix.Length && bytes[at..].CommonPrefixLength(DelayPrefix) == Math.Min(DelayPrefix.Length, bytes.Length - at);
+        MayAskForDelay |= isHeaderKey && length >= DelayPrefix.Length
+            && bytes[at..].CommonPrefixLength(DelayPrefix) == Math.Min(DelayPrefix.Length, bytes.Length - at);
         _skip = length < (isHeaderKey ? 0 : -1) ? int.MaxValue : Math.Max(length, 0);
         if (_next == Part.Headers) _headerPartsLeft--;
         else _next = Part.HeaderCount;

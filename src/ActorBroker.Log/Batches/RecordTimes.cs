@@ -1,6 +1,7 @@
 namespace ActorBroker.Log;
 
-/// <summary>The times of a batch's records in milliseconds since 1970, as its producer gave them. Records without one (−1) do not count.</summary>
+/// <summary>The times of a batch's records in milliseconds since 1970, as its producer gave them. Records without one (−1) do not
+/// count.</summary>
 /// <param name="Newest">−1 where no record has a time.</param>
 /// <param name="NewestAt">Place of that record in the batch, from 0.</param>
 /// <param name="Oldest">−1 where no record has a time.</param>

@@ -5,7 +5,8 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>Writes the retained batches of several segments as one segment with the same offset range, in a staging directory.</summary>
-/// <remarks>Readers rely on contiguous offsets, so the preceding batch or an empty one covers the offsets of removed batches, never across leader epochs. Owner: one <see cref="RewriteStep"/>.</remarks>
+/// <remarks>Readers rely on contiguous offsets, so the preceding batch or an empty one covers the offsets of removed batches, never across
+/// leader epochs. Owner: one <see cref="RewriteStep"/>.</remarks>
 internal sealed class CleanedSegment : IDisposable
 {
     private const int WriteBytes = ByteSizes.MiB;
@@ -42,7 +43,8 @@ internal sealed class CleanedSegment : IDisposable
     /// <summary>Covers the offsets of a batch that is gone.</summary>
     public void Drop(BatchView batch)
     {
-        if (_last is { KeepsProducer: false } last && last.Epoch == batch.Epoch && batch.BaseOffset != _border && batch.LastOffset - last.Base <= int.MaxValue)
+        if (_last is { KeepsProducer: false } last && last.Epoch == batch.Epoch && batch.BaseOffset != _border
+            && batch.LastOffset - last.Base <= int.MaxValue)
         {
             _last = last with { End = batch.LastOffset };
             return;

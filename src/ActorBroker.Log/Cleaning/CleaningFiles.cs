@@ -3,7 +3,8 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>Replaces segments with their compacted version atomically with respect to crashes.</summary>
-/// <remarks>A checkpoint names the range during the swap. If the compacted segment is still in the staging directory, the swap has not happened. Otherwise the segments that it covers must be deleted.</remarks>
+/// <remarks>A checkpoint names the range during the swap. If the compacted segment is still in the staging directory, the swap has not
+/// happened. Otherwise the segments that it covers must be deleted.</remarks>
 internal sealed class CleaningFiles(ILogFiles files, string folder)
 {
     /// <summary>The staging subdirectory. Its segments are not part of the log.</summary>
@@ -21,7 +22,11 @@ internal sealed class CleaningFiles(ILogFiles files, string folder)
         if (!files.FolderExists(Folder)) return;
         if (Checkpoint.Read(files, SwapPath, CheckpointKind.Swap, 2, out _) is [var first, var end])
         {
-            if (!files.FileExists(PathIn(Folder, new Offset(first), SegmentFileName.Log))) DeleteCovered(new Offset(first), new Offset(end));
+            if (!files.FileExists(PathIn(Folder, new Offset(first), SegmentFileName.Log)))
+            {
+                DeleteCovered(new Offset(first), new Offset(end));
+            }
+
             files.DeleteFile(SwapPath);
             files.FlushFolder(folder);
         }
@@ -52,7 +57,8 @@ internal sealed class CleaningFiles(ILogFiles files, string folder)
         if (covered.Count > 1) files.DeleteFile(SwapPath);
     }
 
-    private static string PathIn(string folder, Offset baseOffset, string suffix) => Path.Combine(folder, SegmentFileName.Of(baseOffset, suffix));
+    private static string PathIn(string folder, Offset baseOffset, string suffix) =>
+        Path.Combine(folder, SegmentFileName.Of(baseOffset, suffix));
 
     private void DeleteCovered(Offset first, Offset end)
     {

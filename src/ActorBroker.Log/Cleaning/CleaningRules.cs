@@ -8,4 +8,5 @@ namespace ActorBroker.Log;
 /// <param name="TombstonesMax">
 /// Tombstones at or above this offset are kept, because another replica may still have the records that they delete.
 /// </param>
-public sealed record CleaningRules(double DirtyRatioMin, TimeSpan LagMin, TimeSpan? LagMax, TimeSpan TombstoneRetention, Offset TombstonesMax);
+public sealed record CleaningRules(
+    double DirtyRatioMin, TimeSpan LagMin, TimeSpan? LagMax, TimeSpan TombstoneRetention, Offset TombstonesMax);

@@ -1,6 +1,7 @@
 namespace ActorBroker.Log;
 
-/// <summary>A step of a <see cref="LogCleaning"/>. It can run on any thread while the log is in use, because it writes only staging files.</summary>
+/// <summary>A step of a <see cref="LogCleaning"/>. It can run on any thread while the log is in use, because it writes only staging
+/// files.</summary>
 /// <remarks>The log's owner creates the step, has it advanced incrementally, and completes it.</remarks>
 public abstract class CleaningStep : IDisposable
 {

@@ -20,7 +20,11 @@ internal readonly record struct DirtyPart(Offset End, long Bytes, long CleanByte
                 continue;
             }
 
-            if (rules.LagMin > TimeSpan.Zero && time.DeletionMs - Retention.NewestMs(segments, i, time) < rules.LagMin.TotalMilliseconds) break;
+            if (rules.LagMin > TimeSpan.Zero && time.DeletionMs - Retention.NewestMs(segments, i, time) < rules.LagMin.TotalMilliseconds)
+            {
+                break;
+            }
+
             var oldestMs = part.Bytes > 0 ? part.OldestMs
                 : segment.FirstTimestamp() is >= 0 and var first && !time.IsFuture(first) ? first
                 : Retention.NewestMs(segments, i, time);

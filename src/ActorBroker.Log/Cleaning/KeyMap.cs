@@ -2,7 +2,8 @@ using System.IO.Hashing;
 
 namespace ActorBroker.Log;
 
-/// <summary>The last offset of each key in a part of a log. Only a 128-bit hash of each key is stored, to bound memory. A crafted collision gains nothing: its producer could overwrite the other key directly.</summary>
+/// <summary>The last offset of each key in a part of a log. Only a 128-bit hash of each key is stored, to bound memory. A crafted collision
+/// gains nothing: its producer could overwrite the other key directly.</summary>
 /// <remarks>Owner: one <see cref="LogCleaning"/>. 24 bytes for each slot, three quarters of which are used at most.</remarks>
 /// <param name="keysMax">The capacity in keys.</param>
 internal sealed class KeyMap(int keysMax)

@@ -3,7 +3,8 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>One compaction of a log: maps the keys of the dirty part, then removes superseded records segment by segment.</summary>
-/// <remarks>The log's owner takes each step, runs it on another thread and completes it. Appends, reads and retention continue meanwhile.</remarks>
+/// <remarks>The log's owner takes each step, runs it on another thread and completes it. Appends, reads and retention continue
+/// meanwhile.</remarks>
 public sealed class LogCleaning
 {
     private readonly ILogFiles _files;
@@ -23,10 +24,12 @@ public sealed class LogCleaning
     /// <param name="border">Where the log's first batch begins.</param>
     /// <param name="from">What is before it was compacted earlier.</param>
     internal LogCleaning(
-        ILogFiles files, SegmentList segments, LogSettings settings, CleaningFiles folder, Func<long> nowMs, KeyMap keys, RecordFilter filter, AbortedRecords aborted, Offset border,
+        ILogFiles files, SegmentList segments, LogSettings settings, CleaningFiles folder, Func<long> nowMs, KeyMap keys,
+        RecordFilter filter, AbortedRecords aborted, Offset border,
         Offset from, Offset end)
     {
-        (_files, _segments, _settings, _folder, _nowMs, _keys, _filter, _aborted, _border) = (files, segments, settings, folder, nowMs, keys, filter, aborted, border);
+        (_files, _segments, _settings, _folder, _nowMs, _keys, _filter, _aborted, _border) =
+            (files, segments, settings, folder, nowMs, keys, filter, aborted, border);
         (End, _dirtyEnd) = (from, end);
         _isMapped = from == end;
     }
@@ -56,7 +59,8 @@ public sealed class LogCleaning
         var (first, nowMs) = (_group[0].BaseOffset, _nowMs());
         return new RewriteStep(
             [.. _group.Select((_, i) => Share(index + i))], _filter,
-            () => new CleanedSegment(_files, _folder.Folder, first, _border, _settings.IndexIntervalBytes, nowMs), mustWrite: _group.Count > 1);
+            () => new CleanedSegment(_files, _folder.Folder, first, _border, _settings.IndexIntervalBytes, nowMs),
+            mustWrite: _group.Count > 1);
     }
 
     /// <summary>Applies the result of a finished step.</summary>

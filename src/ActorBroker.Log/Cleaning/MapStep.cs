@@ -36,7 +36,9 @@ internal sealed class MapStep : CleaningStep
             End = Offset.Max(End, _next);
         }
 
-        return walk.Problem is { } problem ? throw new LogCorruptException(_segment.File.Path, walk.Position, problem) : _position < _segment.SizeInBytes;
+        return walk.Problem is { } problem
+            ? throw new LogCorruptException(_segment.File.Path, walk.Position, problem)
+            : _position < _segment.SizeInBytes;
     }
 
     public override void Dispose() => _segment.Dispose();

@@ -1,7 +1,8 @@
 namespace ActorBroker.Log;
 
 /// <summary>Selects the oldest segments for deletion (cleanup.policy contains delete).</summary>
-/// <remarks>Source: Kafka's retention.ms and retention.bytes. Whole segments only, from the oldest on, until the first that stays.</remarks>
+/// <remarks>Source: Kafka's retention.ms and retention.bytes. Whole segments only, from the oldest on, until the first that
+/// stays.</remarks>
 internal static class Retention
 {
     /// <summary>Number of segments from the first on that need not be kept; may be all of them.</summary>
@@ -27,7 +28,8 @@ internal static class Retention
 
     /// <summary>The time from which a segment's age counts: its largest timestamp, or its last write if the records have none or one
     /// lies in the future. It is 0 where compaction has left no records.</summary>
-    /// <remarks>Nothing of this is stored, so a clock that is behind for a while cannot make right timestamps look old afterwards.</remarks>
+    /// <remarks>Nothing of this is stored, so a clock that is behind for a while cannot make right timestamps look old
+    /// afterwards.</remarks>
     public static long NewestMs(SegmentList segments, int index, UpkeepTime time)
     {
         var segment = segments[index];

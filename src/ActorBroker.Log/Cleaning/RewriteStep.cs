@@ -5,7 +5,8 @@ namespace ActorBroker.Log;
 /// <summary>Removes superseded records from adjacent segments. Writes nothing until it finds something to remove.</summary>
 /// <param name="begin">Creates the replacement segment.</param>
 /// <param name="mustWrite">Merges the segments even if nothing is removed.</param>
-internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilter filter, Func<CleanedSegment> begin, bool mustWrite) : CleaningStep
+internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilter filter, Func<CleanedSegment> begin, bool mustWrite)
+    : CleaningStep
 {
     private CleanedSegment? _cleaned = mustWrite ? begin() : null;
     private int _index;

@@ -5,7 +5,8 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log.Delayed;
 
 /// <summary>The last cancellation of each key, in on-disk hash tables. Only a 128-bit hash of each key is stored.</summary>
-/// <remarks>Linear probing covers <see cref="WindowSlots"/> slots. When a window is full, a larger table is added; entries never move. A table is deleted once no record before its last cancellation is pending.</remarks>
+/// <remarks>Linear probing covers <see cref="WindowSlots"/> slots. When a window is full, a larger table is added; entries never move. A
+/// table is deleted once no record before its last cancellation is pending.</remarks>
 /// <param name="seed">Unknown to producers, who could otherwise choose keys that fill a window.</param>
 internal sealed class CancelledKeys(IndexFolder folder, long seed) : IDisposable
 {

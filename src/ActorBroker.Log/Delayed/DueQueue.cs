@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace ActorBroker.Log.Delayed;
 
 /// <summary>A priority queue of delayed records by due time: the newest in memory, the rest in sorted files.</summary>
-/// <remarks>A merge sort on the disk. Files stop growing at <see cref="FreshMax"/> × <see cref="MergedAtOnce"/>², 65,536 records, so that no merge keeps the owner
-/// for more than milliseconds; each costs at most 2.6 KB of memory.</remarks>
+/// <remarks>A merge sort on the disk. Files stop growing at <see cref="FreshMax"/> × <see cref="MergedAtOnce"/>², 65,536 records, so that
+/// no merge keeps the owner for more than milliseconds; each costs at most 2.6 KB of memory.</remarks>
 internal sealed class DueQueue(IndexFolder folder)
 {
     private const int FreshMax = 1024;

@@ -14,7 +14,8 @@ internal sealed class DueRun
     private int _bufferFrom;
     private int _next;
 
-    private DueRun(IndexFolder folder, long number, int level, int count, int next) => (_folder, Number, Level, _count, _next) = (folder, number, level, count, next);
+    private DueRun(IndexFolder folder, long number, int level, int count, int next) =>
+        (_folder, Number, Level, _count, _next) = (folder, number, level, count, next);
 
     public long Number { get; }
 
@@ -69,7 +70,8 @@ internal sealed class DueRun
         var bytes = MemoryMarshal.AsBytes(records);
         if (file.Read(bytes, (long)_next * WaitingRecord.Bytes) != bytes.Length)
         {
-            throw new LogIOException($"{file.Path}: is shorter than it was written; the index of delayed records is rebuilt at the next start", file.Path);
+            throw new LogIOException(
+                $"{file.Path}: is shorter than it was written; the index of delayed records is rebuilt at the next start", file.Path);
         }
     }
 }

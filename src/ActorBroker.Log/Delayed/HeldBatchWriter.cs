@@ -13,7 +13,8 @@ namespace ActorBroker.Log;
 ///  2  8  producer id of its transaction, −1: none
 /// 10  …  entries
 ///
-/// entry  destination 1 │ cancels 1 │ codec 1 │ not before, ms since 1970 8 │ not before, ms after its arrival 8 │ a plain record, with its whole timestamp
+/// entry  destination 1 │ cancels 1 │ codec 1 │ not before, ms since 1970 8 │ not before, ms after its arrival 8 │ a plain record, with its
+/// whole timestamp
 /// </code></remarks>
 /// <param name="sent">The producer's batch.</param>
 public sealed class HeldBatchWriter(BatchView sent)

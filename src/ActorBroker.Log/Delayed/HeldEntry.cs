@@ -19,7 +19,9 @@ internal readonly ref struct HeldEntry
 
     public ReadOnlySpan<byte> Bytes { get; }
 
-    public Hold Hold => new((Destination)Bytes[0], BinaryPrimitives.ReadInt64BigEndian(Bytes[3..]), BinaryPrimitives.ReadInt64BigEndian(Bytes[11..]), Bytes[1] == 1);
+    public Hold Hold =>
+        new((Destination)Bytes[0], BinaryPrimitives.ReadInt64BigEndian(Bytes[3..]), BinaryPrimitives.ReadInt64BigEndian(Bytes[11..]),
+            Bytes[1] == 1);
 
     /// <summary>The codec that the producer used.</summary>
     public CompressionCodec Codec => (CompressionCodec)Bytes[2];

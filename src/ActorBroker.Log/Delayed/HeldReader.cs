@@ -21,7 +21,8 @@ internal sealed class HeldReader(SegmentList segments)
         var bytes = buffer.AsSpan(0, record.Length);
         return TryRead(segment, record.BatchPosition, record, bytes) || TryRead(segment, segment.PositionOf(batch), record, bytes)
             ? new HeldEntry(bytes)
-            : throw new LogCorruptException(segment.Path, segment.PositionOf(batch), $"a delayed record in the batch at offset {batch} has a checksum mismatch");
+            : throw new LogCorruptException(
+                segment.Path, segment.PositionOf(batch), $"a delayed record in the batch at offset {batch} has a checksum mismatch");
     }
 
     /// <summary>Walks from the batch that holds an offset to the end of its segment.</summary>
@@ -34,7 +35,9 @@ internal sealed class HeldReader(SegmentList segments)
     /// <summary>Reads the walk's current batch and verifies its CRC.</summary>
     /// <exception cref="LogCorruptException">It is damaged.</exception>
     public static BatchView Whole(scoped ref BatchWalk walk, Segment segment) =>
-        walk.ReadWhole() ? walk.Current : throw new LogCorruptException(segment.Path, walk.Position, walk.Problem ?? "the batch is cut off");
+        walk.ReadWhole()
+            ? walk.Current
+            : throw new LogCorruptException(segment.Path, walk.Position, walk.Problem ?? "the batch is cut off");
 
     private static bool TryRead(Segment segment, int batchPosition, in WaitingRecord record, Span<byte> bytes)
     {

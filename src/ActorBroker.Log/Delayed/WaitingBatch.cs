@@ -2,7 +2,8 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Log.Delayed;
 
-/// <summary>A view of a control batch that holds (<see cref="HeldBatchWriter"/>) or releases (<see cref="ReleaseMarker"/>) delayed records.</summary>
+/// <summary>A view of a control batch that holds (<see cref="HeldBatchWriter"/>) or releases (<see cref="ReleaseMarker"/>) delayed
+/// records.</summary>
 internal readonly ref struct WaitingBatch
 {
     public const int HeldFrontBytes = 10;
@@ -32,7 +33,12 @@ internal readonly ref struct WaitingBatch
         waiting = default;
         if (!OwnRecords.IsOwn(batch) || batch.Codec != CompressionCodec.None) return false;
         var records = new RecordReader(batch);
-        if (!records.MoveNext() || !ControlRecord.TryReadType(records.Current, out var type) || type is not (ControlType.Held or ControlType.Released)) return false;
+        if (!records.MoveNext() || !ControlRecord.TryReadType(records.Current, out var type)
+            || type is not (ControlType.Held or ControlType.Released))
+        {
+            return false;
+        }
+
         waiting = new WaitingBatch(type, records.Current.Value.Span);
         return waiting.Value.Length >= HeldFrontBytes;
     }

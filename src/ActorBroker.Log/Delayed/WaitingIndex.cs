@@ -42,7 +42,9 @@ internal sealed class WaitingIndex(IndexFolder folder, long seed) : IDisposable
             if (hold.Cancels) Cancelled.Add(entry.At(0).Key.Span, batch.BaseOffset.Value, at);
             if (hold.Destination != Destination.Nowhere)
             {
-                QueueOf(hold.Destination).Add(new WaitingRecord(hold.DueMs(sinceMs), batch.BaseOffset.Value, since.Value, at, length, position, Crc32C.Of(entry.Bytes)));
+                QueueOf(hold.Destination).Add(
+                    new WaitingRecord(
+                        hold.DueMs(sinceMs), batch.BaseOffset.Value, since.Value, at, length, position, Crc32C.Of(entry.Bytes)));
                 count++;
             }
 

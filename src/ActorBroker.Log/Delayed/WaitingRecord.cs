@@ -11,7 +11,8 @@ namespace ActorBroker.Log.Delayed;
 /// <param name="BatchPosition">Where the batch was in its segment; compaction moves it.</param>
 /// <param name="Crc">Of its entry.</param>
 [StructLayout(LayoutKind.Sequential)]
-internal readonly record struct WaitingRecord(long DueMs, long Batch, long Since, int At, int Length, int BatchPosition, uint Crc) : IComparable<WaitingRecord>
+internal readonly record struct WaitingRecord(long DueMs, long Batch, long Since, int At, int Length, int BatchPosition, uint Crc)
+    : IComparable<WaitingRecord>
 {
     public const int Bytes = 40;
 

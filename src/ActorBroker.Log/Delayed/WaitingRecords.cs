@@ -7,8 +7,8 @@ namespace ActorBroker.Log;
 /// <summary>
 /// A log's delayed records. The log is the source of truth; this class follows its committed records and keeps an index on disk.
 /// </summary>
-/// <remarks>Owner: the log, which has one only while something waits; not thread-safe. After a <see cref="LogIOException"/> the log is to be opened again.
-/// How it works is in README, "Waiting records".</remarks>
+/// <remarks>Owner: the log, which has one only while something waits; not thread-safe. After a <see cref="LogIOException"/> the log is to
+/// be opened again. How it works is in README, "Waiting records".</remarks>
 public sealed class WaitingRecords : IDisposable
 {
     internal const string FileName = "waiting.checkpoint";
@@ -49,7 +49,8 @@ public sealed class WaitingRecords : IDisposable
     /// <summary>The number of delayed records, including cancelled ones that are not yet due.</summary>
     public long Count => _index.Count;
 
-    /// <summary>Retention and compaction must preserve everything from this offset on. Earlier delayed records are durably released.</summary>
+    /// <summary>Retention and compaction must preserve everything from this offset on. Earlier delayed records are durably
+    /// released.</summary>
     public Offset Kept { get; private set; }
 
     /// <summary><see cref="Kept"/> rises when the log is flushed.</summary>
@@ -86,14 +87,19 @@ public sealed class WaitingRecords : IDisposable
     }
 
     /// <summary>The next due time in ms since 1970; null if nothing is pending or a release is in flight.</summary>
-    public long? NextDueMs(Destination destination) => _index.TakenOf(destination).Count > 0 ? null : _index.QueueOf(destination).FirstDueMs;
+    public long? NextDueMs(Destination destination) =>
+        _index.TakenOf(destination).Count > 0 ? null : _index.QueueOf(destination).FirstDueMs;
 
-    /// <summary>Whether all batches of earlier leaders are applied, so that nothing is released twice. Call once <see cref="CatchUp"/> is done.</summary>
-    /// <param name="closing">If not null, a batch that the leader must write first. The log ends with half of an earlier leader's batch pair, which only a following batch invalidates for good.</param>
+    /// <summary>Whether all batches of earlier leaders are applied, so that nothing is released twice. Call once <see cref="CatchUp"/> is
+    /// done.</summary>
+    /// <param name="closing">If not null, a batch that the leader must write first. The log ends with half of an earlier leader's batch
+    /// pair, which only a following batch invalidates for good.</param>
     public bool IsReadyIn(LeaderEpoch epoch, out byte[]? closing)
     {
         var isReady = _seen >= _log.Offsets.End || _log.EpochAt(_seen) == epoch;
-        closing = isReady || _log.StagedEnd > _log.Offsets.HighWatermark ? null : default(ReleaseMarker).ToBatch(isFollowed: false, NowMs());
+        closing = isReady || _log.StagedEnd > _log.Offsets.HighWatermark
+            ? null
+            : default(ReleaseMarker).ToBatch(isFollowed: false, NowMs());
         return isReady;
     }
 
@@ -107,9 +113,14 @@ public sealed class WaitingRecords : IDisposable
         Check.That(NextDueMs(destination) <= nowMs);
 
         // The max timestamp is at least the current time, so retention counts from delivery.
-        var batch = new BatchWriter { TimestampType = isStamped ? TimestampType.LogAppendTime : TimestampType.CreateTime, MaxTimestamp = nowMs };
+        var batch = new BatchWriter
+        {
+            TimestampType = isStamped ? TimestampType.LogAppendTime : TimestampType.CreateTime,
+            MaxTimestamp = nowMs,
+        };
         var buffer = ArrayPool<byte>.Shared.Rent(ByteSizes.KiB);
-        while (taken.Count < ReleasedMax && queue.TryPeek(out var next) && next.DueMs <= nowMs && (batch.Count == 0 || (long)batch.SizeInBytes + next.Length <= bytesMax))
+        while (taken.Count < ReleasedMax && queue.TryPeek(out var next) && next.DueMs <= nowMs
+            && (batch.Count == 0 || (long)batch.SizeInBytes + next.Length <= bytesMax))
         {
             queue.RemoveFirst();
             taken.Add(next);
@@ -123,8 +134,10 @@ public sealed class WaitingRecords : IDisposable
         }
 
         ArrayPool<byte>.Shared.Return(buffer);
-        var note = new ReleaseMarker(destination, taken[^1], _seen).ToBatch(isFollowed: destination == Destination.Partition && batch.Count > 0, nowMs);
-        return new Release(note, batch.Count == 0 ? null : batch.ToArray(), batch.Count, taken.Count - batch.Count, queue.FirstDueMs <= nowMs);
+        var note = new ReleaseMarker(destination, taken[^1], _seen)
+            .ToBatch(isFollowed: destination == Destination.Partition && batch.Count > 0, nowMs);
+        return new Release(
+            note, batch.Count == 0 ? null : batch.ToArray(), batch.Count, taken.Count - batch.Count, queue.FirstDueMs <= nowMs);
     }
 
     /// <summary>Returns the taken records when their release will not be written or may not commit.</summary>
@@ -139,7 +152,8 @@ public sealed class WaitingRecords : IDisposable
         Save();
     }
 
-    /// <summary>Advances <see cref="Kept"/> to the offset found by <see cref="BeginLetGo"/>, unless <see cref="NeedsFlush"/> is set: a power loss must not lose both copies of a record. Clears <see cref="PartitionLog.Waiting"/> if nothing is pending.</summary>
+    /// <summary>Advances <see cref="Kept"/> to the offset found by <see cref="BeginLetGo"/>, unless <see cref="NeedsFlush"/> is set: a
+    /// power loss must not lose both copies of a record. Clears <see cref="PartitionLog.Waiting"/> if nothing is pending.</summary>
     /// <returns>False if it was not begun or a flush is still needed.</returns>
     public bool TryLetGo()
     {
@@ -176,7 +190,8 @@ public sealed class WaitingRecords : IDisposable
         return waiting;
     }
 
-    /// <summary>Call before a batch is written. Writes the checkpoint before the first batch that holds or releases delayed records.</summary>
+    /// <summary>Call before a batch is written. Writes the checkpoint before the first batch that holds or releases delayed
+    /// records.</summary>
     internal static void Expect(PartitionLog log, ILogFiles files, TimeProvider clock, BatchView batch)
     {
         if (!WaitingBatch.TryRead(batch, out _)) return;
@@ -240,7 +255,9 @@ public sealed class WaitingRecords : IDisposable
         {
             while (budget > 0 && _seen < _log.Offsets.HighWatermark && walk.MoveNext())
             {
-                budget -= walk.Current.IsControl ? walk.Current.SizeInBytes : Math.Min(walk.Current.SizeInBytes, BatchWalk.NearbyChunkBytes);
+                budget -= walk.Current.IsControl
+                    ? walk.Current.SizeInBytes
+                    : Math.Min(walk.Current.SizeInBytes, BatchWalk.NearbyChunkBytes);
                 if (walk.Current.IsControl && !TryApply(HeldReader.Whole(ref walk, segment), walk.Position, ref budget)) return false;
                 _seen = walk.Current.NextOffset;
             }

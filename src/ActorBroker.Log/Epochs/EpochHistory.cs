@@ -57,7 +57,8 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
     /// <summary>Forgets epochs that begin at or after <paramref name="end"/>.</summary>
     public void TruncateTo(Offset end) => IsDirty |= _entries.RemoveAll(entry => entry.Start >= end) > 0;
 
-    /// <summary>Removes epochs below the new log start offset, except that of the preceding record, which replicas use to detect divergence.</summary>
+    /// <summary>Removes epochs below the new log start offset, except that of the preceding record, which replicas use to detect
+    /// divergence.</summary>
     public void AdvanceStart(Offset start)
     {
         var before = start + -1;

@@ -5,7 +5,8 @@ namespace ActorBroker.Log.Files;
 #pragma warning disable RS0030 // the implementation of ILogFiles for a real disk
 
 /// <summary>One file of <see cref="DiskFiles"/>: positioned reads and writes, no buffer of its own.</summary>
-/// <remarks>The handle is evicted when too many files are open. A concurrent operation either completes or retries with a new handle.</remarks>
+/// <remarks>The handle is evicted when too many files are open. A concurrent operation either completes or retries with a new
+/// handle.</remarks>
 internal sealed class DiskFile : ILogFile
 {
     private readonly OpenFiles _open;
@@ -151,7 +152,8 @@ internal sealed class DiskFile : ILogFile
         }
     }
 
-    /// <remarks>The kernel reports a lost write to one caller only, so flushes are serialized and all fail after the first failure.</remarks>
+    /// <remarks>The kernel reports a lost write to one caller only, so flushes are serialized and all fail after the first
+    /// failure.</remarks>
     public void Flush()
     {
         if (!_isDurable) return;

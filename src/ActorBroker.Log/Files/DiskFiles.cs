@@ -3,7 +3,8 @@ namespace ActorBroker.Log.Files;
 #pragma warning disable RS0030 // the implementation of ILogFiles for a real disk
 
 /// <summary>The real disk. The one place in the product that opens a file.</summary>
-/// <remarks>Safe from any thread: its state does not change. Messages name the file, what was tried and what the operating system said.</remarks>
+/// <remarks>Safe from any thread: its state does not change. Messages name the file, what was tried and what the operating system
+/// said.</remarks>
 /// <param name="isDurable">False skips fsync, for files that are deleted when the process exits.</param>
 /// <param name="openMax">Files that are open at a time; more are opened and closed as they are used.</param>
 public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue) : ILogFiles
@@ -22,7 +23,8 @@ public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue)
     /// <summary>Files that hold a descriptor now.</summary>
     public int OpenFileCount => _open.Count;
 
-    public ILogFile Open(string path) => new DiskFile(path, Attempt("open", path, static path => Handle(path, FileMode.OpenOrCreate)), isDurable, _open);
+    public ILogFile Open(string path) =>
+        new DiskFile(path, Attempt("open", path, static path => Handle(path, FileMode.OpenOrCreate)), isDurable, _open);
 
     public bool FileExists(string path) => File.Exists(path);
 
@@ -76,7 +78,8 @@ public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue)
     public void Replace(string path, ReadOnlySpan<byte> bytes)
     {
         var temporary = path + TemporarySuffix;
-        using (var file = new DiskFile(temporary, Attempt("create", temporary, static path => Handle(path, FileMode.Create)), isDurable, _open))
+        using (var file = new DiskFile(
+            temporary, Attempt("create", temporary, static path => Handle(path, FileMode.Create)), isDurable, _open))
         {
             file.Write(bytes, 0);
             file.Flush();

@@ -12,10 +12,12 @@ public interface ILogFile : IDisposable
     /// <summary>The file's modification time in milliseconds since 1970, UTC.</summary>
     long LastWriteMs { get; }
 
-    /// <summary>Reads up to <paramref name="buffer"/>.Length bytes from <paramref name="position"/>; fewer only at the end of the file.</summary>
+    /// <summary>Reads up to <paramref name="buffer"/>.Length bytes from <paramref name="position"/>; fewer only at the end of the
+    /// file.</summary>
     int Read(Span<byte> buffer, long position);
 
-    /// <summary>Writes all of <paramref name="bytes"/>; the file grows as needed. After an exception the written range is unknown.</summary>
+    /// <summary>Writes all of <paramref name="bytes"/>; the file grows as needed. After an exception the written range is
+    /// unknown.</summary>
     void Write(ReadOnlySpan<byte> bytes, long position);
 
     /// <summary>Writes the buffers back to back with as few system calls as possible.</summary>

@@ -4,8 +4,8 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>The aborted transactions of a log, in a file beside its segments, by the offsets of their markers.</summary>
-/// <remarks>Owner: the log. Entries lost in a crash are rebuilt from the log with the producer table, whose snapshots record the last entry.
-/// Big endian; also drawn in README, "Aborted transactions".
+/// <remarks>Owner: the log. Entries lost in a crash are rebuilt from the log with the producer table, whose snapshots record
+/// the last entry. Big endian; also drawn in README, "Aborted transactions".
 /// <code>
 ///  0  8  producer id
 ///  8  8  first offset
@@ -139,15 +139,18 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
 
     private AbortedTransaction Read(int index, out Offset openSince) => TryRead(index, out var aborted, out openSince)
         ? aborted
-        : throw new LogCorruptException(PathOfFile, (long)index * EntryBytes, "an entry about an aborted transaction is damaged; without this file it is rebuilt");
+        : throw new LogCorruptException(
+            PathOfFile, (long)index * EntryBytes, "an entry about an aborted transaction is damaged; without this file it is rebuilt");
 
     private bool TryRead(int index, out AbortedTransaction aborted, out Offset openSince)
     {
         Span<byte> entry = stackalloc byte[EntryBytes];
-        var isWhole = File.Read(entry, (long)index * EntryBytes) == EntryBytes && BinaryPrimitives.ReadUInt32BigEndian(entry[32..]) == Crc32C.Of(entry[..32]);
+        var isWhole = File.Read(entry, (long)index * EntryBytes) == EntryBytes
+            && BinaryPrimitives.ReadUInt32BigEndian(entry[32..]) == Crc32C.Of(entry[..32]);
         openSince = new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[24..]));
         aborted = new AbortedTransaction(
-            BinaryPrimitives.ReadInt64BigEndian(entry), new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[8..])), new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[16..])));
+            BinaryPrimitives.ReadInt64BigEndian(entry), new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[8..])),
+            new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[16..])));
         return isWhole;
     }
 }

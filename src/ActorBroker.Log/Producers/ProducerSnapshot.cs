@@ -119,7 +119,9 @@ internal static class ProducerSnapshot
         var lastSequence = BinaryPrimitives.ReadInt32BigEndian(at[10..]);
         var lastWriteMs = BinaryPrimitives.ReadInt64BigEndian(at[14..]);
         var transactionStart = new Offset(BinaryPrimitives.ReadInt64BigEndian(at[22..]));
-        var lastEnd = version == FirstVersion ? (-1, Offset.None) : (BinaryPrimitives.ReadInt64BigEndian(at[30..]), new Offset(BinaryPrimitives.ReadInt64BigEndian(at[38..])));
+        var lastEnd = version == FirstVersion
+            ? (-1, Offset.None)
+            : (BinaryPrimitives.ReadInt64BigEndian(at[30..]), new Offset(BinaryPrimitives.ReadInt64BigEndian(at[38..])));
         var batchCount = at[producerBytes - 1];
         at = at[producerBytes..];
         if (batchCount > ProducerState.BatchesMax || at.Length < batchCount * BatchBytes) return false;

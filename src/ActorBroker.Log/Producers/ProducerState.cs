@@ -126,7 +126,8 @@ internal sealed class ProducerState(long producerId, short epoch)
     }
 
     /// <summary>Restores the state from a snapshot.</summary>
-    public void Restore(int lastSequence, long lastWriteMs, Offset transactionStart, (long Number, Offset At) lastEnd, ReadOnlySpan<ProducerBatch> batches)
+    public void Restore(
+        int lastSequence, long lastWriteMs, Offset transactionStart, (long Number, Offset At) lastEnd, ReadOnlySpan<ProducerBatch> batches)
     {
         (LastEnd, LastEndAt) = lastEnd;
         Check.AtMost(batches.Length, BatchesMax);

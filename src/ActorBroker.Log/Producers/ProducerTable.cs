@@ -33,7 +33,8 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     public bool Has(long producerId) => _producers.TryGetValue(producerId, out var state) && !state.IsBefore(CopiedEnd);
 
     /// <summary>Last offset of the batch that each producer wrote last.</summary>
-    public HashSet<Offset> LastOffsets() => [.. _producers.Values.Where(producer => producer.BatchCount > 0).Select(producer => producer[producer.BatchCount - 1].LastOffset)];
+    public HashSet<Offset> LastOffsets() =>
+        [.. _producers.Values.Where(producer => producer.BatchCount > 0).Select(producer => producer[producer.BatchCount - 1].LastOffset)];
 
     /// <summary>Validates a client's batch without changing any state.</summary>
     public AppendVerdict Validate(BatchView batch, bool isAfterUnwritten, long nowMs, TimeSpan expiry, out ProducerBatch original)
@@ -121,7 +122,8 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
         if (!end.IsCommitted)
         {
             aborted?.Add(
-                new AbortedTransaction(state.ProducerId, start, marker.BaseOffset), FirstOpenTransaction != Offset.None ? FirstOpenTransaction : marker.NextOffset);
+                new AbortedTransaction(state.ProducerId, start, marker.BaseOffset),
+                FirstOpenTransaction != Offset.None ? FirstOpenTransaction : marker.NextOffset);
         }
     }
 
@@ -134,7 +136,8 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
         Expire(nowMs, settings.ProducerExpiry);
         _sweepAtCount = Math.Max(SweepCountMin, _producers.Count * 2);
         if (_producers.Count < settings.ProducersMax) return;
-        var oldest = _producers.Values.Where(producer => producer.TransactionStart == Offset.None).OrderBy(producer => producer.LastWriteMs);
+        var oldest = _producers.Values.Where(producer => producer.TransactionStart == Offset.None)
+            .OrderBy(producer => producer.LastWriteMs);
         foreach (var producer in oldest.Take((_producers.Count / EvictedPart) + 1).ToArray()) _producers.Remove(producer.ProducerId);
     }
 }

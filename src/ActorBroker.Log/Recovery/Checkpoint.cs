@@ -27,7 +27,11 @@ internal static class Checkpoint
         bytes[4] = Version;
         bytes[5] = (byte)kind;
         BinaryPrimitives.WriteInt16BigEndian(bytes.AsSpan(6), (short)values.Length);
-        for (var i = 0; i < values.Length; i++) BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(HeaderBytes + (i * sizeof(long))), values[i]);
+        for (var i = 0; i < values.Length; i++)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(HeaderBytes + (i * sizeof(long))), values[i]);
+        }
+
         BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(bytes.Length - CrcBytes), Crc32C.Of(bytes.AsSpan(0, bytes.Length - CrcBytes)));
         return bytes;
     }
@@ -44,14 +48,19 @@ internal static class Checkpoint
             || bytes[4] != Version
             || bytes[5] != (byte)kind
             || BinaryPrimitives.ReadInt16BigEndian(bytes.AsSpan(6)) != valueCount
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(bytes.Length - CrcBytes)) != Crc32C.Of(bytes.AsSpan(0, bytes.Length - CrcBytes)))
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(bytes.Length - CrcBytes)) != Crc32C.Of(
+                bytes.AsSpan(0, bytes.Length - CrcBytes)))
         {
             return null;
         }
 
         isDamaged = false;
         var values = new long[valueCount];
-        for (var i = 0; i < valueCount; i++) values[i] = BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(HeaderBytes + (i * sizeof(long))));
+        for (var i = 0; i < valueCount; i++)
+        {
+            values[i] = BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(HeaderBytes + (i * sizeof(long))));
+        }
+
         return values;
     }
 }

@@ -12,7 +12,8 @@ internal enum CheckpointKind : byte
     /// <summary>Five values: end offset, base offset of the last segment, sizes of its log, offset index and time index.</summary>
     CleanClose = 3,
 
-    /// <summary>See <see cref="CleanerCheckpoint"/>: the compacted offset, the first tombstone below it, and eight pairs of an offset and its compaction time in ms since 1970, padded with zeros.</summary>
+    /// <summary>See <see cref="CleanerCheckpoint"/>: the compacted offset, the first tombstone below it, and eight pairs of an offset and
+    /// its compaction time in ms since 1970, padded with zeros.</summary>
     Cleaned = 4,
 
     /// <summary>Two values: the base and end offsets of a compacted segment that is being swapped in.</summary>

@@ -1,9 +1,11 @@
 namespace ActorBroker.Log;
 
-/// <summary>Verifies the epoch checkpoint against the batches. The file has no checksum, and an epoch that is too high would make every leader's batch appear stale.</summary>
+/// <summary>Verifies the epoch checkpoint against the batches. The file has no checksum, and an epoch that is too high would make every
+/// leader's batch appear stale.</summary>
 internal static class EpochCheck
 {
-    /// <summary>Checks the batches on both sides of each epoch boundary, and the last batch. That suffices because epochs only increase.</summary>
+    /// <summary>Checks the batches on both sides of each epoch boundary, and the last batch. That suffices because epochs only
+    /// increase.</summary>
     /// <param name="start">Of the log; a batch before it may be there, and its epoch forgotten.</param>
     /// <exception cref="LogCorruptException">A batch could not be found.</exception>
     public static bool Agrees(EpochHistory epochs, IReadOnlyList<Segment> segments, Offset start)
@@ -28,7 +30,8 @@ internal static class EpochCheck
 
     /// <summary>Whether the last epoch is that of the batch where it begins.</summary>
     public static bool IsInLog(EpochHistory epochs, IReadOnlyList<Segment> segments) =>
-        epochs.Count > 0 && epochs[epochs.Count - 1].Start is var from && from >= segments[0].BaseOffset && from < segments[^1].End && EpochAt(segments, from) == epochs.Last;
+        epochs.Count > 0 && epochs[epochs.Count - 1].Start is var from && from >= segments[0].BaseOffset && from < segments[^1].End
+            && EpochAt(segments, from) == epochs.Last;
 
     private static LeaderEpoch EpochAt(IReadOnlyList<Segment> segments, Offset offset)
     {
@@ -37,6 +40,8 @@ internal static class EpochCheck
         var segment = segments[index];
         var position = segment.PositionOf(offset);
         using var walk = segment.Walk(position, Offset.None, BatchView.HeaderBytes);
-        return walk.MoveNext() ? walk.Current.Epoch : throw new LogCorruptException(segment.Path, position, walk.Problem ?? $"offset {offset} is missing");
+        return walk.MoveNext()
+            ? walk.Current.Epoch
+            : throw new LogCorruptException(segment.Path, position, walk.Problem ?? $"offset {offset} is missing");
     }
 }

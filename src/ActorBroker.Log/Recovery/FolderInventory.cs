@@ -55,7 +55,9 @@ internal sealed class FolderInventory
         {
             SegmentFileName.DeletedSuffix => IsOfSegment(stem),
             DiskFiles.TemporarySuffix => IsOfSegment(stem)
-                || stem is LogCheckpoints.RecoveryPointName or LogCheckpoints.LogStartName or LogCheckpoints.CleanCloseName or EpochHistory.FileName or CleanerCheckpoint.FileName or SealedSegments.FileName or AbortedTransactions.FileName or CleaningFiles.SwapName
+                || stem is LogCheckpoints.RecoveryPointName or LogCheckpoints.LogStartName or LogCheckpoints.CleanCloseName
+                    or EpochHistory.FileName or CleanerCheckpoint.FileName or SealedSegments.FileName or AbortedTransactions.FileName
+                    or CleaningFiles.SwapName
                     or WaitingRecords.FileName,
             _ => false,
         };

@@ -105,7 +105,8 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
     /// <summary>Durable; the last thing that closing does.</summary>
     public void WriteCleanClose(CleanClose close) => files.Replace(
         PathOf(CleanCloseName),
-        Checkpoint.Encode(CheckpointKind.CleanClose, close.End.Value, close.ActiveBase.Value, close.LogBytes, close.IndexBytes, close.TimeIndexBytes));
+        Checkpoint.Encode(
+            CheckpointKind.CleanClose, close.End.Value, close.ActiveBase.Value, close.LogBytes, close.IndexBytes, close.TimeIndexBytes));
 
     /// <summary>Durable; precedes the first change to the log.</summary>
     public void InvalidateCleanClose()

@@ -126,7 +126,8 @@ internal sealed class LogOpener
 
         if (_inventory.Segments.Count > 0 && first > start)
         {
-            throw new LogCorruptException(_inventory.Segments[0].Path, 0, $"the log starts at offset {start}, but its first segments are missing");
+            throw new LogCorruptException(
+                _inventory.Segments[0].Path, 0, $"the log starts at offset {start}, but its first segments are missing");
         }
 
         return start;
@@ -167,7 +168,8 @@ internal sealed class LogOpener
     {
         var active = _inventory.Segments[^1];
         if (marker.ActiveBase != active.BaseOffset || marker.End < active.BaseOffset || marker.LogBytes != active.SizeInBytes) return false;
-        return SizeOf(active, SegmentFileName.OffsetIndex) == marker.IndexBytes && SizeOf(active, SegmentFileName.TimeIndex) == marker.TimeIndexBytes;
+        return SizeOf(active, SegmentFileName.OffsetIndex) == marker.IndexBytes
+            && SizeOf(active, SegmentFileName.TimeIndex) == marker.TimeIndexBytes;
     }
 
     private long SizeOf(SegmentFile segment, string suffix)
@@ -210,7 +212,8 @@ internal sealed class LogOpener
         {
             var file = _inventory.Segments[i];
             var isLast = i == last;
-            var segment = NewSegment(file.BaseOffset, isLast ? end : _inventory.Segments[i + 1].BaseOffset, isLast ? lastSize : file.SizeInBytes, isNew: false);
+            var segment = NewSegment(
+                file.BaseOffset, isLast ? end : _inventory.Segments[i + 1].BaseOffset, isLast ? lastSize : file.SizeInBytes, isNew: false);
             segment.FlushedTo(segment.SizeInBytes, withIndexes: false);
             if (!isLast) segment.TrustAsSealed();
             _segments.Add(segment);
@@ -220,7 +223,8 @@ internal sealed class LogOpener
     private Segment NewSegment(Offset baseOffset, Offset end, int size, bool isNew) =>
         new(_files, _folder, baseOffset, end, size, _settings.IndexIntervalBytes, _clock.GetUtcNow().ToUnixTimeMilliseconds(), isNew);
 
-    /// <summary>Checks that a flushed segment's index leads to the end of its file. If not, scans the batches and schedules an index rebuild.</summary>
+    /// <summary>Checks that a flushed segment's index leads to the end of its file. If not, scans the batches and schedules an index
+    /// rebuild.</summary>
     private void CheckSealed(Segment segment)
     {
         if (IndexCheck.LeadsToTheEnd(_files, segment, _settings.IndexIntervalBytes)) return;
@@ -233,7 +237,8 @@ internal sealed class LogOpener
             if (walk.Problem is { } problem) throw new LogCorruptException(segment.Path, walk.Position, problem);
             if (walk.NextOffset != segment.End)
             {
-                throw new LogCorruptException(segment.Path, walk.Position, $"the segment ends at offset {walk.NextOffset}, the next begins at {segment.End}");
+                throw new LogCorruptException(
+                    segment.Path, walk.Position, $"the segment ends at offset {walk.NextOffset}, the next begins at {segment.End}");
             }
         }
 
@@ -276,7 +281,8 @@ internal sealed class LogOpener
         _checkpoints.RaiseRecoveryPoint(end);
     }
 
-    /// <summary>Rebuilds the epochs from the batches. The file is written before its batches are flushed, so a later epoch in a batch means corruption: the CRC does not cover that field.</summary>
+    /// <summary>Rebuilds the epochs from the batches. The file is written before its batches are flushed, so a later epoch in a batch means
+    /// corruption: the CRC does not cover that field.</summary>
     private void CorrectEpochs(bool isClean)
     {
         var (last, isLast) = (_epochs.Last, EpochCheck.IsInLog(_epochs, _segments));
@@ -287,7 +293,9 @@ internal sealed class LogOpener
             var (epoch, from) = _epochs[_epochs.Count - 1];
             var segment = _segments.Last(each => each.BaseOffset <= from);
             throw new LogCorruptException(
-                segment.Path, segment.PositionOf(from), $"the batch at offset {from} has leader epoch {epoch}, and {EpochHistory.FileName} ends with {last}; without that file the epochs are rebuilt from the batches");
+                segment.Path, segment.PositionOf(from),
+                $"the batch at offset {from} has leader epoch {epoch}, and {EpochHistory.FileName} ends with {last}; without that file the "
+                    + "epochs are rebuilt from the batches");
         }
 
         _rebuilt.Add(EpochHistory.FileName);
@@ -342,6 +350,7 @@ internal sealed class LogOpener
             _scan?.BytesScanned ?? 0,
             _rebuilt.ToArray())
         { SetAside = _setAside.ToArray(), HadFailedFlush = _hadFailedFlush };
-        return new OpenedLog(segments, new LogOffsets(start, end, end), _epochs, producers, snapshots, _checkpoints, report, hasCleanMarker);
+        return new OpenedLog(
+            segments, new LogOffsets(start, end, end), _epochs, producers, snapshots, _checkpoints, report, hasCleanMarker);
     }
 }

@@ -1,6 +1,7 @@
 namespace ActorBroker.Log;
 
-/// <summary>Builds the producer table as of an offset: newest snapshot at or below it, and the batch headers from there on, with the markers of transactions.</summary>
+/// <summary>Builds the producer table as of an offset: newest snapshot at or below it, and the batch headers from there on, with the
+/// markers of transactions.</summary>
 internal static class ProducerReplay
 {
     /// <param name="end">A batch border in the log.</param>
@@ -44,7 +45,8 @@ internal static class ProducerReplay
         return Offset.Max(snapshot, segments.First.BaseOffset);
     }
 
-    private static void Replay(SegmentList segments, ProducerTable producers, Offset from, Offset end, UpkeepTime written, LogSettings settings)
+    private static void Replay(
+        SegmentList segments, ProducerTable producers, Offset from, Offset end, UpkeepTime written, LogSettings settings)
     {
         while (from < end)
         {

@@ -3,7 +3,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>A summary of the sealed segments, written at close so that opening and the first timestamp search need not read each one.</summary>
+/// <summary>A summary of the sealed segments, written at close so that opening and the first timestamp search need not read each
+/// one.</summary>
 /// <remarks>Of use only together with the marker of the same clean close. Big endian.
 /// <code>
 /// segments.checkpoint   magic "ABSS" 4 | version 1 | end of the log 8 | number 4 | segments | CRC-32C of all before 4
@@ -62,7 +63,8 @@ internal static class SealedSegments
             || BinaryPrimitives.ReadUInt32BigEndian(bytes) != Magic
             || bytes[4] != Version
             || BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(5)) != segments[^1].End.Value
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(bytes.Length - CrcBytes)) != Crc32C.Of(bytes.AsSpan(0, bytes.Length - CrcBytes)))
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(bytes.Length - CrcBytes)) != Crc32C.Of(
+                bytes.AsSpan(0, bytes.Length - CrcBytes)))
         {
             return false;
         }
@@ -70,13 +72,18 @@ internal static class SealedSegments
         for (var i = 0; i < count; i++)
         {
             var entry = bytes.AsSpan(HeaderBytes + (i * EntryBytes));
-            if (BinaryPrimitives.ReadInt64BigEndian(entry) != segments[i].BaseOffset.Value || BinaryPrimitives.ReadInt32BigEndian(entry[8..]) != segments[i].SizeInBytes) return false;
+            if (BinaryPrimitives.ReadInt64BigEndian(entry) != segments[i].BaseOffset.Value
+                || BinaryPrimitives.ReadInt32BigEndian(entry[8..]) != segments[i].SizeInBytes)
+            {
+                return false;
+            }
         }
 
         for (var i = 0; i < count; i++)
         {
             var entry = bytes.AsSpan(HeaderBytes + (i * EntryBytes));
-            segments[i].TrustTimes(BinaryPrimitives.ReadInt64BigEndian(entry[12..]), new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[20..])));
+            segments[i].TrustTimes(
+                BinaryPrimitives.ReadInt64BigEndian(entry[12..]), new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[20..])));
         }
 
         return true;

@@ -21,7 +21,8 @@ internal static class TailDamage
     /// <param name="expected">Offset that the batch at <paramref name="position"/> must have.</param>
     /// <param name="problem">What is wrong there, for the message.</param>
     /// <exception cref="LogCorruptException">The damage is not a torn tail.</exception>
-    public static void EnsureTornTail(ILogFile file, int size, int position, Offset expected, string problem, bool isBelowRecoveryPoint, bool isLast)
+    public static void EnsureTornTail(
+        ILogFile file, int size, int position, Offset expected, string problem, bool isBelowRecoveryPoint, bool isLast)
     {
         if (isBelowRecoveryPoint) throw new LogCorruptException(file.Path, position, $"{problem}; offset {expected} was flushed before");
         var later = FindLaterBatch(file, size, position, expected);
@@ -29,13 +30,16 @@ internal static class TailDamage
         if (HasEmptySector(file, position, later < 0 ? size : later, size, expected)) return;
         if (later >= 0) throw new LogCorruptException(file.Path, position, $"{problem}; a whole batch follows at byte {later}");
 
-        // A rolled segment that lost its tail ends inside a batch. If its last bytes are a batch whose length alone is wrong, nothing was lost.
+        // A rolled segment that lost its tail ends inside a batch. If its last bytes are a batch whose length alone is wrong,
+        // nothing was lost.
         if (EndsInsideBatch(file, size, position)) return;
         throw new LogCorruptException(file.Path, position, $"{problem}; segments follow this one");
     }
 
     /// <summary>The position of the first valid batch after a damaged one, or −1.</summary>
-    /// <remarks>A record value may look like a batch, so a candidate needs a higher offset and a valid CRC, and must be followed by another batch or the end of the file. A value may even hold a copied log, so inside a damaged batch with an intact header only the next expected offset is accepted.</remarks>
+    /// <remarks>A record value may look like a batch, so a candidate needs a higher offset and a valid CRC, and must be followed by another
+    /// batch or the end of the file. A value may even hold a copied log, so inside a damaged batch with an intact header only the next
+    /// expected offset is accepted.</remarks>
     private static int FindLaterBatch(ILogFile file, int size, int position, Offset expected)
     {
         const int ChunkBytes = BatchWalk.SequentialChunkBytes;
@@ -83,7 +87,8 @@ internal static class TailDamage
         return !walk.MoveNext() ? walk.Position == size || IsEmpty(file, walk.Position, Math.Min(size, walk.Position + SectorBytes)) : true;
     }
 
-    /// <summary>Whether a sector that overlaps [from, to) is empty as far as it belongs to what was appended from <paramref name="from"/> on.</summary>
+    /// <summary>Whether a sector that overlaps [from, to) is empty as far as it belongs to what was appended from <paramref name="from"/>
+    /// on.</summary>
     private static bool HasEmptySector(ILogFile file, int from, int to, int size, Offset expected)
     {
         var at = from;

@@ -36,7 +36,8 @@ internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offse
             var isLast = LastSegment == inventory.Segments.Count - 1;
             if (Reason is not null)
             {
-                TailDamage.EnsureTornTail(file, segment.SizeInBytes, Position, End, Reason, isBelowRecoveryPoint: End < recoveryPoint, isLast);
+                TailDamage.EnsureTornTail(
+                    file, segment.SizeInBytes, Position, End, Reason, isBelowRecoveryPoint: End < recoveryPoint, isLast);
                 return;
             }
 
@@ -48,7 +49,8 @@ internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offse
         if (End < recoveryPoint)
         {
             var last = inventory.Segments[^1];
-            throw new LogCorruptException(last.Path, last.SizeInBytes, $"the log ends at offset {End}, but was flushed up to {recoveryPoint}");
+            throw new LogCorruptException(
+                last.Path, last.SizeInBytes, $"the log ends at offset {End}, but was flushed up to {recoveryPoint}");
         }
     }
 
@@ -73,7 +75,8 @@ internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offse
         return walk.Problem;
     }
 
-    /// <summary>Two segments must join without gap or overlap. A gap in what was never flushed is the lost tail of the earlier one.</summary>
+    /// <summary>Two segments must join without gap or overlap. A gap in what was never flushed is the lost tail of the earlier
+    /// one.</summary>
     private string? CheckJoint(SegmentFile segment, SegmentFile next)
     {
         if (next.BaseOffset == End) return null;

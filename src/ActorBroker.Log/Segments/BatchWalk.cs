@@ -65,7 +65,11 @@ internal ref struct BatchWalk
             return Stop($"the batch has base offset {header.BaseOffset} where {NextOffset} must follow");
         }
 
-        if (header.BaseOffset < Offset.Zero || header.NextOffset <= header.BaseOffset) return Stop($"base offset {header.BaseOffset} is impossible");
+        if (header.BaseOffset < Offset.Zero || header.NextOffset <= header.BaseOffset)
+        {
+            return Stop($"base offset {header.BaseOffset} is impossible");
+        }
+
         if (header.Epoch < _epoch) return Stop($"the leader epoch goes back from {_epoch} to {header.Epoch}");
         Current = header;
         NextOffset = header.NextOffset;
@@ -138,7 +142,8 @@ internal ref struct BatchWalk
         _bufferBytes = _file.Read(_buffer.AsSpan(0, wanted), Position);
         if (_bufferBytes < wanted)
         {
-            throw new LogCorruptException(_file.Path, Position, $"the file ends after {_bufferBytes} of {wanted} bytes that were in it before");
+            throw new LogCorruptException(
+                _file.Path, Position, $"the file ends after {_bufferBytes} of {wanted} bytes that were in it before");
         }
     }
 }

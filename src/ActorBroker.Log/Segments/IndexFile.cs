@@ -3,7 +3,8 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>Entries of one fixed size in a file, appended in order and found by binary search.</summary>
-/// <remarks>The last few entries are buffered, which is safe because recovery can rebuild an index. Nothing else is held in memory; a search reads about a dozen entries from the page cache.</remarks>
+/// <remarks>The last few entries are buffered, which is safe because recovery can rebuild an index. Nothing else is held in memory; a
+/// search reads about a dozen entries from the page cache.</remarks>
 internal sealed class IndexFile(ILogFiles files, string path, int entryBytes, bool isNew) : IDisposable
 {
     /// <summary>Half a kilobyte or less in memory per index, one write per 64 entries (a quarter megabyte of log by default).</summary>

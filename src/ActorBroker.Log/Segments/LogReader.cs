@@ -16,7 +16,8 @@ internal sealed class LogReader(SegmentList segments)
     /// <summary>Reads from the batch that holds <paramref name="from"/> on, to the end of its segment at most.</summary>
     /// <param name="from">In the log, below its end.</param>
     /// <param name="end">No batch that begins here or later is returned.</param>
-    /// <param name="bytesMax">The maximum size of the result; the first batch may exceed it with <paramref name="firstBatchWhole"/>.</param>
+    /// <param name="bytesMax">The maximum size of the result; the first batch may exceed it with
+    /// <paramref name="firstBatchWhole"/>.</param>
     public LogRead Read(Offset from, Offset end, int bytesMax, bool firstBatchWhole)
     {
         var segment = segments.ForReading(segments.IndexOf(from));
@@ -30,11 +31,16 @@ internal sealed class LogReader(SegmentList segments)
             var first = Header(buffer.AsSpan(0, wanted), segment, position);
             if (from < first.BaseOffset || from >= first.NextOffset)
             {
-                throw new LogCorruptException(segment.Path, position, $"the batch covers {first.BaseOffset}..{first.LastOffset}, not {from}");
+                throw new LogCorruptException(
+                    segment.Path, position, $"the batch covers {first.BaseOffset}..{first.LastOffset}, not {from}");
             }
 
             _lastBatchBytes = first.SizeInBytes;
-            if (first.BaseOffset >= end || (first.SizeInBytes > bytesMax && !firstBatchWhole)) return new LogRead(ReadOutcome.Ok, null, from);
+            if (first.BaseOffset >= end || (first.SizeInBytes > bytesMax && !firstBatchWhole))
+            {
+                return new LogRead(ReadOutcome.Ok, null, from);
+            }
+
             if (first.SizeInBytes > wanted)
             {
                 wanted = first.SizeInBytes;
@@ -65,7 +71,8 @@ internal sealed class LogReader(SegmentList segments)
         for (var i = segments.IndexOf(from); i < segments.Count && segments[i].BaseOffset < end; i++)
         {
             var segment = segments.ForReading(i);
-            using var walk = segment.Walk(PositionOf(segment, Offset.Max(from, segment.BaseOffset)), Offset.None, BatchWalk.NearbyChunkBytes);
+            using var walk = segment.Walk(
+                PositionOf(segment, Offset.Max(from, segment.BaseOffset)), Offset.None, BatchWalk.NearbyChunkBytes);
             while (walk.MoveNext() && walk.Current.BaseOffset < end)
             {
                 if (walk.Current.RecordCount > 0 && !OwnRecords.IsOwn(walk.Current)) return Offset.Max(from, walk.Current.BaseOffset);
@@ -81,7 +88,8 @@ internal sealed class LogReader(SegmentList segments)
     public void Forget() => _places = [];
 
     /// <summary>Bytes of the whole batches at the start of the buffer that begin below <paramref name="end"/>; at least one.</summary>
-    private static int WholeBatches(ReadOnlySpan<byte> bytes, Segment segment, int position, Offset end, out Offset next, out bool hasOwnRecords)
+    private static int WholeBatches(
+        ReadOnlySpan<byte> bytes, Segment segment, int position, Offset end, out Offset next, out bool hasOwnRecords)
     {
         var length = 0;
         next = Offset.None;
@@ -91,7 +99,8 @@ internal sealed class LogReader(SegmentList segments)
             var header = Header(bytes[length..], segment, position + length);
             if (length > 0 && header.BaseOffset != next)
             {
-                throw new LogCorruptException(segment.Path, position + length, $"the batch has base offset {header.BaseOffset} where {next} must follow");
+                throw new LogCorruptException(
+                    segment.Path, position + length, $"the batch has base offset {header.BaseOffset} where {next} must follow");
             }
 
             if (header.BaseOffset >= end || header.SizeInBytes > bytes.Length - length) break;
@@ -110,7 +119,8 @@ internal sealed class LogReader(SegmentList segments)
         if (error != BatchError.None) throw new LogCorruptException(segment.Path, position, BatchWalk.Describe(error));
         if (header.NextOffset <= header.BaseOffset || header.NextOffset > segment.End)
         {
-            throw new LogCorruptException(segment.Path, position, $"offsets {header.BaseOffset}..{header.LastOffset} do not belong to this segment");
+            throw new LogCorruptException(
+                segment.Path, position, $"offsets {header.BaseOffset}..{header.LastOffset} do not belong to this segment");
         }
 
         return header;

@@ -1,6 +1,7 @@
 namespace ActorBroker.Log;
 
-/// <summary>Finds the largest timestamp of a segment's batches that is not in the future, and walks over each header only once for it.</summary>
+/// <summary>Finds the largest timestamp of a segment's batches that is not in the future, and walks over each header only once for
+/// it.</summary>
 /// <remarks>Owner: the segment, which has one only if it holds a future timestamp, and drops it when it is truncated.</remarks>
 internal sealed class PastTimestamps(Segment segment)
 {

@@ -2,7 +2,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>One file of batches, back to back in Kafka's format, with its two sparse indexes. Only the last segment of a log grows.</summary>
+/// <summary>One file of batches, back to back in Kafka's format, with its two sparse indexes. Only the last segment of a log
+/// grows.</summary>
 /// <remarks>Owner: the log. Files are opened when first used and may be closed at any time between uses.</remarks>
 internal sealed class Segment : IDisposable
 {
@@ -31,7 +32,8 @@ internal sealed class Segment : IDisposable
     /// <param name="openedAtMs">The current time, used for the segment's age if its first record has no timestamp.</param>
     /// <param name="indexIntervalBytes">Bytes of log between two index entries.</param>
     /// <param name="isNew">Creates the files, overwriting any that exist.</param>
-    public Segment(ILogFiles files, string folder, Offset baseOffset, Offset end, int sizeInBytes, int indexIntervalBytes, long openedAtMs, bool isNew)
+    public Segment(
+        ILogFiles files, string folder, Offset baseOffset, Offset end, int sizeInBytes, int indexIntervalBytes, long openedAtMs, bool isNew)
     {
         Check.That(baseOffset <= end);
         Check.That(sizeInBytes >= 0);
@@ -193,7 +195,9 @@ internal sealed class Segment : IDisposable
     public Offset BaseOffsetAt(int position)
     {
         using var walk = Walk(position, Offset.None, BatchView.HeaderBytes);
-        return walk.MoveNext() ? walk.Current.BaseOffset : throw new LogCorruptException(Path, position, walk.Problem ?? "a batch is missing");
+        return walk.MoveNext()
+            ? walk.Current.BaseOffset
+            : throw new LogCorruptException(Path, position, walk.Problem ?? "a batch is missing");
     }
 
     /// <summary>Position of the batch that holds <paramref name="target"/>: index, then a walk over a few headers.</summary>
@@ -230,7 +234,8 @@ internal sealed class Segment : IDisposable
             var batch = walk.Current;
             if (batch.LastOffset >= End)
             {
-                throw new LogCorruptException(Path, walk.Position, $"the batch covers {batch.BaseOffset}..{batch.LastOffset}, and the segment ends at offset {End}");
+                throw new LogCorruptException(
+                    Path, walk.Position, $"the batch covers {batch.BaseOffset}..{batch.LastOffset}, and the segment ends at offset {End}");
             }
 
             IndexBatch(walk.Position, batch.SizeInBytes, batch.LastOffset, batch.MaxTimestamp);
@@ -338,9 +343,11 @@ internal sealed class Segment : IDisposable
         _log = null;
     }
 
-    private OffsetIndex NewIndex(bool isNew) => new(_files, System.IO.Path.ChangeExtension(Path, SegmentFileName.OffsetIndex), BaseOffset, isNew);
+    private OffsetIndex NewIndex(bool isNew) =>
+        new(_files, System.IO.Path.ChangeExtension(Path, SegmentFileName.OffsetIndex), BaseOffset, isNew);
 
-    private TimeIndex NewTimes(bool isNew) => new(_files, System.IO.Path.ChangeExtension(Path, SegmentFileName.TimeIndex), BaseOffset, isNew);
+    private TimeIndex NewTimes(bool isNew) =>
+        new(_files, System.IO.Path.ChangeExtension(Path, SegmentFileName.TimeIndex), BaseOffset, isNew);
 
     private bool TryWalkFromIndex(Offset target, out int position)
     {

@@ -2,7 +2,8 @@ using System.Globalization;
 
 namespace ActorBroker.Log;
 
-/// <summary>Names of the files of a segment: its base offset as 20 decimal digits, and a suffix that tells the content. Kafka's names.</summary>
+/// <summary>Names of the files of a segment: its base offset as 20 decimal digits, and a suffix that tells the content. Kafka's
+/// names.</summary>
 internal static class SegmentFileName
 {
     public const string Log = ".log";

@@ -143,7 +143,8 @@ internal sealed class SegmentList : IDisposable
             segment.Dispose();
         }
 
-        var cleaned = new Segment(_files, _folder, first.BaseOffset, end, sizeInBytes, settings.IndexIntervalBytes, first.OpenedAtMs, isNew: false);
+        var cleaned = new Segment(
+            _files, _folder, first.BaseOffset, end, sizeInBytes, settings.IndexIntervalBytes, first.OpenedAtMs, isNew: false);
         cleaned.FlushedTo(sizeInBytes, withIndexes: false);
         cleaned.TrustAsSealed();
         _segments.RemoveRange(index, covered.Count);

@@ -6,7 +6,8 @@ namespace ActorBroker.Log;
 /// <remarks>Undecodable records are a producer's fault, not disk corruption, so the result then comes from the batch header.</remarks>
 internal sealed class TimestampSearch(SegmentList segments)
 {
-    /// <summary>The first record in [<paramref name="start"/>, <paramref name="end"/>) with a timestamp of at least <paramref name="timestampMs"/>.</summary>
+    /// <summary>The first record in [<paramref name="start"/>, <paramref name="end"/>) with a timestamp of at least
+    /// <paramref name="timestampMs"/>.</summary>
     public TimestampHit? FirstFrom(long timestampMs, Offset start, Offset end)
     {
         for (var i = segments.IndexOf(start); i < segments.Count && segments[i].BaseOffset < end; i++)
@@ -21,7 +22,8 @@ internal sealed class TimestampSearch(SegmentList segments)
         return null;
     }
 
-    /// <summary>The record in [<paramref name="start"/>, <paramref name="end"/>) with the largest timestamp, the first of several.</summary>
+    /// <summary>The record in [<paramref name="start"/>, <paramref name="end"/>) with the largest timestamp, the first of
+    /// several.</summary>
     public TimestampHit? Largest(Offset start, Offset end)
     {
         TimestampHit? best = null;
@@ -64,7 +66,8 @@ internal sealed class TimestampSearch(SegmentList segments)
         }
     }
 
-    /// <summary>The newest record in [<paramref name="start"/>, <paramref name="end"/>), or the first whose timestamp is at least <paramref name="enough"/>.</summary>
+    /// <summary>The newest record in [<paramref name="start"/>, <paramref name="end"/>), or the first whose timestamp is at least
+    /// <paramref name="enough"/>.</summary>
     /// <param name="at">Where to begin in the segment.</param>
     private static TimestampHit? Youngest(Segment segment, Offset at, Offset start, Offset end, long enough)
     {

@@ -26,7 +26,8 @@ public sealed class SettingsReader(Config config, string path, string? template 
 
     private static IEnumerable<(string Name, string Value)> Texts(string name, HoconValue value) =>
         value.GetObject() is not { } section ? [(name, value.GetString())]
-        : section.Items.Where(item => item.Key != AnyName).SelectMany(item => Texts(name.Length == 0 ? item.Key : $"{name}.{item.Key}", item.Value));
+        : section.Items.Where(item => item.Key != AnyName)
+            .SelectMany(item => Texts(name.Length == 0 ? item.Key : $"{name}.{item.Key}", item.Value));
 
     public string Text(string name) => Present(name, "a text", () => config.GetString(Full(name), "") ?? throw new FormatException());
 
@@ -46,7 +47,9 @@ public sealed class SettingsReader(Config config, string path, string? template 
     public bool Flag(string name) => Present(name, "one of: on, off, true, false", () => config.GetBoolean(Full(name), false));
 
     public int Count(string name, int min, int max) =>
-        (int)Within(name, Present(name, "a whole number", () => config.GetLong(Full(name), 0)), min, max, limit => limit.ToString(CultureInfo.InvariantCulture));
+        (int)Within(
+            name, Present(name, "a whole number", () => config.GetLong(Full(name), 0)), min, max,
+            limit => limit.ToString(CultureInfo.InvariantCulture));
 
     public long Bytes(string name, long min, long max) =>
         Within(name, Present(name, "a size, such as 512b, 64k, 16m or 1g", () => config.GetByteSize(Full(name))!.Value), min, max, Size);
@@ -71,7 +74,8 @@ public sealed class SettingsReader(Config config, string path, string? template 
     private static string Size(long bytes) => Rounded(bytes, (ByteSizes.GiB, "g"), (ByteSizes.MiB, "m"), (ByteSizes.KiB, "k"), (1, "b"));
 
     private static string Time(long ticks) => Rounded(
-        ticks, (TimeSpan.TicksPerDay, "d"), (TimeSpan.TicksPerHour, "h"), (TimeSpan.TicksPerMinute, "m"), (TimeSpan.TicksPerSecond, "s"), (TimeSpan.TicksPerMillisecond, "ms"));
+        ticks, (TimeSpan.TicksPerDay, "d"), (TimeSpan.TicksPerHour, "h"), (TimeSpan.TicksPerMinute, "m"), (TimeSpan.TicksPerSecond, "s"),
+        (TimeSpan.TicksPerMillisecond, "ms"));
 
     /// <summary>Formats a value in the largest unit that divides it exactly.</summary>
     private static string Rounded(long value, params ReadOnlySpan<(long Size, string Name)> units)
@@ -118,5 +122,6 @@ public sealed class SettingsReader(Config config, string path, string? template 
 
     /// <summary>Creates the exception for a value that fails the caller's own validation.</summary>
     /// <param name="what">The message text that follows "name = value".</param>
-    public SettingsException Wrong(string name, string what, Exception? cause = null) => new(Full(name), $"{Full(name)} = {config.GetString(Full(name), "")} {what}", cause);
+    public SettingsException Wrong(string name, string what, Exception? cause = null) =>
+        new(Full(name), $"{Full(name)} = {config.GetString(Full(name), "")} {what}", cause);
 }

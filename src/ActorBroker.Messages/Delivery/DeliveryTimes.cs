@@ -9,7 +9,8 @@ public static class DeliveryTimes
     public const int LengthMax = 40;
 
     private static readonly (string Name, long Ms)[] Units = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1000), ("ms", 1)];
-    private static readonly string[] Formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm'Z'"];
+    private static readonly string[] Formats =
+        ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm'Z'"];
 
     /// <summary>Reads whole milliseconds, or a whole number with one of the units ms, s, m, h and d, as in <c>30s</c>.</summary>
     /// <param name="ms">0 or more.</param>
@@ -32,7 +33,8 @@ public static class DeliveryTimes
             return true;
         }
 
-        var isTime = DateTimeOffset.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time);
+        var isTime = DateTimeOffset.TryParseExact(
+            text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time);
         ms = isTime ? Math.Max(0, time.ToUnixTimeMilliseconds()) : 0;
         return isTime;
     }

@@ -17,6 +17,8 @@ public static class RetryTopics
     public static string? GroupOf(string retryTopic)
     {
         ArgumentNullException.ThrowIfNull(retryTopic);
-        return retryTopic.Length > RetrySuffix.Length && retryTopic.EndsWith(RetrySuffix, StringComparison.Ordinal) ? retryTopic[..^RetrySuffix.Length] : null;
+        return retryTopic.Length > RetrySuffix.Length && retryTopic.EndsWith(RetrySuffix, StringComparison.Ordinal)
+            ? retryTopic[..^RetrySuffix.Length]
+            : null;
     }
 }

@@ -26,7 +26,9 @@ public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMe
     public int? Partition
     {
         get;
-        init => field = value is null or >= 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "Partitions count from 0; null lets the key choose.");
+        init => field = value is null or >= 0
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "Partitions count from 0; null lets the key choose.");
     }
 
     /// <summary>Milliseconds since 1970, UTC; null uses the time at which the node receives the record.</summary>
@@ -34,7 +36,8 @@ public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMe
 
     public IReadOnlyList<DoorHeader> Headers { get; init; } = [];
 
-    private static ReadOnlyMemory<byte>? Bytes(string? text) => text is null ? default(ReadOnlyMemory<byte>?) : new ReadOnlyMemory<byte>(Encoding.UTF8.GetBytes(text));
+    private static ReadOnlyMemory<byte>? Bytes(string? text) =>
+        text is null ? default(ReadOnlyMemory<byte>?) : new ReadOnlyMemory<byte>(Encoding.UTF8.GetBytes(text));
 }
 
 /// <summary>A record's header.</summary>
@@ -73,11 +76,13 @@ public sealed record Read(string Topic, int Partition, long Offset, int BytesMax
 /// <summary>Reply: the records from the requested offset; may be empty.</summary>
 /// <param name="Next">The next offset to read.</param>
 /// <param name="End">The offset of the next record to be written.</param>
-public sealed record Records(string Topic, int Partition, long Next, long End, IReadOnlyList<DoorRecord> Items, long Correlation) : IDoorMessage;
+public sealed record Records(string Topic, int Partition, long Next, long End, IReadOnlyList<DoorRecord> Items, long Correlation)
+    : IDoorMessage;
 
 /// <summary>A record that was read.</summary>
 /// <param name="TimestampMs">Milliseconds since 1970, UTC.</param>
-public sealed record DoorRecord(long Offset, long TimestampMs, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, IReadOnlyList<DoorHeader> Headers)
+public sealed record DoorRecord(
+    long Offset, long TimestampMs, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, IReadOnlyList<DoorHeader> Headers)
 {
     /// <summary>The key as UTF-8.</summary>
     public string? KeyText => Text(Key);

@@ -5,7 +5,8 @@ using Akka.Serialization;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>Serializes every <see cref="IDoorMessage"/>. A manifest is a character for the type and a digit for the version. Later releases may append fields, which earlier ones ignore; any other change needs a new version.</summary>
+/// <summary>Serializes every <see cref="IDoorMessage"/>. A manifest is a character for the type and a digit for the version. Later releases
+/// may append fields, which earlier ones ignore; any other change needs a new version.</summary>
 /// <remarks>Thread-safe. Numbers are little-endian. Strings and byte arrays are length-prefixed, with −1 for null.</remarks>
 public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
@@ -44,13 +45,20 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
             "P1" => ReadProduce(from),
             "D1" => new Produced(from.Text(), from.Int32(), from.Int64(), from.Int64()),
             "F1" => new ProduceFailed(from.Text(), from.Text(), from.Flag(), from.Int64()),
-            "R1" => new Read(from.Text(), from.Int32(), from.Int64(), from.Int32()) { WaitMax = TimeSpan.FromMilliseconds(from.Int32()), Correlation = from.Int64() },
+            "R1" =>
+                new Read(
+                    from.Text(), from.Int32(), from.Int64(), from.Int32())
+                {
+                    WaitMax = TimeSpan.FromMilliseconds(from.Int32()),
+                    Correlation = from.Int64(),
+                },
             "S1" => new Records(from.Text(), from.Int32(), from.Int64(), from.Int64(), from.List(ReadRecord), from.Int64()),
             "E1" => new ReadFailed(from.Text(), from.Int32(), from.Text(), from.Flag(), from.Int64()),
             "N1" => new PassedOn(from.Text() is var inner && inner is "P1" or "R1"
                 ? (IDoorMessage)FromBinary(from.Rest(), inner)
                 : throw new SerializationException($"a message [{inner}] is not passed on")),
-            _ => throw new SerializationException($"The manifest [{manifest}] is not known to this version of the Akka gateway. Is the other side newer?"),
+            _ => throw new SerializationException(
+                $"The manifest [{manifest}] is not known to this version of the Akka gateway. Is the other side newer?"),
         };
     }
 
@@ -127,10 +135,16 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
     {
         var read = new Produce(from.Text(), from.Bytes(), from.Bytes(), from.Int64());
         var (partition, timestamp) = (from.Int32(), from.Int64());
-        return read with { Partition = partition < 0 ? null : partition, TimestampMs = timestamp < 0 ? null : timestamp, Headers = from.List(ReadHeader) };
+        return read with
+        {
+            Partition = partition < 0 ? null : partition,
+            TimestampMs = timestamp < 0 ? null : timestamp,
+            Headers = from.List(ReadHeader),
+        };
     }
 
-    private static DoorRecord ReadRecord(GatewayReader from) => new(from.Int64(), from.Int64(), from.Bytes(), from.Bytes(), from.List(ReadHeader));
+    private static DoorRecord ReadRecord(GatewayReader from) =>
+        new(from.Int64(), from.Int64(), from.Bytes(), from.Bytes(), from.List(ReadHeader));
 
     private static DoorHeader ReadHeader(GatewayReader from) => new(from.Text(), from.Bytes());
 }

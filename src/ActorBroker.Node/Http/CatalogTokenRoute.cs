@@ -42,7 +42,8 @@ internal sealed class CatalogTokenRoute(BrokerNode node, RequestPipeline pipelin
             : BasicAuth.Read(context.Request.Headers.Authorization);
         var user = HttpAuthentication.IsUnsecured(node, anonymous.Address) ? anonymous.User
             : name is null && grant == Exchange ? _tokens.UserOf(Field("subject_token")) ?? throw InvalidToken(context)
-            : HttpCaller.LogIn(node, Api.Name, name ?? "", password, anonymous.Address, "OAuth")?.User ?? throw HttpRefusal.WrongAuthentication();
+            : HttpCaller.LogIn(node, Api.Name, name ?? "", password, anonymous.Address, "OAuth")?.User
+                ?? throw HttpRefusal.WrongAuthentication();
         var token = new
         {
             access_token = _tokens.Issue(user),

@@ -45,7 +45,8 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
         var all = found.Where(obstacle => !(allowsDowntime && obstacle.IsByDesign)).ToArray();
         var status = all.Length == 0 ? "ok to stop" : "not ok to stop";
         var obstacles = all.Take(ObstaclesMax).Select(obstacle => new { obstacle.Subject, obstacle.Reason });
-        await SendAsync(context, ShowsDetails(node, context) ? new { status, count = all.Length, obstacles } : new { status }, all.Length == 0);
+        await SendAsync(
+            context, ShowsDetails(node, context) ? new { status, count = all.Length, obstacles } : new { status }, all.Length == 0);
     }
 
     /// <summary>503 if a partition is offline.</summary>
@@ -93,7 +94,8 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
         {
             null => HttpRefusal.WrongAuthentication(),
             { SeesCluster: true } => null,
-            var caller when caller.User != ClientPermissions.Anonymous => caller.Forbid("Metrics", RequiredPermission.OnCluster(AccessOperation.Describe)),
+            var caller when caller.User != ClientPermissions.Anonymous =>
+                caller.Forbid("Metrics", RequiredPermission.OnCluster(AccessOperation.Describe)),
             _ => HttpAuthentication.Reject(node, HttpApi.Data, context, StatusCodes.Status401Unauthorized, Needed),
         };
     }

@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Node;
 
-/// <summary>Limits the connections of the HTTP port. At the limit, a new connection evicts the oldest one, so that idle or misbehaving clients cannot lock out health checks. A connection with a mutating request in progress is kept, because its client would not learn the outcome.</summary>
+/// <summary>Limits the connections of the HTTP port. At the limit, a new connection evicts the oldest one, so that idle or misbehaving
+/// clients cannot lock out health checks. A connection with a mutating request in progress is kept, because its client would not learn the
+/// outcome.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class HttpConnections(int max)
 {
@@ -27,7 +29,8 @@ internal sealed class HttpConnections(int max)
         }
     }
 
-    public Task RespondAsync(HttpContext context, RequestDelegate response) => HttpMethods.IsGet(context.Request.Method) ? response(context) : ChangeAsync(context, response);
+    public Task RespondAsync(HttpContext context, RequestDelegate response) =>
+        HttpMethods.IsGet(context.Request.Method) ? response(context) : ChangeAsync(context, response);
 
     private async Task ChangeAsync(HttpContext context, RequestDelegate reply)
     {
@@ -51,7 +54,8 @@ internal sealed class HttpConnections(int max)
             if (_entries.Count >= max)
             {
                 // Connections get here on different threads, so an older one may come later. Their ids rise in the order of acceptance.
-                oldest = _entries.Where(each => each.IsEvictable).Append(entry).MinBy(each => each.Connection.ConnectionId, StringComparer.Ordinal)!;
+                oldest = _entries.Where(each => each.IsEvictable).Append(entry)
+                    .MinBy(each => each.Connection.ConnectionId, StringComparer.Ordinal)!;
                 if (oldest == entry) return false;
                 Remove(oldest);
             }

@@ -22,7 +22,8 @@ internal static class PostedRecords
         {
             Headers = [.. query["header"].Select(HeaderOf)],
             Partition = (string?)query["partition"] is not { } text ? null
-                : int.TryParse(text, CultureInfo.InvariantCulture, out var partition) ? partition : throw HttpRefusal.BadRequest($"partition={text} is not a number. Give one, or leave it out."),
+                : int.TryParse(text, CultureInfo.InvariantCulture, out var partition) ? partition
+                : throw HttpRefusal.BadRequest($"partition={text} is not a number. Give one, or leave it out."),
         };
     }
 
@@ -42,7 +43,9 @@ internal static class PostedRecords
             using var list = JsonDocument.Parse(body);
             if (list.RootElement.GetArrayLength() is > RecordsMax and var count)
             {
-                throw new HttpRefusal(StatusCodes.Status413PayloadTooLarge, $"The batch has {count} records, and the limit is {RecordsMax}. Send fewer at a time.");
+                throw new HttpRefusal(
+                    StatusCodes.Status413PayloadTooLarge,
+                    $"The batch has {count} records, and the limit is {RecordsMax}. Send fewer at a time.");
             }
 
             foreach (var item in list.RootElement.EnumerateArray()) records.Add(Read(topic, item, isBase64));
@@ -57,11 +60,16 @@ internal static class PostedRecords
 
     private static void RefuseOthers(IQueryCollection query, params string[] known)
     {
-        if (query.Keys.Except(known).FirstOrDefault() is { } unknown) throw HttpRefusal.BadRequest($"The parameter {unknown} is unknown here. Use: {string.Join(", ", known)}.");
+        if (query.Keys.Except(known).FirstOrDefault() is { } unknown)
+        {
+            throw HttpRefusal.BadRequest($"The parameter {unknown} is unknown here. Use: {string.Join(", ", known)}.");
+        }
     }
 
     private static RecordHeader HeaderOf(string? text) =>
-        text?.Split(':', 2) is [var name, var value] ? new(name, Encoding.UTF8.GetBytes(value)) : throw HttpRefusal.BadRequest($"header={text} has no value. Write header=name:value.");
+        text?.Split(':', 2) is [var name, var value]
+            ? new(name, Encoding.UTF8.GetBytes(value))
+            : throw HttpRefusal.BadRequest($"header={text} has no value. Write header=name:value.");
 
     private static Record Read(string topic, JsonElement item, bool isBase64)
     {
@@ -71,7 +79,11 @@ internal static class PostedRecords
             "key" => record with { Key = BytesOf(member.Value) },
             "value" => record with { Value = BytesOf(member.Value) },
             "headers" or "partition" when member.Value.ValueKind == JsonValueKind.Null => record,
-            "headers" => record with { Headers = [.. member.Value.EnumerateObject().Select(header => new RecordHeader(header.Name, BytesOf(header.Value)))] },
+            "headers" =>
+                record with
+                {
+                    Headers = [.. member.Value.EnumerateObject().Select(header => new RecordHeader(header.Name, BytesOf(header.Value)))],
+                },
             "partition" => record with { Partition = member.Value.GetInt32() },
             _ => throw new FormatException($"A record has no {member.Name}."),
         });

@@ -65,7 +65,8 @@ internal sealed class ReplicaHealth(BrokerNode node)
         var healthy = quorum.Voters.Where(voter => alive.Contains(voter.Node) && voter.SinceCaughtUp <= StopCheck.VoterLagMax);
         var ofQuorum = StopCheck.OfQuorum(
             Id, [.. quorum.Voters.Select(voter => voter.Node)], healthy.Select(voter => voter.Node), image.Nodes.Count);
-        var sets = image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).SelectMany(topic => SetsOf(image, topic, alive));
+        var sets = image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)
+            .SelectMany(topic => SetsOf(image, topic, alive));
         return sets.Select(set => StopCheck.OfPartition(Id, set)).Prepend(ofQuorum).OfType<StopObstacle>();
     }
 

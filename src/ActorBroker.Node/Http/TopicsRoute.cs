@@ -16,7 +16,8 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
 
     /// <summary>Times out before the request does, so that the response can give the cause.</summary>
     private readonly Producer<byte[], byte[]> _producer =
-        client.CreateProducer<byte[], byte[]>(new() { Acks = ProducerAcks.All, MaxBlock = TimeSpan.FromSeconds(20), DeliveryTimeout = TimeSpan.FromSeconds(25) });
+        client.CreateProducer<byte[], byte[]>(
+            new() { Acks = ProducerAcks.All, MaxBlock = TimeSpan.FromSeconds(20), DeliveryTimeout = TimeSpan.FromSeconds(25) });
 
     public async Task RespondAsync(HttpContext context, HttpCaller caller, string topic, byte[] body, CancellationToken ct)
     {
@@ -30,7 +31,8 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
         }
 
         caller.Produce(node, body.Length);
-        var outcomes = await Task.WhenAll(records.Select(record => StoreAsync(record, ct))).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var outcomes = await Task.WhenAll(records.Select(record => StoreAsync(record, ct))).ConfigureAwait(
+            ConfigureAwaitOptions.ForceYielding);
         context.Response.StatusCode = outcomes.Select(outcome => outcome.Status).Append(StatusCodes.Status200OK).Max();
         await context.Response.WriteAsJsonAsync(
             isBatch ? outcomes.Select(outcome => outcome.Told) : outcomes[0].Told, HttpApi.Json, context.RequestAborted);
@@ -43,12 +45,22 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
         caller.Demand(Action, new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, topic));
         if (TopicNames.IsInternal(topic) || ReservedNames.Has(ResourceKind.Topic, topic))
         {
-            throw new HttpRefusal(StatusCodes.Status403Forbidden, $"Topic {topic} is an internal topic, and accepts no records by HTTP. Use another one.");
+            throw new HttpRefusal(
+                StatusCodes.Status403Forbidden, $"Topic {topic} is an internal topic, and accepts no records by HTTP. Use another one.");
         }
 
-        if (RetryPartner.Of(topic, node.Metadata.Current) is { } deadLetterTopic) caller.Demand(Action, new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, deadLetterTopic));
+        if (RetryPartner.Of(topic, node.Metadata.Current) is { } deadLetterTopic)
+        {
+            caller.Demand(Action, new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, deadLetterTopic));
+        }
+
         if (node.Metadata.Current.Topic(topic) is { } known) return known.Partitions.Length;
-        if (!node.Settings.AutoCreateTopics) throw new HttpRefusal(StatusCodes.Status404NotFound, $"There is no topic {topic}. Create it: actorbroker topics create {topic}");
+        if (!node.Settings.AutoCreateTopics)
+        {
+            throw new HttpRefusal(
+                StatusCodes.Status404NotFound, $"There is no topic {topic}. Create it: actorbroker topics create {topic}");
+        }
+
         caller.Demand(Action, new RequiredPermission(AccessOperation.Create, ResourceKind.Topic, topic, OrOnCluster: true));
         caller.Audit("CreateTopics", topic, refusal: null);
         return null;
@@ -59,7 +71,10 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
     {
         var sending = _producer.SendAsync(record, ct).WaitAsync(ct);
         await ((Task)sending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (sending.IsCompletedSuccessfully) return (StatusCodes.Status200OK, new { sending.Result.TopicPartition.Partition, Offset = sending.Result.Offset.Value });
+        if (sending.IsCompletedSuccessfully)
+        {
+            return (StatusCodes.Status200OK, new { sending.Result.TopicPartition.Partition, Offset = sending.Result.Offset.Value });
+        }
 
         var cause = sending.Exception?.InnerException;
         var (status, message) = (cause as BrokerException)?.Error switch
@@ -67,8 +82,12 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
             SessionError.BatchTooLarge => (StatusCodes.Status413PayloadTooLarge, cause!.Message),
             SessionError.InvalidBatch or SessionError.InvalidTopicName => (StatusCodes.Status400BadRequest, cause!.Message),
             SessionError.UnknownTopicOrPartition => (StatusCodes.Status404NotFound, cause!.Message),
-            SessionError.NotAllowed => (StatusCodes.Status500InternalServerError, $"The node's own client is refused (actorbroker.client.security): {cause!.Message}"),
-            _ => (StatusCodes.Status503ServiceUnavailable, $"It may or may not be stored; send it again. {cause?.Message ?? "The request timed out, or the node is stopping."}"),
+            SessionError.NotAllowed =>
+                (StatusCodes.Status500InternalServerError,
+                    $"The node's own client is refused (actorbroker.client.security): {cause!.Message}"),
+            _ =>
+                (StatusCodes.Status503ServiceUnavailable,
+                    $"It may or may not be stored; send it again. {cause?.Message ?? "The request timed out, or the node is stopping."}"),
         };
         return (status, new { error_code = status, message });
     }

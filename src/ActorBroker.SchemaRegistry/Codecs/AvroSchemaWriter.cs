@@ -14,28 +14,29 @@ internal sealed class AvroSchemaWriter
     private static JsonObject Marked(string type, string name, string property = "logicalType") =>
         new() { ["type"] = type, [property] = name };
 
-    private JsonNode Of(DataType type, string space) => type.IsNullable ? new JsonArray("null", Of(type.OrNull(false), space)) : type.Kind switch
-    {
-        DataKind.Boolean => (JsonNode)"boolean",
-        DataKind.Int16 => Marked("int", "int16", "connect.type"),
-        DataKind.Int32 => "int",
-        DataKind.Int64 => "long",
-        DataKind.Float32 => "float",
-        DataKind.Float64 => "double",
-        DataKind.Decimal when type.Precision == 0 => Marked("string", "decimal", LogicalType.TypeProperty),
-        DataKind.Decimal =>
-            new JsonObject { ["type"] = "bytes", ["logicalType"] = "decimal", ["precision"] = type.Precision, ["scale"] = type.Scale },
-        DataKind.String => "string",
-        DataKind.Bytes => "bytes",
-        DataKind.Date => Marked("int", "date"),
-        DataKind.Time => Marked("long", "time-micros"),
-        DataKind.Timestamp => Marked("long", "local-timestamp-micros"),
-        DataKind.TimestampTz => Marked("long", "timestamp-micros"),
-        DataKind.Uuid => Marked("string", "uuid"),
-        DataKind.Json => Marked("string", LogicalType.Json, "connect.name"),
-        DataKind.Array => new JsonObject { ["type"] = "array", ["items"] = Of(type.Item!, space) },
-        DataKind.Row => Record(type, space),
-    };
+    private JsonNode Of(DataType type, string space) =>
+        type.IsNullable ? new JsonArray("null", Of(type.OrNull(false), space)) : type.Kind switch
+        {
+            DataKind.Boolean => (JsonNode)"boolean",
+            DataKind.Int16 => Marked("int", "int16", "connect.type"),
+            DataKind.Int32 => "int",
+            DataKind.Int64 => "long",
+            DataKind.Float32 => "float",
+            DataKind.Float64 => "double",
+            DataKind.Decimal when type.Precision == 0 => Marked("string", "decimal", LogicalType.TypeProperty),
+            DataKind.Decimal =>
+                new JsonObject { ["type"] = "bytes", ["logicalType"] = "decimal", ["precision"] = type.Precision, ["scale"] = type.Scale },
+            DataKind.String => "string",
+            DataKind.Bytes => "bytes",
+            DataKind.Date => Marked("int", "date"),
+            DataKind.Time => Marked("long", "time-micros"),
+            DataKind.Timestamp => Marked("long", "local-timestamp-micros"),
+            DataKind.TimestampTz => Marked("long", "timestamp-micros"),
+            DataKind.Uuid => Marked("string", "uuid"),
+            DataKind.Json => Marked("string", LogicalType.Json, "connect.name"),
+            DataKind.Array => new JsonObject { ["type"] = "array", ["items"] = Of(type.Item!, space) },
+            DataKind.Row => Record(type, space),
+        };
 
     private JsonNode Record(DataType type, string space)
     {

@@ -3,7 +3,8 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>Reads and writes the values of one schema type. Both throw <see cref="FormatException"/> for a value that does not fit.</summary>
+/// <summary>Reads and writes the values of one schema type. Both throw <see cref="FormatException"/> for a value that does not
+/// fit.</summary>
 /// <remarks>The formats' libraries are not used for data: Avro's trusts claimed lengths, and Protobuf's needs generated classes.</remarks>
 internal sealed record Codec(DataType Type, Func<WireBytes, Budget, object?> Read, Action<WireOutput, object> Write)
 {

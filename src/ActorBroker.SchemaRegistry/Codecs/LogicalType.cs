@@ -5,7 +5,8 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>A row model type that a format stores as a simpler type. Recognizes the type names of Avro, Kafka Connect and Debezium.</summary>
+/// <summary>A row model type that a format stores as a simpler type. Recognizes the type names of Avro, Kafka Connect and
+/// Debezium.</summary>
 internal sealed record LogicalType(DataType Type, Func<object, object> FromRaw, Func<object, object> ToRaw)
 {
     /// <summary>The schema property for types that have no standard name in a format.</summary>
@@ -47,7 +48,9 @@ internal sealed record LogicalType(DataType Type, Func<object, object> FromRaw, 
             value => ((Guid)value).ToByteArray(bigEndian: true)),
         (DataKind.Row, "io.debezium.data.VariableScaleDecimal") when raw.Fields is [{ Name: "scale" }, { Name: "value" }] => new(
             DataType.Of(DataKind.Decimal),
-            row => row is object[] and [long digits, byte[] bytes] ? DecimalValue.OfBytes(bytes, (int)digits) : throw TypeMismatch.Null(raw),
+            row => row is object[] and [long digits, byte[] bytes]
+                ? DecimalValue.OfBytes(bytes, (int)digits)
+                : throw TypeMismatch.Null(raw),
             value => new object[] { (long)((DecimalValue)value).Scale, ((DecimalValue)value).ToBytes(0, ((DecimalValue)value).Scale) }),
         _ => null,
     };

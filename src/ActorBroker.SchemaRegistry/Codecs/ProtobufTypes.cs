@@ -24,7 +24,8 @@ internal static class ProtobufTypes
 
     private static readonly LogicalType Int32 =
         new(
-            DataType.Of(DataKind.Int32), raw => (long)(int)(long)raw, value => LogicalType.InRange((long)value, int.MinValue, int.MaxValue));
+            DataType.Of(DataKind.Int32), raw => (long)(int)(long)raw,
+            value => LogicalType.InRange((long)value, int.MinValue, int.MaxValue));
 
     private static readonly LogicalType UInt32 =
         new(DataType.Of(DataKind.Int64), raw => (long)(uint)(long)raw, value => LogicalType.InRange((long)value, 0, uint.MaxValue));

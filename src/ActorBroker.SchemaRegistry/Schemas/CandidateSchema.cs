@@ -33,7 +33,11 @@ internal sealed record CandidateSchema(SchemaText Text, IParsedSchema Parsed)
         }
 
         var parsed = Parse(state, text);
-        var canonical = text with { Schema = parsed.Canonical, References = [.. text.References.OrderBy(reference => reference.Name, StringComparer.Ordinal)] };
+        var canonical = text with
+        {
+            Schema = parsed.Canonical,
+            References = [.. text.References.OrderBy(reference => reference.Name, StringComparer.Ordinal)],
+        };
         return new(text with { Fingerprint = Convert.ToHexStringLower(SHA256.HashData(RegistryJson.Write(canonical))) }, parsed)
         {
             Id = body.Id > 0 ? body.Id : null,
@@ -42,7 +46,9 @@ internal sealed record CandidateSchema(SchemaText Text, IParsedSchema Parsed)
 
         SchemaReference Pinned(SchemaReference? reference)
         {
-            request.Demand(AccessOperation.Describe, reference?.Subject ?? throw RegistryException.InvalidSchema("a reference is null. Give name, subject and version."));
+            request.Demand(
+                AccessOperation.Describe,
+                reference?.Subject ?? throw RegistryException.InvalidSchema("a reference is null. Give name, subject and version."));
             return reference with { Version = Find(state, reference, withDeleted: body.Id > 0).Version };
         }
     }
@@ -68,16 +74,19 @@ internal sealed record CandidateSchema(SchemaText Text, IParsedSchema Parsed)
     }
 
     /// <summary>Returns the last of the given versions that has this schema.</summary>
-    public SubjectVersion? FindIn(RegistryState state, IEnumerable<SubjectVersion> versions) => versions.LastOrDefault(each => state.Text(each.Id).Fingerprint == Text.Fingerprint);
+    public SubjectVersion? FindIn(RegistryState state, IEnumerable<SubjectVersion> versions) =>
+        versions.LastOrDefault(each => state.Text(each.Id).Fingerprint == Text.Fingerprint);
 
     /// <summary>Checks what only new schemas must satisfy: those that are stored or imported stay usable.</summary>
     public void CheckAsNew(CancellationToken ct) => (Parsed as AvroSchema)?.CheckDefaults(new(ct));
 
     private static SubjectVersion Find(RegistryState state, SchemaReference reference, bool withDeleted) =>
         state.VersionsOf(reference.Subject, withDeleted).FindLast(each => reference.Version == -1 || each.Version == reference.Version)
-        ?? throw RegistryException.InvalidSchema($"it refers to version {reference.Version} of subject '{reference.Subject}', which does not exist. Register it first.");
+        ?? throw RegistryException.InvalidSchema(
+            $"it refers to version {reference.Version} of subject '{reference.Subject}', which does not exist. Register it first.");
 
-    /// <summary>Returns a schema's transitive references, dependencies first. Of two references with the same name, the first wins.</summary>
+    /// <summary>Returns a schema's transitive references, dependencies first. Of two references with the same name, the first
+    /// wins.</summary>
     public static List<Import> ImportsOf(RegistryState state, SchemaText text)
     {
         var (imports, names, characters) = (new List<Import>(), new HashSet<string>(), 0);
@@ -89,11 +98,16 @@ internal sealed record CandidateSchema(SchemaText Text, IParsedSchema Parsed)
             foreach (var reference in from.References.Where(reference => names.Add(reference.Name)))
             {
                 var target = state.Text(Find(state, reference, withDeleted: true).Id);
-                if (target.Type != text.Type) throw RegistryException.InvalidSchema($"it is {text.Type}, and its reference {reference.Name} is {target.Type}.");
+                if (target.Type != text.Type)
+                {
+                    throw RegistryException.InvalidSchema($"it is {text.Type}, and its reference {reference.Name} is {target.Type}.");
+                }
+
                 characters += target.Schema.Length;
                 if (names.Count > ReferencesMax || characters > ReferencedCharactersMax)
                 {
-                    throw RegistryException.InvalidSchema($"its references lead to more than {ReferencesMax} schemas, or {ReferencedCharactersMax} characters. Use fewer.");
+                    throw RegistryException.InvalidSchema(
+                        $"its references lead to more than {ReferencesMax} schemas, or {ReferencedCharactersMax} characters. Use fewer.");
                 }
 
                 Follow(target);
@@ -103,5 +117,6 @@ internal sealed record CandidateSchema(SchemaText Text, IParsedSchema Parsed)
     }
 
     private sealed record Body(
-        string? Schema = null, string? SchemaType = null, SchemaReference?[]? References = null, int? Id = null, int? Version = null, JsonElement? RuleSet = null, JsonElement? Metadata = null);
+        string? Schema = null, string? SchemaType = null, SchemaReference?[]? References = null, int? Id = null, int? Version = null,
+        JsonElement? RuleSet = null, JsonElement? Metadata = null);
 }

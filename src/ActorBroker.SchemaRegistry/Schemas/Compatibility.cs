@@ -5,14 +5,17 @@ internal static class Compatibility
 {
     public const string Default = "BACKWARD";
     private const string None = "NONE";
-    private static readonly string[] Levels = [None, Default, "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
+    private static readonly string[] Levels =
+        [None, Default, "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
 
     public static string Checked(string? level) => Array.Find(Levels, each => each.Equals(level, StringComparison.OrdinalIgnoreCase))
-        ?? throw new RegistryException(RegistryError.InvalidLevel, $"'{level}' is not a compatibility level. Use one of: {string.Join(", ", Levels)}.");
+        ?? throw new RegistryException(
+            RegistryError.InvalidLevel, $"'{level}' is not a compatibility level. Use one of: {string.Join(", ", Levels)}.");
 
     /// <param name="earlier">The earlier versions, oldest first.</param>
     /// <returns>Why the candidate is incompatible; null if it is compatible.</returns>
-    public static string? FindProblem(RegistryState state, string level, CandidateSchema candidate, IEnumerable<SubjectVersion> earlier, CancellationToken ct)
+    public static string? FindProblem(
+        RegistryState state, string level, CandidateSchema candidate, IEnumerable<SubjectVersion> earlier, CancellationToken ct)
     {
         if (level == None) return null;
         foreach (var version in level.EndsWith("_TRANSITIVE", StringComparison.Ordinal) ? earlier.Reverse() : earlier.TakeLast(1))

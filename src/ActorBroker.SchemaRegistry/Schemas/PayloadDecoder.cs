@@ -4,7 +4,8 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>Decodes payloads of one registered schema for display. The wire format is a zero byte, a four-byte schema ID, and the data.</summary>
+/// <summary>Decodes payloads of one registered schema for display. The wire format is a zero byte, a four-byte schema ID, and the
+/// data.</summary>
 /// <remarks>Thread-safe. Safe for untrusted input: no allocation depends on a declared length, and depth and work are limited.</remarks>
 public sealed class PayloadDecoder
 {
@@ -18,7 +19,9 @@ public sealed class PayloadDecoder
 
     /// <returns>The schema ID; null if the payload lacks the wire format's prefix.</returns>
     public static int? SchemaIdOf(ReadOnlySpan<byte> payload) =>
-        payload is [0, ..] && payload.Length >= PrefixBytes && BinaryPrimitives.ReadInt32BigEndian(payload[1..]) is > 0 and var id ? id : null;
+        payload is [0, ..] && payload.Length >= PrefixBytes && BinaryPrimitives.ReadInt32BigEndian(payload[1..]) is > 0 and var id
+            ? id
+            : null;
 
     /// <param name="payload">The key or value, including its five-byte prefix.</param>
     /// <param name="bytesMax">The JSON is truncated at about this length.</param>

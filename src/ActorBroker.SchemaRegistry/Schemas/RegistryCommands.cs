@@ -30,7 +30,8 @@ internal static class RegistryCommands
         {
             throw new RegistryException(
                 RegistryError.Incompatible,
-                $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\": {problem}. Change it, or the level {level} (PUT /config/{subject}).");
+                $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\": {problem}. Change it, or the "
+                    + $"level {level} (PUT /config/{subject}).");
         }
 
         CheckCapacity(state, request);
@@ -51,16 +52,24 @@ internal static class RegistryCommands
     {
         if (state.All(withDeleted: true).Count() >= VersionsMax || CharactersOf(state.Texts.Values) >= CharactersMax)
         {
-            throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {CharactersMax} characters at most. Delete some with permanent=true.");
+            throw new RegistryException(
+                RegistryError.NotPermitted,
+                $"The registry is full: it holds {VersionsMax} versions and {CharactersMax} characters at most. Delete some with "
+                    + "permanent=true.");
         }
 
         if (request.User is { } user && state.All(withDeleted: true).Where(each => each.User == user).ToArray() is var own
-            && (own.Length >= VersionsMax / UserShares || CharactersOf(own.DistinctBy(each => each.Id).Select(each => state.Text(each.Id))) >= CharactersMax / UserShares))
+            && (own.Length >= VersionsMax / UserShares
+                || CharactersOf(own.DistinctBy(each => each.Id).Select(each => state.Text(each.Id))) >= CharactersMax / UserShares))
         {
-            throw new RegistryException(RegistryError.NotPermitted, $"{user} has the {VersionsMax / UserShares} versions or {CharactersMax / UserShares} characters that one user may have. Delete some with permanent=true.");
+            throw new RegistryException(
+                RegistryError.NotPermitted,
+                $"{user} has the {VersionsMax / UserShares} versions or {CharactersMax / UserShares} characters that one user may have. "
+                    + "Delete some with permanent=true.");
         }
 
-        static long CharactersOf(IEnumerable<SchemaText> texts) => texts.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length));
+        static long CharactersOf(IEnumerable<SchemaText> texts) =>
+            texts.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length));
     }
 
     public static Decision DeleteSubject(RegistryState state, string subject, bool isPermanent)
@@ -119,7 +128,10 @@ internal static class RegistryCommands
     private static void CheckOrder(string what, bool isDeleted, bool isPermanent, RegistryError error)
     {
         if (isDeleted == isPermanent) return;
-        throw new RegistryException(error, isDeleted ? $"{what} was soft deleted. Set permanent=true to delete it permanently." : $"{what} is not soft deleted. Delete it without permanent=true first.");
+        throw new RegistryException(
+            error, isDeleted
+                ? $"{what} was soft deleted. Set permanent=true to delete it permanently."
+                : $"{what} is not soft deleted. Delete it without permanent=true first.");
     }
 
     private static VersionsDeleted Delete(RegistryState state, ImmutableList<SubjectVersion> versions, bool isPermanent)
@@ -127,9 +139,12 @@ internal static class RegistryCommands
         var change = new VersionsDeleted(versions[0].Subject, [.. versions.Select(each => each.Version)], isPermanent);
         foreach (var user in state.All(withDeleted: isPermanent).Except(versions))
         {
-            if (state.Text(user.Id).References.FirstOrDefault(reference => reference.Subject == change.Subject && change.Versions.Contains(reference.Version)) is { } used)
+            if (state.Text(user.Id).References.FirstOrDefault(
+                reference => reference.Subject == change.Subject && change.Versions.Contains(reference.Version)) is { } used)
             {
-                throw new RegistryException(RegistryError.Referenced, $"Schema {user.Id} refers to version {used.Version} of subject '{used.Subject}'. Delete that one first.");
+                throw new RegistryException(
+                    RegistryError.Referenced,
+                    $"Schema {user.Id} refers to version {used.Version} of subject '{used.Subject}'. Delete that one first.");
             }
         }
 

@@ -18,7 +18,8 @@ internal static class RegistryModes
     {
         var requested = RegistryJson.Read<Body>(request.Body.Span).Mode;
         var mode = Array.Find(Modes, each => each.Equals(requested, StringComparison.OrdinalIgnoreCase))
-            ?? throw new RegistryException(RegistryError.InvalidMode, $"'{requested}' is not a mode. Use one of: {string.Join(", ", Modes)}.");
+            ?? throw new RegistryException(
+                RegistryError.InvalidMode, $"'{requested}' is not a mode. Use one of: {string.Join(", ", Modes)}.");
         var existing = subject is null ? state.All(withDeleted: false) : state.VersionsOf(subject, withDeleted: false);
         return mode == Import && Of(state, subject) != Import && !request.Flag("force") && existing.Any()
             ? throw NotPermitted("Cannot import since found existing subjects. Set force=true to import beside them.")

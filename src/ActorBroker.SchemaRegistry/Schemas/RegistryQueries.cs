@@ -23,7 +23,9 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     {
         var page = Page(request.Flag("latestOnly") ? Listed().GroupBy(each => each.Subject, (_, versions) => versions.Last()) : Listed());
         return page.Sum(each => (long)state.Text(each.Id).Schema.Length) is > ListedCharactersMax and var characters
-            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {characters} characters, and a response has {ListedCharactersMax} at most. Use offset and limit.")
+            ? throw new RegistryException(
+                RegistryError.BadRequest,
+                $"These schemas have {characters} characters, and a response has {ListedCharactersMax} at most. Use offset and limit.")
             : page.Select(ViewOf).ToArray();
     }
 
@@ -34,7 +36,9 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     public SchemaView Version(string subject, string version) => ViewOf(state.Version(subject, version, request.WantsDeleted));
 
     public object ReferencedBy(string subject, string version) =>
-        Page(state.UsersOf(state.Version(subject, version, withDeleted: true), withDeleted: false).Where(IsShown).Select(each => each.Id).Distinct());
+        Page(
+            state.UsersOf(state.Version(subject, version, withDeleted: true), withDeleted: false).Where(IsShown).Select(each => each.Id)
+                .Distinct());
 
     /// <summary>Also returns a soft-deleted schema, because records that use it may still be consumed.</summary>
     public SchemaView Schema(string id) => new(TextOf(Holders(id)[0]));
@@ -51,28 +55,35 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
 
     public object Level(string? subject) => RegistryCommands.HasConfig(state, subject) || request.Flag("defaultToGlobal")
         ? RegistryCommands.ConfigOf(state, subject)
-        : throw new RegistryException(RegistryError.LevelNotSet, $"Subject '{subject}' has no compatibility level of its own. Set defaultToGlobal=true to get the effective level.");
+        : throw new RegistryException(
+            RegistryError.LevelNotSet,
+            $"Subject '{subject}' has no compatibility level of its own. Set defaultToGlobal=true to get the effective level.");
 
     public SchemaView LookUp(string subject)
     {
         var versions = state.Subject(subject, request.WantsDeleted);
-        return ViewOf(CandidateSchema.Of(state, request).FindIn(state, versions) ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
+        return ViewOf(
+            CandidateSchema.Of(state, request).FindIn(state, versions)
+                ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
     }
 
     /// <param name="version">Null tests against all versions that a registration would be checked against.</param>
     public object Test(string subject, string? version, CancellationToken ct)
     {
         var live = state.VersionsOf(subject, withDeleted: false);
-        var earlier = version is null ? live : RegistryState.IsLatest(version) ? live.TakeLast(1) : [state.Version(subject, version, withDeleted: false)];
+        var earlier = version is null ? live : RegistryState.IsLatest(version) ? live.TakeLast(1)
+            : [state.Version(subject, version, withDeleted: false)];
         var candidate = CandidateSchema.Of(state, request);
         if (candidate.FindIn(state, live) is null) candidate.CheckAsNew(ct);
         var problem = Compatibility.FindProblem(state, state.LevelOf(subject), candidate, earlier, ct);
         return new { is_compatible = problem is null, messages = request.Flag("verbose") ? new[] { problem }.OfType<string>() : null };
     }
 
-    private static int? NumberOf(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+    private static int? NumberOf(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    private T[] Page<T>(IEnumerable<T> all) => [.. all.Skip(NumberOf(request.Query("offset")) ?? 0).Take(NumberOf(request.Query("limit")) ?? int.MaxValue)];
+    private T[] Page<T>(IEnumerable<T> all) =>
+        [.. all.Skip(NumberOf(request.Query("offset")) ?? 0).Take(NumberOf(request.Query("limit")) ?? int.MaxValue)];
 
     private bool IsShown(SubjectVersion version) => (request.WantsDeleted || !version.IsDeleted) && request.MaySee(version.Subject);
 
@@ -91,7 +102,9 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
         if (holders.Length == 0) throw new RegistryException(RegistryError.SchemaNotFound, $"Schema {id} not found.");
         if (holders.Any(each => request.MaySee(each.Subject))) return holders;
         request.Audit($"{AccessOperation.Describe} schema {id}", "no ACL allows it");
-        throw new RegistryException(RegistryError.Forbidden, $"Schema {id} needs permission to describe a topic that has it. An administrator can grant it: actorbroker acls allow.");
+        throw new RegistryException(
+            RegistryError.Forbidden,
+            $"Schema {id} needs permission to describe a topic that has it. An administrator can grant it: actorbroker acls allow.");
     }
 
     private SchemaView ViewOf(SubjectVersion version) => new(TextOf(version), version);

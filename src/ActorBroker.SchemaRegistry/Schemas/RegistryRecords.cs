@@ -21,7 +21,8 @@ internal sealed record SubjectVersion(string Subject, int Version, int Id, bool 
 [JsonDerivedType(typeof(LevelSet), "level")]
 internal abstract record RegistryChange
 {
-    /// <summary>The number of changes that the writer had read. Of several changes with the same number, the first in the topic wins.</summary>
+    /// <summary>The number of changes that the writer had read. Of several changes with the same number, the first in the topic
+    /// wins.</summary>
     public int Number { get; init; }
 }
 

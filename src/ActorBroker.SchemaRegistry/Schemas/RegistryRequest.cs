@@ -31,12 +31,15 @@ public sealed record RegistryRequest(string Method, IReadOnlyList<string> Path, 
         if (Allows(operation, topic)) return;
         var lack = topic is null ? $"{operation} Cluster" : $"{operation} Topic {topic}";
         Audit(lack, "no ACL allows it");
-        throw new RegistryException(RegistryError.Forbidden, $"This needs the permission {lack}. An administrator can grant it: actorbroker acls allow.");
+        throw new RegistryException(
+            RegistryError.Forbidden, $"This needs the permission {lack}. An administrator can grant it: actorbroker acls allow.");
     }
 
     /// <summary>The topic whose ACLs apply to a subject.</summary>
     private static string TopicOf(string subject) =>
-        subject.EndsWith("-value", StringComparison.Ordinal) || subject.EndsWith("-key", StringComparison.Ordinal) ? subject[..subject.LastIndexOf('-')] : subject;
+        subject.EndsWith("-value", StringComparison.Ordinal) || subject.EndsWith("-key", StringComparison.Ordinal)
+            ? subject[..subject.LastIndexOf('-')]
+            : subject;
 }
 
 /// <param name="Status">The HTTP status code.</param>

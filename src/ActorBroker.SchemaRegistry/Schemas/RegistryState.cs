@@ -3,13 +3,16 @@ using System.Globalization;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>The registry's state after the topic's records up to some offset. It is the same on every node, regardless of compaction.</summary>
-/// <remarks>Each attempted change has a unique token in its keys, so compaction never replaces its records with a concurrent writer's.</remarks>
+/// <summary>The registry's state after the topic's records up to some offset. It is the same on every node, regardless of
+/// compaction.</summary>
+/// <remarks>Each attempted change has a unique token in its keys, so compaction never replaces its records with a concurrent
+/// writer's.</remarks>
 internal sealed record RegistryState
 {
     public const string ChangeKey = "change/";
 
-    /// <summary>The token prefix of an imported ID below <see cref="LastId"/>. Version 1.0.0 would delete the schema text as unused, so it is stored under a key that this version ignores.</summary>
+    /// <summary>The token prefix of an imported ID below <see cref="LastId"/>. Version 1.0.0 would delete the schema text as unused, so it
+    /// is stored under a key that this version ignores.</summary>
     public const string ImportedToken = "imported/";
     private const string TextKey = "text/";
 
@@ -36,7 +39,8 @@ internal sealed record RegistryState
         ImmutableSortedDictionary.Create<string, ImmutableList<SubjectVersion>>(StringComparer.Ordinal);
 
     /// <summary>Returns all versions, ordered by subject and version.</summary>
-    public IEnumerable<SubjectVersion> All(bool withDeleted) => Subjects.Values.SelectMany(versions => versions).Where(each => withDeleted || !each.IsDeleted);
+    public IEnumerable<SubjectVersion> All(bool withDeleted) =>
+        Subjects.Values.SelectMany(versions => versions).Where(each => withDeleted || !each.IsDeleted);
 
     /// <summary>Returns a subject's versions, oldest first; empty for an unknown subject.</summary>
     public ImmutableList<SubjectVersion> VersionsOf(string subject, bool withDeleted) =>
@@ -44,7 +48,9 @@ internal sealed record RegistryState
 
     /// <summary>Returns a subject's versions, and throws for an unknown subject.</summary>
     public ImmutableList<SubjectVersion> Subject(string subject, bool withDeleted) =>
-        VersionsOf(subject, withDeleted) is { IsEmpty: false } versions ? versions : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' not found.");
+        VersionsOf(subject, withDeleted) is { IsEmpty: false } versions
+            ? versions
+            : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' not found.");
 
     /// <param name="version">A number, or <c>latest</c>.</param>
     public SubjectVersion Version(string subject, string version, bool withDeleted)
@@ -52,7 +58,8 @@ internal sealed record RegistryState
         if (IsLatest(version)) return Subject(subject, withDeleted)[^1];
         if (!int.TryParse(version, CultureInfo.InvariantCulture, out var number) || number < 1)
         {
-            throw new RegistryException(RegistryError.InvalidVersion, $"'{version}' is not a version. Use a number from 1 to {int.MaxValue}, or latest.");
+            throw new RegistryException(
+                RegistryError.InvalidVersion, $"'{version}' is not a version. Use a number from 1 to {int.MaxValue}, or latest.");
         }
 
         return Subject(subject, withDeleted).Find(each => each.Version == number)
@@ -62,9 +69,12 @@ internal sealed record RegistryState
     public static bool IsLatest(string version) => version is "latest" or "-1";
 
     public SchemaText Text(int id) =>
-        Tokens.TryGetValue(id, out var token) && Texts.TryGetValue(token, out var text) ? text : throw new RegistryException(RegistryError.SchemaNotFound, $"Schema {id} not found.");
+        Tokens.TryGetValue(id, out var token) && Texts.TryGetValue(token, out var text)
+            ? text
+            : throw new RegistryException(RegistryError.SchemaNotFound, $"Schema {id} not found.");
 
-    public string LevelOf(string? subject) => Levels.GetValueOrDefault(subject ?? "") ?? Levels.GetValueOrDefault("", Compatibility.Default);
+    public string LevelOf(string? subject) =>
+        Levels.GetValueOrDefault(subject ?? "") ?? Levels.GetValueOrDefault("", Compatibility.Default);
 
     public static string TextKeyOf(string token) => token.StartsWith(ImportedToken, StringComparison.Ordinal) ? token : TextKey + token;
 
@@ -83,7 +93,8 @@ internal sealed record RegistryState
 
     /// <summary>The versions whose schemas refer to this one.</summary>
     public IEnumerable<SubjectVersion> UsersOf(SubjectVersion used, bool withDeleted) =>
-        All(withDeleted).Where(each => Text(each.Id).References.Any(reference => reference.Subject == used.Subject && reference.Version == used.Version));
+        All(withDeleted).Where(
+            each => Text(each.Id).References.Any(reference => reference.Subject == used.Subject && reference.Version == used.Version));
 
     /// <summary>Applies the next record of the topic. Unknown keys are ignored.</summary>
     public RegistryState After(string key, byte[]? value)
@@ -94,7 +105,9 @@ internal sealed record RegistryState
             return this with { Texts = value is null ? Texts.Remove(token) : Texts.SetItem(token, Read<SchemaText>()) };
         }
 
-        return value is not null && key.StartsWith(ChangeKey, StringComparison.Ordinal) ? After(Read<RegistryChange>(), key[ChangeKey.Length..]) : this;
+        return value is not null && key.StartsWith(ChangeKey, StringComparison.Ordinal)
+            ? After(Read<RegistryChange>(), key[ChangeKey.Length..])
+            : this;
 
         T Read<T>() => RegistryJson.Read<T>(value, $"Record {key} of {SchemaRegistry.Topic}", RegistryError.StoreFailed);
     }
@@ -104,7 +117,9 @@ internal sealed record RegistryState
         if (change.Number < History.Count) return this;
         if (change.Number > History.Count)
         {
-            throw new RegistryException(RegistryError.StoreFailed, $"Changes {History.Count} to {change.Number - 1} are missing in {SchemaRegistry.Topic}. Restore the topic from a copy.");
+            throw new RegistryException(
+                RegistryError.StoreFailed,
+                $"Changes {History.Count} to {change.Number - 1} are missing in {SchemaRegistry.Topic}. Restore the topic from a copy.");
         }
 
         var changed = change switch
@@ -144,8 +159,13 @@ internal sealed record RegistryState
     /// <summary>Soft-deletes versions. Deleting a subject's last version also removes its compatibility level.</summary>
     private RegistryState SoftDeleted(VersionsDeleted deleted)
     {
-        var versions = VersionsOf(deleted.Subject, withDeleted: true).ConvertAll(each => deleted.Versions.Contains(each.Version) ? each with { IsDeleted = true } : each);
-        return this with { Subjects = Subjects.SetItem(deleted.Subject, versions), Levels = versions.TrueForAll(each => each.IsDeleted) ? Levels.Remove(deleted.Subject) : Levels };
+        var versions = VersionsOf(deleted.Subject, withDeleted: true)
+            .ConvertAll(each => deleted.Versions.Contains(each.Version) ? each with { IsDeleted = true } : each);
+        return this with
+        {
+            Subjects = Subjects.SetItem(deleted.Subject, versions),
+            Levels = versions.TrueForAll(each => each.IsDeleted) ? Levels.Remove(deleted.Subject) : Levels,
+        };
     }
 
     private RegistryState PermanentlyDeleted(VersionsDeleted deleted)
@@ -153,6 +173,9 @@ internal sealed record RegistryState
         var before = VersionsOf(deleted.Subject, withDeleted: true);
         var left = before.RemoveAll(each => deleted.Versions.Contains(each.Version));
         var after = this with { Subjects = left.IsEmpty ? Subjects.Remove(deleted.Subject) : Subjects.SetItem(deleted.Subject, left) };
-        return after with { Tokens = Tokens.RemoveRange(before.Select(each => each.Id).Except(after.All(withDeleted: true).Select(each => each.Id))) };
+        return after with
+        {
+            Tokens = Tokens.RemoveRange(before.Select(each => each.Id).Except(after.All(withDeleted: true).Select(each => each.Id))),
+        };
     }
 }

@@ -3,7 +3,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>A schema registry with Confluent's REST API, for the cluster of an actor system's <see cref="BrokerClient"/>. Any number of instances can serve one cluster.</summary>
+/// <summary>A schema registry with Confluent's REST API, for the cluster of an actor system's <see cref="BrokerClient"/>. Any number of
+/// instances can serve one cluster.</summary>
 /// <remarks>Thread-safe. It stops with the actor system.</remarks>
 public sealed class SchemaRegistry
 {
@@ -34,7 +35,8 @@ public sealed class SchemaRegistry
 
     /// <summary>Returns a decoder for payloads of a schema.</summary>
     /// <param name="allows">As <see cref="RegistryRequest.Allows"/>: a schema needs Describe on one of its subjects.</param>
-    /// <exception cref="FormatException">The schema does not exist, the caller is not authorized, or the registry cannot be read.</exception>
+    /// <exception cref="FormatException">The schema does not exist, the caller is not authorized, or the registry cannot be
+    /// read.</exception>
     public async Task<PayloadDecoder> FindDecoderAsync(int id, Func<Messages.AccessOperation, string?, bool> allows, CancellationToken ct)
     {
         var request = new RegistryRequest("GET", [], _ => null, default) { Allows = allows };

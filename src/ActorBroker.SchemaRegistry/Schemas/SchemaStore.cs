@@ -6,7 +6,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>Stores the registry in its topic, with optimistic concurrency instead of a leader: a node appends its change, reads the topic, and retries if another node's change came first.</summary>
+/// <summary>Stores the registry in its topic, with optimistic concurrency instead of a leader: a node appends its change, reads the topic,
+/// and retries if another node's change came first.</summary>
 /// <remarks>Thread-safe. It reads the topic only on demand.</remarks>
 internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func<Guid> newId)
 {
@@ -22,7 +23,8 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
     public Task<RegistryState> ReadAsync(CancellationToken ct) => _reading.RunAsync(() => CatchUpAsync(ct), ct);
 
     /// <summary>Runs a query that parses schemas. Such queries run one at a time, so that together they use at most one core.</summary>
-    public Task<T> ExamineAsync<T>(Func<RegistryState, T> examine, CancellationToken ct) => _deciding.RunAsync(async () => examine(await ReadAsync(ct)), ct);
+    public Task<T> ExamineAsync<T>(Func<RegistryState, T> examine, CancellationToken ct) =>
+        _deciding.RunAsync(async () => examine(await ReadAsync(ct)), ct);
 
     /// <param name="decide">Called again until its change is accepted, or it returns no change.</param>
     public Task<Decision> ChangeAsync(Func<RegistryState, Decision> decide, CancellationToken ct) => _deciding.RunAsync(
@@ -45,18 +47,22 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
         if (change.Number == 0)
         {
             // A client may have auto-created the topic with the default retention, which would delete schemas.
-            await _client.Admin.AlterConfigsAsync(Partition.Topic, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, ct: ct);
+            await _client.Admin.AlterConfigsAsync(
+                Partition.Topic, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, ct: ct);
         }
 
         var fillsGap = change is VersionAdded { Text: not null } added && added.Id <= before.LastId;
         var token = (fillsGap ? RegistryState.ImportedToken : "") + newId().ToString("N");
-        await using var producer = _client.CreateProducer<string, byte[]>(new() { Acks = ProducerAcks.All, CloseTimeout = TimeSpan.FromSeconds(1) });
+        await using var producer = _client.CreateProducer<string, byte[]>(
+            new() { Acks = ProducerAcks.All, CloseTimeout = TimeSpan.FromSeconds(1) });
         if (change is VersionAdded { Text: { } text }) await WriteAsync(RegistryState.TextKeyOf(token), RegistryJson.Write(text));
         await WriteAsync(RegistryState.ChangeKey + token, RegistryJson.Write(change));
         var after = await ReadAsync(ct);
         if (after.History.Count <= change.Number)
         {
-            throw new RegistryException(RegistryError.StoreFailed, $"Change {change.Number} was written to {SchemaRegistry.Topic}, and cannot be read there yet. Try again.");
+            throw new RegistryException(
+                RegistryError.StoreFailed,
+                $"Change {change.Number} was written to {SchemaRegistry.Topic}, and cannot be read there yet. Try again.");
         }
 
         var hasWon = after.History[change.Number] == token;
@@ -66,7 +72,8 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
         await Task.WhenAll(unused.Select(key => WriteAsync(key, null)));
         return hasWon;
 
-        Task WriteAsync(string key, byte[]? value) => producer.SendAsync(new(Partition.Topic, key, value) { Partition = Partition.Partition }, ct).WaitAsync(ct);
+        Task WriteAsync(string key, byte[]? value) =>
+            producer.SendAsync(new(Partition.Topic, key, value) { Partition = Partition.Partition }, ct).WaitAsync(ct);
     }
 
     private async Task<RegistryState> CatchUpAsync(CancellationToken ct)

@@ -132,7 +132,8 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
         {
             _isCommitting = false;
 
-            // After a GroupException the partitions belong to another member, which receives the records again. Any other error fails the stream.
+            // After a GroupException the partitions belong to another member, which receives the records again. Any other error
+            // fails the stream.
             if (failure is not (null or GroupException))
             {
                 _done.TrySetException(failure);

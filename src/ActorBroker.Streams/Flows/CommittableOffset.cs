@@ -6,7 +6,8 @@ namespace ActorBroker.Streams;
 /// <summary>The offset after a record. Committing it marks that record and all earlier ones in its partition as processed.</summary>
 public sealed class CommittableOffset
 {
-    internal CommittableOffset(ConsumerLease hold, TopicPartition partition, Offset next) => (Hold, Partition, Next) = (hold, partition, next);
+    internal CommittableOffset(ConsumerLease hold, TopicPartition partition, Offset next) =>
+        (Hold, Partition, Next) = (hold, partition, next);
 
     public TopicPartition Partition { get; }
 

@@ -4,12 +4,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Keeps a stream's consumer open after its source has ended, while the offsets of emitted records may still be committed.</summary>
+/// <summary>Keeps a stream's consumer open after its source has ended, while the offsets of emitted records may still be
+/// committed.</summary>
 /// <remarks>Thread-safe.</remarks>
 /// <param name="commit">Commits the offsets of the next records to read.</param>
 /// <param name="dispose">Closes the consumer, which leaves its group.</param>
 internal sealed class ConsumerLease(
-    Func<IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>>, Task> commit, Func<ValueTask> dispose, TimeSpan timeout, TimeProvider clock)
+    Func<IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>>, Task> commit, Func<ValueTask> dispose, TimeSpan timeout,
+    TimeProvider clock)
 {
     private readonly ConcurrentDictionary<TopicPartition, Offset> _uncommitted = [];
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,7 +48,8 @@ internal sealed class ConsumerLease(
         }
     }
 
-    /// <summary>Called when the source ends. Closes the consumer once all offsets are committed, all committers have finished, or the timeout expires.</summary>
+    /// <summary>Called when the source ends. Closes the consumer once all offsets are committed, all committers have finished, or the
+    /// timeout expires.</summary>
     /// <param name="hasFailed">Closes at once, so that the uncommitted records of a failed stream are redelivered sooner.</param>
     public async Task ReleaseAsync(bool hasFailed)
     {

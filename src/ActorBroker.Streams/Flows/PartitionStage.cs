@@ -36,7 +36,8 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
         private ConsumerReader<TKey, TValue>? _reader;
         private bool _hasFailed;
 
-        public Logic(PartitionStage<TKey, TValue> stage, Func<Func<PartitionsRevoked, Task>, OpenConsumer<TKey, TValue>> open, SourceControl control)
+        public Logic(
+            PartitionStage<TKey, TValue> stage, Func<Func<PartitionsRevoked, Task>, OpenConsumer<TKey, TValue>> open, SourceControl control)
             : base(stage.Shape)
         {
             (_out, _open, _control) = (stage._out, open, control);
@@ -128,7 +129,9 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
             {
                 of = new Branch(this, record.TopicPartition);
                 _branches.Add(record.TopicPartition, of);
-                _new.Enqueue(new PartitionSource<TKey, TValue>(record.TopicPartition, Source.FromGraph(of.Records).MapMaterializedValue(_ => _control)));
+                _new.Enqueue(
+                    new PartitionSource<TKey, TValue>(
+                        record.TopicPartition, Source.FromGraph(of.Records).MapMaterializedValue(_ => _control)));
                 if (IsAvailable(_out))
                 {
                     OnPull();

@@ -8,7 +8,8 @@ namespace ActorBroker.Streams;
 /// <param name="open">Creates a subscribed or assigned consumer.</param>
 /// <param name="toElement">Maps a record to the emitted element.</param>
 internal sealed class RecordStage<TKey, TValue, TOut>(
-    Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerLease, ConsumeResult<TKey, TValue>, TOut> toElement) : GraphStageWithMaterializedValue<SourceShape<TOut>, SourceControl>
+    Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerLease, ConsumeResult<TKey, TValue>, TOut> toElement)
+        : GraphStageWithMaterializedValue<SourceShape<TOut>, SourceControl>
 {
     private readonly Outlet<TOut> _out = new("records");
 
@@ -31,7 +32,8 @@ internal sealed class RecordStage<TKey, TValue, TOut>(
         private bool _hasFailed;
 
         public Logic(
-            RecordStage<TKey, TValue, TOut> stage, Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerLease, ConsumeResult<TKey, TValue>, TOut> toElement, SourceControl control)
+            RecordStage<TKey, TValue, TOut> stage, Func<OpenConsumer<TKey, TValue>> open,
+            Func<ConsumerLease, ConsumeResult<TKey, TValue>, TOut> toElement, SourceControl control)
             : base(stage.Shape)
         {
             (_out, _open, _toElement, _control) = (stage._out, open, toElement, control);

@@ -21,7 +21,11 @@ internal sealed class EdgeCounts(Topology topology)
 
     public void Wrote(Subtopology subtopology, string topic)
     {
-        if (_lastWritten.Part != subtopology || _lastWritten.Topic != topic) _lastWritten = (subtopology, topic, CountOf(_written, (subtopology, topic)));
+        if (_lastWritten.Part != subtopology || _lastWritten.Topic != topic)
+        {
+            _lastWritten = (subtopology, topic, CountOf(_written, (subtopology, topic)));
+        }
+
         _lastWritten.Count.Value++;
     }
 
@@ -31,7 +35,8 @@ internal sealed class EdgeCounts(Topology topology)
     {
         return [.. topology.Sources.Select(source => source.Subtopology.Root).Distinct().Select(subtopology => new PartReport(
             [.. topology.Operators.Where(each => each.Part.Root == subtopology).Select(each => each.Operator)],
-            [.. topology.Sources.Where(source => source.Subtopology.Root == subtopology).Select(source => Edge(source.Topic, CountOf(_read, source.Topic)))],
+            [.. topology.Sources.Where(source => source.Subtopology.Root == subtopology)
+                .Select(source => Edge(source.Topic, CountOf(_read, source.Topic)))],
             [.. WrittenBy(subtopology).Select(topic => Edge(topic, CountOf(_written, (subtopology, topic))))]))];
 
         EdgeReport Edge(string topic, StrongBox<long> count)
@@ -45,7 +50,8 @@ internal sealed class EdgeCounts(Topology topology)
     private static StrongBox<long> CountOf<TKey>(Dictionary<TKey, StrongBox<long>> counts, TKey key)
         where TKey : notnull => counts.TryGetValue(key, out var count) ? count : counts[key] = new StrongBox<long>();
 
-    private IEnumerable<string> WrittenBy(Subtopology subtopology) => topology.Sources.Where(source => source.WrittenBy?.Root == subtopology).Select(source => source.Topic)
+    private IEnumerable<string> WrittenBy(Subtopology subtopology) =>
+        topology.Sources.Where(source => source.WrittenBy?.Root == subtopology).Select(source => source.Topic)
         .Concat(topology.Outlets.Where(each => each.Part.Root == subtopology).Select(each => each.Topic))
         .Append(topology.DeadLetterTopic).OfType<string>().Distinct();
 }

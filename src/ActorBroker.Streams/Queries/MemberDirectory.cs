@@ -12,17 +12,20 @@ internal sealed class MemberDirectory : IAsyncDisposable
     private readonly Task _following;
 
     /// <summary>Each member's latest report and its offset.</summary>
-    private volatile ImmutableDictionary<string, (MemberReport Report, Offset Said)> _members = ImmutableDictionary<string, (MemberReport Report, Offset Said)>.Empty;
+    private volatile ImmutableDictionary<string, (MemberReport Report, Offset Said)> _members =
+        ImmutableDictionary<string, (MemberReport Report, Offset Said)>.Empty;
 
     public MemberDirectory(Topology topology, BrokerClient client) => _following = FollowAsync(topology, client);
 
-    /// <summary>The address of the member that most recently reported owning the partition; null if no member with an address did.</summary>
+    /// <summary>The address of the member that most recently reported owning the partition; null if no member with an address
+    /// did.</summary>
     public string? Find(string store, int partition)
     {
         var (found, foundAt) = (default(string), default(Offset));
         foreach (var (report, at) in _members.Values)
         {
-            if (report.Address is not null && (found is null || at > foundAt) && report.Stores.TryGetValue(store, out var partitions) && partitions.Contains(partition))
+            if (report.Address is not null && (found is null || at > foundAt) && report.Stores.TryGetValue(store, out var partitions)
+                && partitions.Contains(partition))
             {
                 (found, foundAt) = (report.Address, at);
             }
@@ -44,7 +47,9 @@ internal sealed class MemberDirectory : IAsyncDisposable
         consumer.Assign([new TopicPartitionStart(new TopicPartition(topology.MembersTopic, 0), Start.Earliest)]);
         await foreach (var record in consumer.WithCancellation(_end.Token).ConfigureAwait(false))
         {
-            _members = MemberReport.Read(record.Value) is { } report ? _members.SetItem(record.Key, (report, record.Offset)) : _members.Remove(record.Key);
+            _members = MemberReport.Read(record.Value) is { } report
+                ? _members.SetItem(record.Key, (report, record.Offset))
+                : _members.Remove(record.Key);
         }
     }
 }

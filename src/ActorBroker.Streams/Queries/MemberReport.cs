@@ -2,7 +2,8 @@ using System.Text.Json;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>The status of one instance of a topology, published as JSON to the topic TOPOLOGY-members with <see cref="Member"/> as the key.</summary>
+/// <summary>The status of one instance of a topology, published as JSON to the topic TOPOLOGY-members with <see cref="Member"/> as the
+/// key.</summary>
 /// <param name="Address">The host:port for interactive queries; null if it serves none.</param>
 /// <param name="Topology">The operators, one per line.</param>
 /// <param name="Stores">The partitions that it owns of each store.</param>
@@ -26,7 +27,9 @@ internal sealed record MemberReport(
     {
         try
         {
-            return json.IsEmpty ? null : JsonSerializer.Deserialize<MemberReport>(json, JsonSerializerOptions.Web) is { Stores: not null, Partitions: not null } report ? report : null;
+            return json.IsEmpty ? null
+                : JsonSerializer.Deserialize<MemberReport>(
+                    json, JsonSerializerOptions.Web) is { Stores: not null, Partitions: not null } report ? report : null;
         }
         catch (JsonException)
         {

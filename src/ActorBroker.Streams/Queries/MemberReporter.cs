@@ -4,9 +4,11 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>Publishes this member's <see cref="MemberReport"/> for the other members and for monitoring, every ten seconds and when its assignment changes.</summary>
+/// <summary>Publishes this member's <see cref="MemberReport"/> for the other members and for monitoring, every ten seconds and when its
+/// assignment changes.</summary>
 /// <remarks>Owner: the worker's loop. A failed write is not retried, because the next report replaces it.</remarks>
-internal sealed class MemberReporter(Topology topology, string member, BrokerClient client, StreamOptions options, ILoggingAdapter log) : IAsyncDisposable
+internal sealed class MemberReporter(Topology topology, string member, BrokerClient client, StreamOptions options, ILoggingAdapter log)
+    : IAsyncDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PublishTimeout = TimeSpan.FromSeconds(1);
@@ -35,7 +37,8 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
 
         var (stores, partitions) = describe();
         var seconds = Math.Max(since.TotalSeconds, 0.001);
-        var report = new MemberReport(member, options.Stores?.Address, topology.ToString(), stores, partitions, _read / seconds, _written / seconds)
+        var report = new MemberReport(
+            member, options.Stores?.Address, topology.ToString(), stores, partitions, _read / seconds, _written / seconds)
         {
             Parts = Edges.Take(seconds),
         };
@@ -43,7 +46,8 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
         _publishing = WriteAsync(JsonSerializer.Serialize(report, JsonSerializerOptions.Web));
     }
 
-    /// <summary>Publishes a report now and waits briefly for it. The report must stop listing revoked partitions before their new owner reads it.</summary>
+    /// <summary>Publishes a report now and waits briefly for it. The report must stop listing revoked partitions before their new owner
+    /// reads it.</summary>
     public async Task PublishNowAsync(Func<(IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions)> describe)
     {
         using var timeout = new CancellationTokenSource(PublishTimeout, options.Clock);

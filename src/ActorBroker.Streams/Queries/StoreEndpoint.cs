@@ -124,7 +124,8 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             {
                 context.Response.Headers.WWWAuthenticate = HttpServer.BasicChallenge;
                 await Task.Delay(HttpServer.ChallengeDelay, TimeProvider.System, context.RequestAborted).ConfigureAwait(false);
-                await SendAsync(context, PlainText(HttpStatusCode.Unauthorized, "Wrong or missing user or password.")).ConfigureAwait(false);
+                await SendAsync(context, PlainText(HttpStatusCode.Unauthorized, "Wrong or missing user or password.")).ConfigureAwait(
+                    false);
             }
             else
             {
@@ -169,14 +170,19 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     {
         if (!_topology.Tables.TryGetValue(name, out var table))
         {
-            return PlainText(HttpStatusCode.NotFound, $"Topology {_topology.Name} has no table '{name}'. Its tables are: {string.Join(", ", _topology.Tables.Keys)}.");
+            return PlainText(
+                HttpStatusCode.NotFound,
+                $"Topology {_topology.Name} has no table '{name}'. Its tables are: {string.Join(", ", _topology.Tables.Keys)}.");
         }
 
         var (key, from, to, limitText) = (Query(request, "key"), Query(request, "from"), Query(request, "to"), Query(request, "limit"));
         var limit = LimitDefault;
-        if (limitText is not null && (!int.TryParse(limitText, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > StreamStores.PageMax))
+        if (limitText is not null
+            && (!int.TryParse(limitText, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > StreamStores.PageMax))
         {
-            return PlainText(HttpStatusCode.BadRequest, $"limit={limitText}: 1 to {StreamStores.PageMax} keys can be fetched at once. Continue from the last one.");
+            return PlainText(
+                HttpStatusCode.BadRequest,
+                $"limit={limitText}: 1 to {StreamStores.PageMax} keys can be fetched at once. Continue from the last one.");
         }
 
         if (new[] { key, from, to }.FirstOrDefault(text => text is not null && table.KeyOf(text) is null) is { } wrong)
@@ -225,7 +231,8 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     private async Task<Response> ReadAsync(string name, string partition, HttpRequest request) =>
         StoreWire.Read(name, partition, Query(request, "from"), Query(request, "end"), Query(request, "limit")) is not { } query
             ? PlainText(HttpStatusCode.BadRequest, "This route is for members of the topology. Use /stores/NAME?key=KEY.")
-            : await _stores.ReadLocalAsync(query).ConfigureAwait(false) is { } found ? (HttpStatusCode.OK, "application/octet-stream", StoreWire.Write(found))
+            : await _stores.ReadLocalAsync(query).ConfigureAwait(false) is { } found
+            ? (HttpStatusCode.OK, "application/octet-stream", StoreWire.Write(found))
             : PlainText(StoreWire.NotOwner, $"Partition {partition} of '{name}' is not here.");
 
     private static Response PlainText(HttpStatusCode status, string text) =>

@@ -6,10 +6,13 @@ namespace ActorBroker.Streams.Queries;
 /// <param name="address">This instance's advertised address.</param>
 /// <param name="endpoint">Disposed with the router.</param>
 /// <param name="members">Disposed with the router.</param>
-internal sealed class StoreRouter(StreamStores stores, Topology topology, string address, StoreEndpoint endpoint, MemberDirectory members, TimeSpan timeout, TimeProvider clock) : IAsyncDisposable
+internal sealed class StoreRouter(
+    StreamStores stores, Topology topology, string address, StoreEndpoint endpoint, MemberDirectory members, TimeSpan timeout,
+    TimeProvider clock) : IAsyncDisposable
 {
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(100);
-    private readonly HttpClient _http = new() { Timeout = timeout / 4 };    // an unresponsive owner may have lost the partition in the meantime
+    // An unresponsive owner may have lost the partition in the meantime.
+    private readonly HttpClient _http = new() { Timeout = timeout / 4 };
 
     public string Address { get; } = address;
 
@@ -36,9 +39,12 @@ internal sealed class StoreRouter(StreamStores stores, Topology topology, string
                         return StoreWire.Read(await response.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false));
                     }
 
-                    problem = response.StatusCode == StoreWire.NotOwner ? $"{owner} does not own it, or is still restoring it" : $"{owner} returned {response.StatusCode}";
+                    problem = response.StatusCode == StoreWire.NotOwner
+                        ? $"{owner} does not own it, or is still restoring it"
+                        : $"{owner} returned {response.StatusCode}";
                 }
-                catch (Exception failed) when (failed is HttpRequestException || (failed is OperationCanceledException && !ct.IsCancellationRequested))
+                catch (Exception failed)
+                    when (failed is HttpRequestException || (failed is OperationCanceledException && !ct.IsCancellationRequested))
                 {
                     problem = $"{owner} is unreachable: {failed.Message}";
                 }
@@ -46,7 +52,8 @@ internal sealed class StoreRouter(StreamStores stores, Topology topology, string
 
             if (clock.GetElapsedTime(began) > timeout)
             {
-                throw new BrokerTimeoutException($"Partition {query.Partition} of store '{query.Store}' of topology {topology.Name}: {problem}.");
+                throw new BrokerTimeoutException(
+                    $"Partition {query.Partition} of store '{query.Store}' of topology {topology.Name}: {problem}.");
             }
         }
     }

@@ -4,7 +4,8 @@ using System.Net;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>The query protocol between members: GET /partitions/STORE/NUMBER?from=…&amp;end=…&amp;limit=…, with keys in hexadecimal. In the response, each key and value is prefixed with its length as four big-endian bytes.</summary>
+/// <summary>The query protocol between members: GET /partitions/STORE/NUMBER?from=…&amp;end=…&amp;limit=…, with keys in hexadecimal. In the
+/// response, each key and value is prefixed with its length as four big-endian bytes.</summary>
 internal static class StoreWire
 {
     public const string Path = "partitions";
@@ -14,14 +15,16 @@ internal static class StoreWire
 
     public static Uri UriOf(string address, StoreQuery query) => new(string.Create(
         CultureInfo.InvariantCulture,
-        $"http://{address}/{Path}/{query.Store}/{query.Partition}?from={Convert.ToHexString(query.From)}{(query.End is { } end ? $"&end={Convert.ToHexString(end)}" : "")}&limit={query.Limit}"));
+        $"http://{address}/{Path}/{query.Store}/{query.Partition}?from={Convert.ToHexString(query.From)}"
+            + $"{(query.End is { } end ? $"&end={Convert.ToHexString(end)}" : "")}&limit={query.Limit}"));
 
     /// <returns>Null if the request is malformed.</returns>
     public static StoreQuery? Read(string store, string partition, string? from, string? end, string? limit)
     {
         try
         {
-            return int.TryParse(partition, CultureInfo.InvariantCulture, out var number) && int.TryParse(limit, CultureInfo.InvariantCulture, out var most) && most is > 0 and <= StreamStores.PageMax
+            return int.TryParse(partition, CultureInfo.InvariantCulture, out var number)
+                && int.TryParse(limit, CultureInfo.InvariantCulture, out var most) && most is > 0 and <= StreamStores.PageMax
                 ? new StoreQuery(store, number, Convert.FromHexString(from ?? ""), end is null ? null : Convert.FromHexString(end), most)
                 : null;
         }

@@ -8,7 +8,8 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class ActiveTask : IDisposable
 {
-    /// <summary>The longest wait for possibly older events in another partition, which may be failing over or blocked by a long transaction.</summary>
+    /// <summary>The longest wait for possibly older events in another partition, which may be failing over or blocked by a long
+    /// transaction.</summary>
     private const long WaitMaxMs = 10_000;
 
     private readonly CancellationTokenSource _ended = new();

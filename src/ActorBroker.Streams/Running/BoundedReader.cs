@@ -8,11 +8,13 @@ namespace ActorBroker.Streams.Running;
 internal static class BoundedReader
 {
     /// <summary>Reads a single-partition topic up to its current end.</summary>
-    public static async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(BrokerClient client, string topic, [EnumeratorCancellation] CancellationToken ct)
+    public static async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(
+        BrokerClient client, string topic, [EnumeratorCancellation] CancellationToken ct)
     {
         var partition = new TopicPartition(topic, 0);
         var ends = await client.Admin.OffsetsAsync([partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false);
-        await foreach (var record in ReadAsync(client, [new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }], ct).ConfigureAwait(false))
+        await foreach (var record in ReadAsync(
+            client, [new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }], ct).ConfigureAwait(false))
         {
             yield return record;
         }
@@ -23,7 +25,8 @@ internal static class BoundedReader
     public static async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(
         BrokerClient client, IEnumerable<TopicPartitionStart> partitions, [EnumeratorCancellation] CancellationToken ct)
     {
-        await using var consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
         consumer.Assign(partitions);
         await foreach (var record in consumer.WithCancellation(ct).ConfigureAwait(false))
         {

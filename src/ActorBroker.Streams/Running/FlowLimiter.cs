@@ -1,6 +1,7 @@
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Limits the events that may queue for flows before a commit to what the flows have recently processed in a third of the transaction timeout.</summary>
+/// <summary>Limits the events that may queue for flows before a commit to what the flows have recently processed in a third of the
+/// transaction timeout.</summary>
 internal sealed class FlowLimiter(TimeSpan transactionTimeout)
 {
     private const int GrowthMax = 4;

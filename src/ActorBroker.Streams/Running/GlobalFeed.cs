@@ -6,11 +6,13 @@ using ActorBroker.Streams.Tasks;
 namespace ActorBroker.Streams.Running;
 
 /// <summary>Loads a topology's global tables before processing starts, and then keeps them up to date.</summary>
-/// <remarks>The worker's loop owns the tables and applies the updates. Every instance reads all records, so each one produces a dead letter for an invalid record.</remarks>
+/// <remarks>The worker's loop owns the tables and applies the updates. Every instance reads all records, so each one produces a dead letter
+/// for an invalid record.</remarks>
 internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimeProvider clock) : IAsyncDisposable
 {
     private readonly Dictionary<string, (StoreNode Node, StateStore Store)> _stores =
-        topology.Globals.ToDictionary(node => node.Topic, node => (node, new StateStore(node.Name, new MemoryTable(isOrdered: false), isOrdered: false)));
+        topology.Globals.ToDictionary(
+            node => node.Topic, node => (node, new StateStore(node.Name, new MemoryTable(isOrdered: false), isOrdered: false)));
 
     private readonly CancellationTokenSource _end = new();
     private Producer<byte[], byte[]>? _deadLetters;
@@ -29,15 +31,18 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
         }
 
         var topics = await client.Admin.DescribeTopicsAsync([.. _stores.Keys], ct: ct).ConfigureAwait(false);
-        TopicPartition[] partitions = [.. topics.SelectMany(topic => topic.Partitions, (topic, partition) => new TopicPartition(topic.Name, partition.Number))];
-        var ends = await client.Admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
+        TopicPartition[] partitions =
+            [.. topics.SelectMany(topic => topic.Partitions, (topic, partition) => new TopicPartition(topic.Name, partition.Number))];
+        var ends = await client.Admin.OffsetsAsync(
+            partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
         var present = partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset });
         await foreach (var record in BoundedReader.ReadAsync(client, present, ct).ConfigureAwait(false))
         {
             await ApplyAsync(record).ConfigureAwait(false);
         }
 
-        _following = FollowAsync([.. partitions.Select(partition => new TopicPartitionStart(partition, Start.At(ends[partition].Offset)))], apply);
+        _following = FollowAsync(
+            [.. partitions.Select(partition => new TopicPartitionStart(partition, Start.At(ends[partition].Offset)))], apply);
     }
 
     public async ValueTask DisposeAsync()
@@ -54,7 +59,8 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
 
     private async Task FollowAsync(TopicPartitionStart[] from, Func<Func<Task>, Task> apply)
     {
-        await using var consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
         consumer.Assign(from);
         await foreach (var record in consumer.WithCancellation(_end.Token).ConfigureAwait(false))
         {
@@ -77,7 +83,9 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
         var cause = new RecordFormatException(
             record.Key is null ? "the record has no key, and a table needs one" : "its value is not of the table's type");
         return topology.DeadLetterTopic is { } topic
-            ? new OutputRecord(topic, record.Key, record.Value, record.TimestampMs, DeadLetter.HeadersFor(record.Headers, $"{what}: {cause.Message}", $"{record.From}@{record.Offset}", now))
+            ? new OutputRecord(
+                topic, record.Key, record.Value, record.TimestampMs,
+                DeadLetter.HeadersFor(record.Headers, $"{what}: {cause.Message}", $"{record.From}@{record.Offset}", now))
             : throw new StreamException(what, record.From, record.Offset, cause);
     }
 
@@ -86,7 +94,8 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
         var (node, store) = _stores[record.Topic];
         var arrived = new InputRecord(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers);
         return Load(topology, node, store, arrived, clock.GetUtcNow()) is { } deadLetter
-            ? (_deadLetters ??= client.CreateProducer<byte[], byte[]>()).SendAsync(new(deadLetter.Topic, deadLetter.Key, deadLetter.Value) { Headers = deadLetter.Headers }, _end.Token)
+            ? (_deadLetters ??= client.CreateProducer<byte[], byte[]>())
+                .SendAsync(new(deadLetter.Topic, deadLetter.Key, deadLetter.Value) { Headers = deadLetter.Headers }, _end.Token)
             : Task.CompletedTask;
     }
 }

@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Fences the older of two runs with the same <see cref="StreamOptions.InstanceId"/>, which may be a zombie of a replaced process.</summary>
+/// <summary>Fences the older of two runs with the same <see cref="StreamOptions.InstanceId"/>, which may be a zombie of a replaced
+/// process.</summary>
 /// <remarks>Each run writes a claim to an internal topic, and watches for a later claim with the same key.</remarks>
 internal sealed class InstanceClaim(Topology topology, string id, BrokerClient client, TimeProvider clock)
 {
@@ -39,7 +40,9 @@ internal sealed class InstanceClaim(Topology topology, string id, BrokerClient c
             await Task.Delay(RetryBackoff, clock, ct).ConfigureAwait(false);
         }
 
-        throw new ProducerFencedException($"Topology {topology.Name}: a newer process has the same InstanceId '{id}', and has fenced this one. Each instance needs a unique ID.");
+        throw new ProducerFencedException(
+            $"Topology {topology.Name}: a newer process has the same InstanceId '{id}', and has fenced this one. Each instance needs a "
+                + "unique ID.");
     }
 
     /// <returns>False if the topic is temporarily unreadable.</returns>

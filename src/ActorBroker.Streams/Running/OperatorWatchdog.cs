@@ -3,7 +3,8 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Detects application code that blocks the worker's loop. It logs the operator and the record, and eventually fails the run.</summary>
+/// <summary>Detects application code that blocks the worker's loop. It logs the operator and the record, and eventually fails the
+/// run.</summary>
 /// <remarks>It counts its checks instead of measuring time, so that a pause of the whole process is not blamed on an operator.</remarks>
 internal sealed class OperatorWatchdog : IDisposable
 {
@@ -19,9 +20,11 @@ internal sealed class OperatorWatchdog : IDisposable
     private StreamTask? _working;
 
     /// <param name="stopping">Signals that the run is shutting down.</param>
-    public OperatorWatchdog(ILoggingAdapter log, StreamOptions options, CancellationToken stopping) => _ = WatchAsync(log, options, stopping, _end.Token);
+    public OperatorWatchdog(ILoggingAdapter log, StreamOptions options, CancellationToken stopping) =>
+        _ = WatchAsync(log, options, stopping, _end.Token);
 
-    /// <summary>Fails with a <see cref="StreamException"/> when an operator times out. After that, the loop touches only that task and its stores.</summary>
+    /// <summary>Fails with a <see cref="StreamException"/> when an operator times out. After that, the loop touches only that task and its
+    /// stores.</summary>
     public Task TimedOut => _timedOut.Task;
 
     /// <summary>Watches the task's operators until the result is disposed.</summary>
@@ -55,18 +58,24 @@ internal sealed class OperatorWatchdog : IDisposable
             var isTimedOut = stalled >= options.OperatorTimeout || (stopping.IsCancellationRequested && stalled >= StopTimeout);
             if (isTimedOut && Interlocked.CompareExchange(ref _working, null, task) == task)
             {
-                _timedOut.SetException(new StreamException(@operator, partition, offset, new TimeoutException($"it has not returned for {stalled.TotalSeconds} s, see StreamOptions.OperatorTimeout")));
+                _timedOut.SetException(
+                    new StreamException(
+                        @operator, partition, offset,
+                        new TimeoutException($"it has not returned for {stalled.TotalSeconds} s, see StreamOptions.OperatorTimeout")));
                 return;
             }
 
             if (stalled.Ticks % WarningTime.Ticks == 0)
             {
-                log.Warning("Processing a record has taken more than {0} s: {1}, {2} at offset {3}. All other processing is blocked", stalled.TotalSeconds, @operator, partition, offset);
+                log.Warning(
+                    "Processing a record has taken more than {0} s: {1}, {2} at offset {3}. All other processing is blocked",
+                    stalled.TotalSeconds, @operator, partition, offset);
             }
         }
     }
 
-    private void End() => _ = Interlocked.Exchange(ref _working, null) ?? throw new TimeoutException("An operator has returned after it timed out.");
+    private void End() =>
+        _ = Interlocked.Exchange(ref _working, null) ?? throw new TimeoutException("An operator has returned after it timed out.");
 
     internal readonly struct WatchScope(OperatorWatchdog watch) : IDisposable
     {

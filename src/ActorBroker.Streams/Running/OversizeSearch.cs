@@ -3,7 +3,8 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Finds the record whose output or state is too large for a topic. The failed commit covered many records, so they are reprocessed and committed one at a time.</summary>
+/// <summary>Finds the record whose output or state is too large for a topic. The failed commit covered many records, so they are
+/// reprocessed and committed one at a time.</summary>
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class OversizeSearch
 {

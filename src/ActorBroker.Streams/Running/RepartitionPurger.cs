@@ -5,11 +5,13 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Deletes consumed records from repartition topics. They have no other consumer, and time-based retention could delete them too early.</summary>
+/// <summary>Deletes consumed records from repartition topics. They have no other consumer, and time-based retention could delete them too
+/// early.</summary>
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class RepartitionPurger(Topology topology, BrokerClient client, StreamOptions options, ILoggingAdapter log)
 {
-    private readonly HashSet<string> _topics = [.. topology.Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic)];
+    private readonly HashSet<string> _topics =
+        [.. topology.Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic)];
     private readonly Dictionary<TopicPartition, Offset> _read = [];
     private long _sweptAt = options.Clock.GetTimestamp();
     private Task _sweeping = Task.CompletedTask;

@@ -78,7 +78,8 @@ internal sealed class SentChanges(SendRound round) : ISendOutcome
 
     public void Succeed(in RecordMetadata metadata)
     {
-        Volatile.Write(ref _last, Math.Max(Volatile.Read(ref _last), metadata.Offset.Value));    // the producer reports outcomes sequentially
+        // The producer reports outcomes sequentially.
+        Volatile.Write(ref _last, Math.Max(Volatile.Read(ref _last), metadata.Offset.Value));
         round.Succeed(metadata);
     }
 

@@ -16,13 +16,15 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
     private const int BatchMax = 10_000;
 
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromSeconds(1);
-    private ImmutableDictionary<TopicPartition, (StoreNode Node, IStateTable Table)> _followed = ImmutableDictionary<TopicPartition, (StoreNode, IStateTable)>.Empty;
+    private ImmutableDictionary<TopicPartition, (StoreNode Node, IStateTable Table)> _followed =
+        ImmutableDictionary<TopicPartition, (StoreNode, IStateTable)>.Empty;
     private CancellationTokenSource _end = new();
     private Task _following = Task.CompletedTask;
 
     /// <param name="stores">The stores, by changelog partition.</param>
     /// <param name="before">Completes when the stores' previous writer has stopped.</param>
-    public void Follow(IEnumerable<KeyValuePair<TopicPartition, (StoreNode Node, IStateTable Table)>> stores, Task before) => Change(_followed.SetItems(stores), before);
+    public void Follow(IEnumerable<KeyValuePair<TopicPartition, (StoreNode Node, IStateTable Table)>> stores, Task before) =>
+        Change(_followed.SetItems(stores), before);
 
     /// <returns>A task that completes when this feed no longer writes to the stores.</returns>
     public Task ReleaseAsync(IEnumerable<TopicPartition> stores)
@@ -48,7 +50,8 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
         _following = FollowAsync(Task.WhenAll(_following, before), followed, _end.Token);
     }
 
-    private async Task FollowAsync(Task before, ImmutableDictionary<TopicPartition, (StoreNode Node, IStateTable Table)> followed, CancellationToken end)
+    private async Task FollowAsync(
+        Task before, ImmutableDictionary<TopicPartition, (StoreNode Node, IStateTable Table)> followed, CancellationToken end)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!end.IsCancellationRequested && !followed.IsEmpty)
@@ -71,9 +74,12 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
 
     private async Task ReadAsync(ImmutableDictionary<TopicPartition, (StoreNode Node, IStateTable Table)> followed, CancellationToken end)
     {
-        var stores = followed.ToDictionary(each => each.Key, each => (each.Value.Node, Store: new StateStore(each.Value.Node.Name, each.Value.Table, isOrdered: false)));
-        await using var consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
-        consumer.Assign(stores.Select(each => new TopicPartitionStart(each.Key, each.Value.Store.Next is { } next ? Start.At(next) : Start.Earliest)));
+        var stores = followed.ToDictionary(
+            each => each.Key, each => (each.Value.Node, Store: new StateStore(each.Value.Node.Name, each.Value.Table, isOrdered: false)));
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
+        consumer.Assign(
+            stores.Select(each => new TopicPartitionStart(each.Key, each.Value.Store.Next is { } next ? Start.At(next) : Start.Earliest)));
         await using var feed = new RecordFeed(consumer);
         var offsets = new Dictionary<TopicPartition, Offset>();
         while (true)

@@ -15,14 +15,17 @@ internal static class StateRestorer
     /// <param name="consumer">The group's consumer, with these partitions assigned and paused.</param>
     /// <exception cref="PartitionGoneException">A partition was assigned to another member.</exception>
     /// <returns>The number of records restored.</returns>
-    public static async Task<long> RestoreAsync(BrokerClient client, Consumer<byte[], byte[]> consumer, StreamTask task, IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
+    public static async Task<long> RestoreAsync(
+        BrokerClient client, Consumer<byte[], byte[]> consumer, StreamTask task, IReadOnlyList<TopicPartition> partitions,
+        CancellationToken ct)
     {
         if (task.Stores.Count == 0)
         {
             return 0;
         }
 
-        // The committed offset is available only after the previous owner's transaction has ended, so its changelog records are complete too.
+        // The committed offset is available only after the previous owner's transaction has ended, so its changelog records are
+        // complete too.
         var committed = new Dictionary<TopicPartition, Offset>();
         foreach (var partition in partitions)
         {
@@ -31,7 +34,8 @@ internal static class StateRestorer
 
         var stores = task.Stores.ToDictionary(store => new TopicPartition(store.Key.Topic, task.Partition));
         var ends = await client.Admin.OffsetsAsync([.. stores.Keys], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false);
-        var missing = stores.Select(each => Missing(each.Key, each.Value.Value, each.Value.Key.IsSource ? committed[each.Key] : ends[each.Key].Offset)).ToArray();
+        var missing = stores.Select(
+            each => Missing(each.Key, each.Value.Value, each.Value.Key.IsSource ? committed[each.Key] : ends[each.Key].Offset)).ToArray();
         var count = 0L;
         await foreach (var record in BoundedReader.ReadAsync(client, missing, ct).ConfigureAwait(false))
         {
@@ -52,7 +56,8 @@ internal static class StateRestorer
         return count;
     }
 
-    /// <summary>The range that a store has yet to restore. A store that is ahead of the end offset has a diverged history, and is cleared.</summary>
+    /// <summary>The range that a store has yet to restore. A store that is ahead of the end offset has a diverged history, and is
+    /// cleared.</summary>
     private static TopicPartitionStart Missing(TopicPartition partition, StateStore store, Offset end)
     {
         if (store.Next > end)
@@ -64,7 +69,8 @@ internal static class StateRestorer
     }
 
     /// <summary>The committed offset, or the reset offset if the group has none.</summary>
-    private static async Task<Offset> CommittedOffsetAsync(Consumer<byte[], byte[]> consumer, TopicPartition partition, CancellationToken ct)
+    private static async Task<Offset> CommittedOffsetAsync(
+        Consumer<byte[], byte[]> consumer, TopicPartition partition, CancellationToken ct)
     {
         while (true)
         {

@@ -13,9 +13,12 @@ internal static class StoreFormats
 
     /// <param name="topics">The stores' topics. One that was recreated has no old state to check.</param>
     /// <exception cref="InvalidOperationException">A store's format has changed.</exception>
-    public static async Task CheckAsync(Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, ILoggingAdapter log, CancellationToken ct)
+    public static async Task CheckAsync(
+        Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, ILoggingAdapter log,
+        CancellationToken ct)
     {
-        var now = topology.Stores.Where(store => !store.IsSource).ToDictionary(store => store.Name, store => new StoreFormat(store.Form, topics[store.Topic].Id, store.Origin));
+        var now = topology.Stores.Where(store => !store.IsSource)
+            .ToDictionary(store => store.Name, store => new StoreFormat(store.Form, topics[store.Topic].Id, store.Origin));
         var before = await ReadAsync(client, topology.MetadataTopic, ct).ConfigureAwait(false);
         List<string> refusals = [];
         foreach (var (name, form) in now.Where(store => before.ContainsKey(store.Key)))
@@ -23,11 +26,15 @@ internal static class StoreFormats
             var changelog = topology.ChangelogOf(name);
             if (before[name].TopicId != form.TopicId)
             {
-                log.Warning("Store '{0}' of topology {1} starts empty at its group's committed offsets: its topic '{2}' was deleted", name, topology.Name, changelog);
+                log.Warning(
+                    "Store '{0}' of topology {1} starts empty at its group's committed offsets: its topic '{2}' was deleted", name,
+                    topology.Name, changelog);
             }
             else if (form.FindChange(before[name]) is { } change)
             {
-                refusals.Add($"Store '{name}' of topology {topology.Name} {change}: give it another name, or delete its topic '{changelog}' to start over.");
+                refusals.Add(
+                    $"Store '{name}' of topology {topology.Name} {change}: give it another name, or delete its topic '{changelog}' to "
+                        + "start over.");
             }
         }
 
@@ -36,7 +43,8 @@ internal static class StoreFormats
             throw new InvalidOperationException(string.Join(' ', refusals));
         }
 
-        if (now.Any(store => !before.TryGetValue(store.Key, out var old) || JsonSerializer.Serialize(old) != JsonSerializer.Serialize(store.Value)))
+        if (now.Any(
+            store => !before.TryGetValue(store.Key, out var old) || JsonSerializer.Serialize(old) != JsonSerializer.Serialize(store.Value)))
         {
             await using var producer = client.CreateProducer<string, string>();
             var all = before.Where(store => !now.ContainsKey(store.Key)).Concat(now).ToDictionary();
@@ -49,7 +57,9 @@ internal static class StoreFormats
         var forms = new Dictionary<string, StoreFormat>();
         await foreach (var record in BoundedReader.ReadAsync(client, topic, ct).ConfigureAwait(false))
         {
-            forms = Encoding.UTF8.GetString(record.Key) == Key ? JsonSerializer.Deserialize<Dictionary<string, StoreFormat>>(record.Value) ?? [] : forms;
+            forms = Encoding.UTF8.GetString(record.Key) == Key
+                ? JsonSerializer.Deserialize<Dictionary<string, StoreFormat>>(record.Value) ?? []
+                : forms;
         }
 
         return forms;
@@ -64,6 +74,7 @@ internal sealed record StoreFormat(string Form, Guid TopicId, StoreOrigin? Origi
     /// <returns>A description of the incompatibility, or null if there is none.</returns>
     public string? FindChange(StoreFormat before) =>
         Form != before.Form ? $"has {before.Form}, and would have {Form}"
-        : Origin is not null && before.Origin is not null && !Origin.IsCompatibleWith(before.Origin) ? $"has {before.Origin}, and would have {Origin}"
+        : Origin is not null && before.Origin is not null && !Origin.IsCompatibleWith(before.Origin)
+        ? $"has {before.Origin}, and would have {Origin}"
         : null;
 }

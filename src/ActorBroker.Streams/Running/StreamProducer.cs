@@ -5,7 +5,8 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>The producer shared by an instance's tasks. With exactly-once, it commits their output, changelog records and offsets in one transaction.</summary>
+/// <summary>The producer shared by an instance's tasks. With exactly-once, it commits their output, changelog records and offsets in one
+/// transaction.</summary>
 internal sealed class StreamProducer : IAsyncDisposable
 {
     /// <summary>The maximum number of records between two commits, below the producer's limit for queued records.</summary>
@@ -39,7 +40,8 @@ internal sealed class StreamProducer : IAsyncDisposable
 
     public static string TransactionalIdOf(Topology topology, string member) => $"{topology.Name}-{member}";
 
-    /// <summary>Call before sending or consuming anything. It aborts a transaction that an earlier process with the same name left open.</summary>
+    /// <summary>Call before sending or consuming anything. It aborts a transaction that an earlier process with the same name left
+    /// open.</summary>
     public async ValueTask BeginAsync(CancellationToken ct)
     {
         if (_isExactlyOnce && _transaction is null)
@@ -67,8 +69,10 @@ internal sealed class StreamProducer : IAsyncDisposable
             outcome);
     }
 
-    /// <exception cref="BrokerException">The commit failed; call <see cref="AbortAsync"/>. Without exactly-once, some records may have been written.</exception>
-    public async Task CommitAsync(Consumer<byte[], byte[]> consumer, IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct)
+    /// <exception cref="BrokerException">The commit failed; call <see cref="AbortAsync"/>. Without exactly-once, some records may have been
+    /// written.</exception>
+    public async Task CommitAsync(
+        Consumer<byte[], byte[]> consumer, IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct)
     {
         if (_transaction is { } transaction)
         {

@@ -24,9 +24,11 @@ internal static class StreamRunner
             await using var stores = options.Stores is null
                 ? null
                 : await options.Stores.OpenAsync(topology, topics, client, options.Clock, log).ConfigureAwait(false);
-            await (options.InstanceId is { } id ? new InstanceClaim(topology, id, client, options.Clock).HoldAsync(Work, ct) : Work(ct)).ConfigureAwait(false);
+            await (options.InstanceId is { } id ? new InstanceClaim(topology, id, client, options.Clock).HoldAsync(Work, ct) : Work(ct))
+                .ConfigureAwait(false);
 
-            Task Work(CancellationToken end) => WorkAsync(() => new StreamWorker(topology, topics, system, options, log, end), topology.Name, options.Clock, log, end);
+            Task Work(CancellationToken end) =>
+                WorkAsync(() => new StreamWorker(topology, topics, system, options, log, end), topology.Name, options.Clock, log, end);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -34,7 +36,8 @@ internal static class StreamRunner
         }
     }
 
-    private static async Task WorkAsync(Func<StreamWorker> newWorker, string name, TimeProvider clock, ILoggingAdapter log, CancellationToken ct)
+    private static async Task WorkAsync(
+        Func<StreamWorker> newWorker, string name, TimeProvider clock, ILoggingAdapter log, CancellationToken ct)
     {
         for (var pause = Backoff.Min; ; pause = Backoff.After(pause))
         {

@@ -12,8 +12,10 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>One member of a topology's consumer group. It consumes its assigned partitions, runs their tasks, produces the output and commits.</summary>
-/// <remarks>Everything runs on one loop. Callbacks from other threads, mainly the consumer's, are queued and run between iterations.</remarks>
+/// <summary>One member of a topology's consumer group. It consumes its assigned partitions, runs their tasks, produces the output and
+/// commits.</summary>
+/// <remarks>Everything runs on one loop. Callbacks from other threads, mainly the consumer's, are queued and run between
+/// iterations.</remarks>
 internal sealed class StreamWorker : IAsyncDisposable
 {
     /// <summary>The maximum number of records read, or processed by one task, in an iteration of the loop.</summary>
@@ -66,11 +68,14 @@ internal sealed class StreamWorker : IAsyncDisposable
     /// <summary>Forces a commit, because a task has many store changes or flow events. They are all sent at the next commit.</summary>
     private bool _hasManyChanges;
 
-    /// <summary>Set while a flow runs. The consumed offsets are then ahead of the output, so nothing may be committed if the flow fails.</summary>
+    /// <summary>Set while a flow runs. The consumed offsets are then ahead of the output, so nothing may be committed if the flow
+    /// fails.</summary>
     private bool _isInFlow;
 
     /// <param name="topics">The stores' topics.</param>
-    public StreamWorker(Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, ActorSystem system, StreamOptions options, ILoggingAdapter log, CancellationToken stopping)
+    public StreamWorker(
+        Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, ActorSystem system, StreamOptions options,
+        ILoggingAdapter log, CancellationToken stopping)
     {
         var client = BrokerClient.Get(system);
         (_topology, _topics, _system, _client, _options, _log, _stopping) = (topology, topics, system, client, options, log, stopping);
@@ -98,7 +103,8 @@ internal sealed class StreamWorker : IAsyncDisposable
         _isAtEnd = partition => _consumer.Lag(partition) == 0;
     }
 
-    private bool IsCommitDue => _producer.IsFull || _hasManyChanges || _oversize.HasSuspect || NowMs - _committedAt >= _options.CommitInterval.TotalMilliseconds;
+    private bool IsCommitDue =>
+        _producer.IsFull || _hasManyChanges || _oversize.HasSuspect || NowMs - _committedAt >= _options.CommitInterval.TotalMilliseconds;
 
     private long NowMs => (long)_options.Clock.GetElapsedTime(0).TotalMilliseconds;
 
@@ -171,7 +177,8 @@ internal sealed class StreamWorker : IAsyncDisposable
         _ended.Dispose();
     }
 
-    /// <summary>Closes the state folder once the loop has ended. An operator that timed out may still return and access its stores.</summary>
+    /// <summary>Closes the state folder once the loop has ended. An operator that timed out may still return and access its
+    /// stores.</summary>
     private async Task CloseFolderAsync()
     {
         await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -216,7 +223,8 @@ internal sealed class StreamWorker : IAsyncDisposable
             if (_tasks.Find(record.TopicPartition) is { } inbox)
             {
                 _reporter.Edges.Read(record.TopicPartition.Topic);
-                inbox.Records.Enqueue(new InputRecord(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers));
+                inbox.Records.Enqueue(
+                    new InputRecord(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers));
                 if (inbox.Records.Count >= WaitingMax && !inbox.IsPaused)
                 {
                     inbox.IsPaused = true;
@@ -338,7 +346,8 @@ internal sealed class StreamWorker : IAsyncDisposable
             foreach (var inbox in run.Inboxes)
             {
                 // Also commit past transaction markers, so that the group's lag reaches zero.
-                if (inbox.Records.Count == 0 && _consumer.Position(inbox.Partition) is { } read && read > (inbox.Next ?? inbox.Committed ?? Offset.None))
+                if (inbox.Records.Count == 0 && _consumer.Position(inbox.Partition) is { } read
+                    && read > (inbox.Next ?? inbox.Committed ?? Offset.None))
                 {
                     inbox.Next = read;
                 }
@@ -372,7 +381,8 @@ internal sealed class StreamWorker : IAsyncDisposable
             return;
         }
         catch (BrokerException error) when (error.IsRetriable
-            || error.Error is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress or SessionError.StaleMemberEpoch)
+            || error.Error is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress
+                or SessionError.StaleMemberEpoch)
         {
             _log.Info("{0} rewinds to its last commit: {1}", _topology.Name, error.Message);
             await RewindAsync().ConfigureAwait(false);
@@ -450,13 +460,16 @@ internal sealed class StreamWorker : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    /// <exception cref="InvalidOperationException">The partition was added after the internal topics were created, so it has no changelog partition.</exception>
+    /// <exception cref="InvalidOperationException">The partition was added after the internal topics were created, so it has no changelog
+    /// partition.</exception>
     private void RequireStores(ActiveTask run)
     {
-        if (run.Task.Stores.Keys.FirstOrDefault(store => !store.IsSource && run.Task.Partition >= _topics[store.Topic].Partitions.Length) is { } store)
+        if (run.Task.Stores.Keys.FirstOrDefault(
+            store => !store.IsSource && run.Task.Partition >= _topics[store.Topic].Partitions.Length) is { } store)
         {
             throw new InvalidOperationException(
-                $"Topology {_topology.Name}: {string.Join(", ", run.Partitions)} was added to a source topic, but the internal topic '{store.Topic}' has {_topics[store.Topic].Partitions.Length} partitions. "
+                $"Topology {_topology.Name}: {string.Join(", ", run.Partitions)} was added to a source topic, but the internal topic "
+                    + $"'{store.Topic}' has {_topics[store.Topic].Partitions.Length} partitions. "
                 + TopicPlan.RepartitionRemedy);
         }
     }
@@ -480,10 +493,13 @@ internal sealed class StreamWorker : IAsyncDisposable
     private void Leave(IEnumerable<TopicPartition> partitions)
     {
         var left = _tasks.Remove(partitions, _consumer.Pause);
-        _standby?.Follow(left.SelectMany(TablesOf).Where(_tables.ContainsKey).Select(store => KeyValuePair.Create(store, _tables[store])), _tasks.RemovedTasksStopped);
+        _standby?.Follow(
+            left.SelectMany(TablesOf).Where(_tables.ContainsKey).Select(store => KeyValuePair.Create(store, _tables[store])),
+            _tasks.RemovedTasksStopped);
     }
 
-    /// <summary>On a standby, starts following all changelogs. Source tables are restored from their topics on assignment instead.</summary>
+    /// <summary>On a standby, starts following all changelogs. Source tables are restored from their topics on assignment
+    /// instead.</summary>
     private void StartStandby()
     {
         foreach (var node in _standby is null ? [] : _topology.Stores.Where(store => !store.IsSource))
@@ -501,13 +517,17 @@ internal sealed class StreamWorker : IAsyncDisposable
         _tables.TryGetValue(new TopicPartition(node.Topic, partition), out var known) ? known.Table : OpenTable(node, partition);
 
     private IStateTable OpenTable(StoreNode node, int partition) =>
-        _folder?.Table($"{node.Name}-{partition}@{_topics[node.Topic].Id:N}") ?? new MemoryTable(node.IsOrdered || _options.Stores is not null);
+        _folder?.Table($"{node.Name}-{partition}@{_topics[node.Topic].Id:N}")
+            ?? new MemoryTable(node.IsOrdered || _options.Stores is not null);
 
     /// <summary>Takes the partition count from a store's topic, which has as many partitions as its subtopology.</summary>
     private KeyCheck KeysOf(Subtopology subtopology) => new(
-        _topology, subtopology, _topology.Stores.Find(store => store.Subtopology.Root == subtopology) is { } store ? _topics[store.Topic].Partitions.Length : 1, problem => _log.Warning("{0}", problem));
+        _topology, subtopology, _topology.Stores.Find(store => store.Subtopology.Root == subtopology) is { } store
+            ? _topics[store.Topic].Partitions.Length
+            : 1, problem => _log.Warning("{0}", problem));
 
-    private static IEnumerable<TopicPartition> TablesOf(ActiveTask run) => run.Task.Stores.Keys.Select(store => new TopicPartition(store.Topic, run.Task.Partition));
+    private static IEnumerable<TopicPartition> TablesOf(ActiveTask run) =>
+        run.Task.Stores.Keys.Select(store => new TopicPartition(store.Topic, run.Task.Partition));
 
     /// <param name="before">Completes when the stores are free: a task that was just revoked may still be writing to them.</param>
     private async Task RestoreAsync(ActiveTask run, Task before)
@@ -526,7 +546,9 @@ internal sealed class StreamWorker : IAsyncDisposable
                     run.IsReady = true;
                     _reporter.MarkChanged();
                     _consumer.Resume(run.Partitions);
-                    _log.Info("{0} processes {1}, after {2} ms; restored {3} records of state", _topology.Name, string.Join(", ", run.Partitions), NowMs - began, count);
+                    _log.Info(
+                        "{0} processes {1}, after {2} ms; restored {3} records of state", _topology.Name, string.Join(", ", run.Partitions),
+                        NowMs - began, count);
                 }
 
                 return Task.CompletedTask;
@@ -550,7 +572,8 @@ internal sealed class StreamWorker : IAsyncDisposable
     /// <returns>Null if this instance does not have the partition ready.</returns>
     private async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> QueryAsync(StoreQuery query)
     {
-        var result = new TaskCompletionSource<IReadOnlyList<KeyValuePair<byte[], byte[]>>?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var result = new TaskCompletionSource<IReadOnlyList<KeyValuePair<byte[], byte[]>>?>(
+            TaskCreationOptions.RunContinuationsAsynchronously);
         var querying = CallAsync(() =>
         {
             var store = _tasks.Runs

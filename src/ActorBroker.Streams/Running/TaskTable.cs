@@ -12,9 +12,12 @@ namespace ActorBroker.Streams.Running;
 /// <param name="tables">Returns the committed state of a store partition.</param>
 /// <param name="globals">Returns a global table, which all tasks share.</param>
 /// <param name="keys">Creates the partitioning check for a task of a subtopology.</param>
-internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<Subtopology, KeyCheck> keys, TimeProvider clock)
+internal sealed class TaskTable(
+    Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<Subtopology, KeyCheck> keys,
+    TimeProvider clock)
 {
-    private readonly Dictionary<string, Subtopology> _subtopologies = topology.Sources.ToDictionary(source => source.Topic, source => source.Subtopology.Root);
+    private readonly Dictionary<string, Subtopology> _subtopologies = topology.Sources.ToDictionary(
+        source => source.Topic, source => source.Subtopology.Root);
     private readonly bool _waitsForSenders = SenderLagMonitor.IsNeededBy(topology);
     private readonly HashSet<TopicPartition> _assigned = [];
     private readonly Dictionary<TopicPartition, (ActiveTask Run, Inbox Inbox)> _reading = [];
@@ -42,7 +45,9 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
             }
 
             var number = partition.Partition;
-            var task = new StreamTask(topology, _subtopologies[partition.Topic], number, node => tables(node, number), globals, () => clock.GetUtcNow().ToUnixTimeMilliseconds())
+            var task = new StreamTask(
+                topology, _subtopologies[partition.Topic], number, node => tables(node, number), globals,
+                () => clock.GetUtcNow().ToUnixTimeMilliseconds())
             {
                 Keys = keys(_subtopologies[partition.Topic]),
             };
@@ -105,7 +110,8 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
     }
 
     /// <summary>The store partitions and the consumer positions of the tasks that are ready.</summary>
-    public (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe(Consumer<byte[], byte[]> consumer)
+    public (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe(
+        Consumer<byte[], byte[]> consumer)
     {
         var ready = _runs.Where(run => run.IsReady).ToArray();
         var stores = ready
@@ -120,10 +126,14 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
 
     public void Clear() => Remove([.. _assigned], static _ => { });
 
-    /// <summary>The partitions that belong to the same task. If its topics must be co-partitioned, these are all partitions with the same number.</summary>
+    /// <summary>The partitions that belong to the same task. If its topics must be co-partitioned, these are all partitions with the same
+    /// number.</summary>
     private TopicPartition[] CoPartitioned(TopicPartition partition)
     {
         var subtopology = _subtopologies[partition.Topic];
-        return subtopology.CoPartitionedFor is null ? [partition] : [.. _subtopologies.Where(each => each.Value == subtopology).Select(each => new TopicPartition(each.Key, partition.Partition))];
+        return subtopology.CoPartitionedFor is null
+            ? [partition]
+            : [.. _subtopologies.Where(each => each.Value == subtopology)
+                .Select(each => new TopicPartition(each.Key, partition.Partition))];
     }
 }

@@ -26,35 +26,49 @@ internal sealed class TopicPlan
 
         // Repartition topics have unlimited retention, so that no downtime loses records. Consumed records are deleted explicitly.
         var repartitions = _topology.Sources.Where(source => source.WrittenBy is not null)
-            .Select(source => new NewTopic(source.Topic, CountOf(source.Subtopology.Root), Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+            .Select(
+                source => new NewTopic(
+                    source.Topic, CountOf(source.Subtopology.Root), Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
         var changelogs = _topology.Stores.Where(store => !store.IsSource)
-            .Select(store => new NewTopic(store.Topic, CountOf(store.Subtopology.Root), Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
+            .Select(
+                store => new NewTopic(
+                    store.Topic, CountOf(store.Subtopology.Root),
+                    Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
         var forms = new NewTopic(_topology.MetadataTopic, 1, Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
-        var members = new NewTopic(_topology.MembersTopic, 1, Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact,delete", ["retention.ms"] = "3600000" });
-        return repartitions.Append(members).Concat(changelogs).Concat(_topology.InternalSinks.Select(topic => new NewTopic(topic))).Append(forms);
+        var members = new NewTopic(
+            _topology.MembersTopic, 1,
+            Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact,delete", ["retention.ms"] = "3600000" });
+        return repartitions.Append(members).Concat(changelogs).Concat(_topology.InternalSinks.Select(topic => new NewTopic(topic)))
+            .Append(forms);
     }
 
     /// <returns>The stores' topics.</returns>
-    public static async Task<IReadOnlyDictionary<string, TopicDescription>> ApplyAsync(Topology topology, BrokerAdmin admin, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<string, TopicDescription>> ApplyAsync(
+        Topology topology, BrokerAdmin admin, CancellationToken ct)
     {
         string[] read = [.. topology.Sources.Where(source => source.WrittenBy is null).Select(source => source.Topic)];
         var described = await DescribeAsync(topology, admin, read, ct).ConfigureAwait(false);
-        foreach (var topic in new TopicPlan(topology, described.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length)).InternalTopics())
+        foreach (var topic in new TopicPlan(topology, described.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length))
+            .InternalTopics())
         {
             var count = (await admin.EnsureTopicAsync(topic, ct).ConfigureAwait(false)).Partitions.Length;
             if (topic.Partitions > 0 && count != topic.Partitions)
             {
                 throw new InvalidOperationException(
-                    $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, but needs {topic.Partitions}: the partition count of a source topic has changed. "
+                    $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, but needs {topic.Partitions}: the partition "
+                        + "count of a source topic has changed. "
                     + RepartitionRemedy);
             }
         }
 
         string[] stores = [.. topology.Stores.Select(store => store.Topic)];
-        return stores.Length == 0 ? new Dictionary<string, TopicDescription>() : (await admin.DescribeTopicsAsync(stores, ct: ct).ConfigureAwait(false)).ToDictionary(topic => topic.Name);
+        return stores.Length == 0
+            ? new Dictionary<string, TopicDescription>()
+            : (await admin.DescribeTopicsAsync(stores, ct: ct).ConfigureAwait(false)).ToDictionary(topic => topic.Name);
     }
 
-    private static async Task<IReadOnlyList<TopicDescription>> DescribeAsync(Topology topology, BrokerAdmin admin, string[] read, CancellationToken ct)
+    private static async Task<IReadOnlyList<TopicDescription>> DescribeAsync(
+        Topology topology, BrokerAdmin admin, string[] read, CancellationToken ct)
     {
         try
         {
@@ -62,13 +76,15 @@ internal sealed class TopicPlan
         }
         catch (UnknownTopicOrPartitionException missing)
         {
-            throw new UnknownTopicOrPartitionException($"Topology {topology.Name} reads {string.Join(", ", read)}: create the missing topics first. {missing.Message}");
+            throw new UnknownTopicOrPartitionException(
+                $"Topology {topology.Name} reads {string.Join(", ", read)}: create the missing topics first. {missing.Message}");
         }
     }
 
     private void RequireSameCounts(Subtopology subtopology)
     {
-        var read = _topology.Sources.Where(source => source.Subtopology.Root == subtopology && source.WrittenBy is null).Select(source => (source.Topic, Count: _partitions[source.Topic])).ToArray();
+        var read = _topology.Sources.Where(source => source.Subtopology.Root == subtopology && source.WrittenBy is null)
+            .Select(source => (source.Topic, Count: _partitions[source.Topic])).ToArray();
         if (subtopology.CoPartitionedFor is { } what && read.DistinctBy(topic => topic.Count).Count() > 1)
         {
             throw new InvalidOperationException(
@@ -77,8 +93,10 @@ internal sealed class TopicPlan
         }
     }
 
-    /// <summary>The partition count of a subtopology: that of its external source topics, or else that of its upstream subtopologies.</summary>
-    private int CountOf(Subtopology subtopology) => CountOf(subtopology, []) ?? throw new InvalidOperationException($"Topology {_topology.Name} reads only its internal topics.");
+    /// <summary>The partition count of a subtopology: that of its external source topics, or else that of its upstream
+    /// subtopologies.</summary>
+    private int CountOf(Subtopology subtopology) =>
+        CountOf(subtopology, []) ?? throw new InvalidOperationException($"Topology {_topology.Name} reads only its internal topics.");
 
     /// <param name="visited">The subtopologies already visited, because they may form a cycle.</param>
     private int? CountOf(Subtopology subtopology, HashSet<Subtopology> visited)
@@ -89,6 +107,7 @@ internal sealed class TopicPlan
         }
 
         var sources = _topology.Sources.Where(source => source.Subtopology.Root == subtopology).ToArray();
-        return sources.Where(source => source.WrittenBy is null).Max(source => (int?)_partitions[source.Topic]) ?? sources.Max(source => CountOf(source.WrittenBy!.Root, visited));
+        return sources.Where(source => source.WrittenBy is null).Max(source => (int?)_partitions[source.Topic])
+            ?? sources.Max(source => CountOf(source.WrittenBy!.Root, visited));
     }
 }

@@ -5,7 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Aborts the open transactions of crashed members by fencing their producers. Until they timed out, those transactions would block state restoration and the read-committed consumers of the output topics.</summary>
+/// <summary>Aborts the open transactions of crashed members by fencing their producers. Until they timed out, those transactions would
+/// block state restoration and the read-committed consumers of the output topics.</summary>
 /// <param name="self">This instance's member name.</param>
 internal sealed class ZombieFencer(Topology topology, BrokerClient client, string self, TimeProvider clock, ILoggingAdapter log)
 {
@@ -32,7 +33,8 @@ internal sealed class ZombieFencer(Topology topology, BrokerClient client, strin
             await Task.Delay(ReportGracePeriod, clock, ct).ConfigureAwait(false);
             foreach (var member in await ClaimantsAsync(assigned, ct).ConfigureAwait(false))
             {
-                await using var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { TransactionalId = StreamProducer.TransactionalIdOf(topology, member) });
+                await using var producer = client.CreateProducer(
+                    new ProducerOptions<byte[], byte[]> { TransactionalId = StreamProducer.TransactionalIdOf(topology, member) });
                 await using (await producer.BeginTransactionAsync(ct).ConfigureAwait(false))
                 {
                     log.Info("{0}: member {1} is gone, and its uncommitted work is discarded", topology.Name, member);
@@ -58,7 +60,8 @@ internal sealed class ZombieFencer(Topology topology, BrokerClient client, strin
         await foreach (var record in BoundedReader.ReadAsync(client, topology.MembersTopic, ct).ConfigureAwait(false))
         {
             var member = System.Text.Encoding.UTF8.GetString(record.Key);
-            var isClaimant = member != self && MemberReport.Read(record.Value)?.Partitions.Any(each => assigned.Contains(new TopicPartition(each.Topic, each.Partition))) == true;
+            var isClaimant = member != self && MemberReport.Read(record.Value)?.Partitions.Any(
+                each => assigned.Contains(new TopicPartition(each.Topic, each.Partition))) == true;
             _ = isClaimant ? claimants.Add(member) : claimants.Remove(member);
         }
 

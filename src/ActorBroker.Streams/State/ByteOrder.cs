@@ -10,7 +10,9 @@ internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>
     public static IEnumerable<byte[]> Within(SortedSet<byte[]> keys, byte[] from, byte[]? end)
     {
         var last = end ?? keys.Max;
-        return last is null || Instance.Compare(from, last) > 0 ? [] : keys.GetViewBetween(from, last).Where(key => end is null || !Instance.Equals(key, end));
+        return last is null || Instance.Compare(from, last) > 0
+            ? []
+            : keys.GetViewBetween(from, last).Where(key => end is null || !Instance.Equals(key, end));
     }
 
     public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);

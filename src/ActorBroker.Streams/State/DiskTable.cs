@@ -5,10 +5,12 @@ using RocksDbSharp;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>A column family of a <see cref="StateFolder"/>. The default column family holds each table's checkpoint: its changelog offset and the time of writing.</summary>
+/// <summary>A column family of a <see cref="StateFolder"/>. The default column family holds each table's checkpoint: its changelog offset
+/// and the time of writing.</summary>
 internal sealed class DiskTable : IStateTable
 {
-    /// <summary>An older store is restored from scratch, because compaction may have removed tombstones since (delete.retention.ms, one day by default).</summary>
+    /// <summary>An older store is restored from scratch, because compaction may have removed tombstones since (delete.retention.ms, one day
+    /// by default).</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromHours(12);
 
     private readonly RocksDb _db;
@@ -106,7 +108,8 @@ internal sealed class DiskTable : IStateTable
         _db.Write(batch);
     }
 
-    /// <summary>Sorts approximately, because RocksDB inserts a key much faster near the previous one. For speed, only the eight bytes after the common prefix are compared, as a number.</summary>
+    /// <summary>Sorts approximately, because RocksDB inserts a key much faster near the previous one. For speed, only the eight bytes after
+    /// the common prefix are compared, as a number.</summary>
     private static KeyValuePair<byte[], byte[]?>[] NearlyInOrder(IReadOnlyCollection<KeyValuePair<byte[], byte[]?>> changes)
     {
         var sorted = changes.ToArray();

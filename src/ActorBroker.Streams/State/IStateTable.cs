@@ -6,7 +6,8 @@ namespace ActorBroker.Streams.State;
 /// <remarks>Not thread-safe.</remarks>
 internal interface IStateTable
 {
-    /// <summary>The offset in the store's topic at which restoration continues. Null if the table must be restored from the beginning.</summary>
+    /// <summary>The offset in the store's topic at which restoration continues. Null if the table must be restored from the
+    /// beginning.</summary>
     Offset? Next { get; }
 
     byte[]? Get(byte[] key);

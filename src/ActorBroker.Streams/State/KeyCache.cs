@@ -3,8 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>A read cache for a <see cref="DiskTable"/>, including misses. A RocksDB lookup costs more than all the other work of a simple count.</summary>
-/// <remarks>A full cache evicts nothing, so a cyclic access pattern still gets some hits. After many rejected keys the working set has probably changed, and the cache is cleared.</remarks>
+/// <summary>A read cache for a <see cref="DiskTable"/>, including misses. A RocksDB lookup costs more than all the other work of a simple
+/// count.</summary>
+/// <remarks>A full cache evicts nothing, so a cyclic access pattern still gets some hits. After many rejected keys the working set has
+/// probably changed, and the cache is cleared.</remarks>
 /// <param name="bytesMax">Its share of the memory, which shrinks when more tables are opened.</param>
 internal sealed class KeyCache(Func<long> bytesMax)
 {

@@ -13,7 +13,8 @@ internal sealed class MemoryTable(bool isOrdered) : IStateTable
 
     public byte[]? Get(byte[] key) => _entries.GetValueOrDefault(key);
 
-    public IEnumerable<KeyValuePair<byte[], byte[]>> Range(byte[] from, byte[]? end) => ByteOrder.Within(_order!, from, end).Select(key => KeyValuePair.Create(key, _entries[key]));
+    public IEnumerable<KeyValuePair<byte[], byte[]>> Range(byte[] from, byte[]? end) =>
+        ByteOrder.Within(_order!, from, end).Select(key => KeyValuePair.Create(key, _entries[key]));
 
     public void Write(IReadOnlyCollection<KeyValuePair<byte[], byte[]?>> changes, Offset? next)
     {

@@ -5,7 +5,9 @@ namespace ActorBroker.Streams.State;
 #pragma warning disable RS0030 // RocksDB has files of its own
 
 /// <summary>State stores in RocksDB. They can exceed memory, and a restarted process restores only the missing records.</summary>
-/// <remarks>The state can be restored from its topics, so writes are not fsynced and a corrupt folder is deleted. Of the alternatives, measured with a million keys that are read and rewritten, ZoneTree is a third faster but takes twice the memory, and LightningDB's native library did not load on a plain Debian.</remarks>
+/// <remarks>The state can be restored from its topics, so writes are not fsynced and a corrupt folder is deleted. Of the alternatives,
+/// measured with a million keys that are read and rewritten, ZoneTree is a third faster but takes twice the memory, and LightningDB's
+/// native library did not load on a plain Debian.</remarks>
 internal sealed class StateFolder : IDisposable
 {
     public const long KeyCacheBytesDefault = 128 << 20;
@@ -21,7 +23,9 @@ internal sealed class StateFolder : IDisposable
     {
         (_clock, _keyCacheBytes) = (clock, keyCacheBytes);
         _options.SetCompression(Compression.No);
-        _options.SetBlockBasedTableFactory(new BlockBasedTableOptions().SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsEach, false)).SetBlockCache(Cache.CreateLru(CacheBytes)));
+        _options.SetBlockBasedTableFactory(
+            new BlockBasedTableOptions().SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsEach, false))
+                .SetBlockCache(Cache.CreateLru(CacheBytes)));
         var options = new DbOptions().SetCreateIfMissing(true);
         var families = new ColumnFamilies(_options);
         if (File.Exists(Path.Combine(path, "CURRENT")))
@@ -53,7 +57,8 @@ internal sealed class StateFolder : IDisposable
         }
         catch (RocksDbException locked) when (locked.Message.Contains("lock", StringComparison.OrdinalIgnoreCase))
         {
-            throw new InvalidOperationException($"State folder '{path}' is in use: each run of a topology needs one of its own. {locked.Message}", locked);
+            throw new InvalidOperationException(
+                $"State folder '{path}' is in use: each run of a topology needs one of its own. {locked.Message}", locked);
         }
         catch (RocksDbException)
         {

@@ -2,7 +2,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>The state of one operator in one task, with keys and values as bytes. Changes are buffered until they are committed or rolled back.</summary>
+/// <summary>The state of one operator in one task, with keys and values as bytes. Changes are buffered until they are committed or rolled
+/// back.</summary>
 /// <remarks>Owner: the task.</remarks>
 /// <param name="table">The committed state.</param>
 /// <param name="isOrdered">Whether range queries are needed.</param>
@@ -35,9 +36,11 @@ internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
     public IEnumerable<KeyValuePair<byte[], byte[]>> Committed(byte[] from, byte[]? end) => table.Range(from, end);
 
     /// <summary>The entries in [<paramref name="from"/>, <paramref name="end"/>), in key order, including uncommitted changes.</summary>
-    public List<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] end) => ByteOrder.Instance.Compare(from, end) >= 0 ? [] : [.. Range(from, end)];
+    public List<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] end) =>
+        ByteOrder.Instance.Compare(from, end) >= 0 ? [] : [.. Range(from, end)];
 
-    /// <summary>Lazily enumerates all entries with a non-empty key, in key order. The store must not be modified during the enumeration.</summary>
+    /// <summary>Lazily enumerates all entries with a non-empty key, in key order. The store must not be modified during the
+    /// enumeration.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> All => Range([0], null);
 
     /// <summary>Sets a savepoint: earlier changes are kept if the next record fails.</summary>

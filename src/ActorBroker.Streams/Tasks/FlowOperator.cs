@@ -2,14 +2,16 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>An Akka.Streams flow between two operators. A task queues the events, and runs them through the flow in batches before it commits.</summary>
+/// <summary>An Akka.Streams flow between two operators. A task queues the events, and runs them through the flow in batches before it
+/// commits.</summary>
 /// <param name="name">The operator name, for error messages.</param>
 /// <param name="run">Materializes the flow for one batch, and returns its output.</param>
 internal sealed class FlowOperator(string name, int batchMax, Func<IEnumerable<InputRecord>, IMaterializer, Task<OutputRecord[]>> run)
 {
     public int BatchMax => batchMax;
 
-    /// <exception cref="StreamException">The flow failed on an event, and the topology has no dead-letter topic. The task must not commit.</exception>
+    /// <exception cref="StreamException">The flow failed on an event, and the topology has no dead-letter topic. The task must not
+    /// commit.</exception>
     public async Task PassAsync(TaskContext scope, FlowEvent[] batch, IMaterializer materializer)
     {
         var first = batch[0];

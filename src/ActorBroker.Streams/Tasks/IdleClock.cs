@@ -1,6 +1,7 @@
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>Advances an idle task's stream time from its newest event at wall-clock speed. The last window therefore closes, even when old events are replayed.</summary>
+/// <summary>Advances an idle task's stream time from its newest event at wall-clock speed. The last window therefore closes, even when old
+/// events are replayed.</summary>
 internal sealed class IdleClock
 {
     private long _eventMs = long.MinValue;

@@ -4,8 +4,10 @@ using ActorBroker.Messages;
 namespace ActorBroker.Streams.Tasks;
 
 /// <summary>A consumed record, still serialized.</summary>
-internal readonly record struct InputRecord(TopicPartition From, Offset Offset, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers);
+internal readonly record struct InputRecord(
+    TopicPartition From, Offset Offset, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers);
 
 /// <summary>A serialized record to be produced.</summary>
 /// <param name="Partition">Null to partition by key.</param>
-internal readonly record struct OutputRecord(string Topic, byte[]? Key, byte[]? Value, long TimestampMs, IReadOnlyList<RecordHeader> Headers, int? Partition = null);
+internal readonly record struct OutputRecord(
+    string Topic, byte[]? Key, byte[]? Value, long TimestampMs, IReadOnlyList<RecordHeader> Headers, int? Partition = null);

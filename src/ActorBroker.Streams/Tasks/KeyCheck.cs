@@ -1,6 +1,7 @@
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>Detects input records that are not in the partition where the topology expects their key. By default, librdkafka partitions with a different hash than other clients.</summary>
+/// <summary>Detects input records that are not in the partition where the topology expects their key. By default, librdkafka partitions
+/// with a different hash than other clients.</summary>
 /// <remarks>Owner: one task.</remarks>
 /// <param name="partitions">The partition count of the task's topics.</param>
 /// <param name="warn">Called once for a mismatch that is not known to cause wrong results.</param>
@@ -10,7 +11,8 @@ internal sealed class KeyCheck(Topology topology, Subtopology subtopology, int p
     private const int SampleSize = 1000;
 
     /// <summary>Whether the keys must match those of a topic that the topology has repartitioned itself.</summary>
-    private readonly bool _joinsRepartitioned = subtopology.CoPartitionedFor is not null && topology.Sources.Exists(source => source.Subtopology.Root == subtopology && source.WrittenBy is not null);
+    private readonly bool _joinsRepartitioned = subtopology.CoPartitionedFor is not null
+        && topology.Sources.Exists(source => source.Subtopology.Root == subtopology && source.WrittenBy is not null);
     private int _samplesLeft = subtopology.CoPartitionedFor is null ? 0 : SampleSize;
 
     /// <returns>The reason why the record cannot be processed, or null.</returns>
@@ -28,14 +30,18 @@ internal sealed class KeyCheck(Topology topology, Subtopology subtopology, int p
             return null;
         }
 
-        var problem = $"its key belongs to partition {expected}: give producers on librdkafka (kcat, Confluent.Kafka) partitioner=murmur2_random, or have KeyBy repartition the topic";
+        var problem =
+            $"its key belongs to partition {expected}: give producers on librdkafka (kcat, Confluent.Kafka) partitioner=murmur2_random, or "
+                + "have KeyBy repartition the topic";
         if (_joinsRepartitioned)
         {
             return new InvalidOperationException($"lookups would miss it, because {problem}");
         }
 
         _samplesLeft = 0;
-        warn($"{record.From}@{record.Offset}: {problem}. Until then, queries for a key, and joins with topics of other producers, may find nothing");
+        warn(
+            $"{record.From}@{record.Offset}: {problem}. Until then, queries for a key, and joins with topics of other producers, may find "
+                + "nothing");
         return null;
     }
 }

@@ -6,7 +6,8 @@ namespace ActorBroker.Streams.Tasks;
 /// <param name="Open">Creates the record handler for one task.</param>
 /// <param name="WrittenBy">The upstream subtopology that writes this internal topic; null for an external topic.</param>
 /// <param name="HeldMs">See <see cref="Lineage"/>.</param>
-internal sealed record SourceNode(string Topic, Subtopology Subtopology, Func<TaskContext, Action<InputRecord>> Open, Subtopology? WrittenBy = null, long HeldMs = 0);
+internal sealed record SourceNode(
+    string Topic, Subtopology Subtopology, Func<TaskContext, Action<InputRecord>> Open, Subtopology? WrittenBy = null, long HeldMs = 0);
 
 /// <summary>The input from which a store's content was computed.</summary>
 /// <param name="IsCount">The values are event counts, not the results of an application's function.</param>
@@ -25,7 +26,9 @@ internal sealed record StoreOrigin(bool IsCount, IReadOnlyCollection<string> Top
 /// <param name="Form">The format of its content, as far as it affects compatibility with a changed topology.</param>
 /// <param name="IsOrdered">Whether range queries are needed.</param>
 /// <param name="Accepts">Whether a value from the topic can be deserialized; other values are skipped. Null accepts all.</param>
-internal sealed record StoreNode(string Name, Subtopology Subtopology, string Topic, bool IsSource, string Form = "", Func<byte[]?, bool>? Accepts = null, bool IsOrdered = false)
+internal sealed record StoreNode(
+    string Name, Subtopology Subtopology, string Topic, bool IsSource, string Form = "", Func<byte[]?, bool>? Accepts = null,
+    bool IsOrdered = false)
 {
     /// <summary>Null to skip the check against the stored origin.</summary>
     public StoreOrigin? Origin { get; init; }

@@ -5,7 +5,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>The spans of one record in a task: <c>process</c>, with a child for each operator that lasts until the next operator starts. The spans are current, so spans from application code become their children.</summary>
+/// <summary>The spans of one record in a task: <c>process</c>, with a child for each operator that lasts until the next operator starts.
+/// The spans are current, so spans from application code become their children.</summary>
 /// <remarks>Owner: the <see cref="TaskContext"/>.</remarks>
 internal sealed class RecordTrace : IDisposable
 {
@@ -31,7 +32,8 @@ internal sealed class RecordTrace : IDisposable
 
     /// <summary>The headers for an output record, with the current span as its trace parent.</summary>
     public IReadOnlyList<RecordHeader> Propagate(IReadOnlyList<RecordHeader> headers) =>
-        [.. headers.Where(header => header.Key != TraceParent.Name), new RecordHeader(TraceParent.Name, Encoding.ASCII.GetBytes((_step ?? _process).Id!))];
+        [.. headers.Where(header => header.Key != TraceParent.Name),
+            new RecordHeader(TraceParent.Name, Encoding.ASCII.GetBytes((_step ?? _process).Id!))];
 
     /// <summary>Records only the exception's type, because its message may contain record data.</summary>
     public void Fail(Exception cause)

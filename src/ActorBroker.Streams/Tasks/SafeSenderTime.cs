@@ -2,7 +2,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>The time up to which all senders that are not known to lag have sent everything. Detecting a dead sender takes two checks, and stream time must not pass its events in the meantime.</summary>
+/// <summary>The time up to which all senders that are not known to lag have sent everything. Detecting a dead sender takes two checks, and
+/// stream time must not pass its events in the meantime.</summary>
 internal sealed class SafeSenderTime
 {
     private long _atLastCheckMs = long.MinValue;
@@ -10,7 +11,8 @@ internal sealed class SafeSenderTime
 
     public long TimeMs { get; private set; } = long.MinValue;
 
-    /// <summary>Applies a check. These senders have committed all input that existed at the previous check, and the resulting output lies before <paramref name="end"/>.</summary>
+    /// <summary>Applies a check. These senders have committed all input that existed at the previous check, and the resulting output lies
+    /// before <paramref name="end"/>.</summary>
     public void Update(Offset end, Offset next, long newestMs)
     {
         if (end <= next) (TimeMs, _unread) = (_atLastCheckMs, null);

@@ -2,8 +2,10 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>The watermark of one repartition topic in a task. Its senders consume at different speeds, and a lagging one has yet to send older events, so the task's stream time waits for it.</summary>
-/// <remarks>Not thread-safe. Until the first report, all senders count as lagging. A lagging sender that has not yet sent its time stops stream time.</remarks>
+/// <summary>The watermark of one repartition topic in a task. Its senders consume at different speeds, and a lagging one has yet to send
+/// older events, so the task's stream time waits for it.</summary>
+/// <remarks>Not thread-safe. Until the first report, all senders count as lagging. A lagging sender that has not yet sent its time stops
+/// stream time.</remarks>
 internal sealed class SenderTimes
 {
     private static readonly Offset Never = new(long.MaxValue);

@@ -5,7 +5,8 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>One subtopology on one partition, as a state machine without clock, disk or network. Its inputs are records and time; its outputs are records and store changes.</summary>
+/// <summary>One subtopology on one partition, as a state machine without clock, disk or network. Its inputs are records and time; its
+/// outputs are records and store changes.</summary>
 /// <remarks>Not thread-safe. The test driver, the simulation and production all use this class.</remarks>
 internal sealed class StreamTask
 {
@@ -22,13 +23,16 @@ internal sealed class StreamTask
     /// <param name="tables">Returns the committed state of a store.</param>
     /// <param name="globals">Returns a global table, which all tasks share and none writes.</param>
     /// <param name="wallNow">The wall clock in Unix milliseconds, for dead-letter headers and to detect future timestamps.</param>
-    public StreamTask(Topology topology, Subtopology subtopology, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
+    public StreamTask(
+        Topology topology, Subtopology subtopology, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals,
+        Func<long> wallNow)
     {
         (Partition, _wallNow, _scope) = (partition, wallNow, new TaskContext(topology, partition, tables, globals, wallNow));
         IdleAfterMs = topology.IdleAfterMs;
         Subtopology = subtopology;
         _sources = topology.Sources.Where(source => source.Subtopology.Root == subtopology).ToDictionary(
-            source => source.Topic, source => (source.Open(_scope), topology.SenderOf(new TopicPartition(source.Topic, partition)), source.WrittenBy is not null));
+            source => source.Topic,
+            source => (source.Open(_scope), topology.SenderOf(new TopicPartition(source.Topic, partition)), source.WrittenBy is not null));
     }
 
     public Subtopology Subtopology { get; }
@@ -54,7 +58,8 @@ internal sealed class StreamTask
     public bool HasClocks => _scope.Clocks.Count > 0;
 
     /// <summary>The current operator and record, for diagnostics. Any thread may read it, but may see inconsistent values.</summary>
-    public (string Operator, TopicPartition Partition, Offset Offset) Location => (_scope.Operator, _scope.CurrentRecord.Partition, _scope.CurrentRecord.Offset);
+    public (string Operator, TopicPartition Partition, Offset Offset) Location =>
+        (_scope.Operator, _scope.CurrentRecord.Partition, _scope.CurrentRecord.Offset);
 
     /// <summary>A progress counter that increases while its operators return. Any thread may read it.</summary>
     public long StepCount => _scope.StepCount;
@@ -85,7 +90,8 @@ internal sealed class StreamTask
         }
     }
 
-    /// <summary>From <see cref="Begin"/> on, holds back stream time for lagging senders. The caller must keep <see cref="Senders"/> up to date.</summary>
+    /// <summary>From <see cref="Begin"/> on, holds back stream time for lagging senders. The caller must keep <see cref="Senders"/> up to
+    /// date.</summary>
     public void WaitForSenders()
     {
         foreach (var (topic, source) in _sources)
@@ -113,14 +119,16 @@ internal sealed class StreamTask
         _scope.NewestMs = Math.Max(_scope.NewestMs, _scope.TimeMs);
     }
 
-    /// <exception cref="StreamException">An operator failed, and the topology has no dead-letter topic. The record's effects are undone.</exception>
+    /// <exception cref="StreamException">An operator failed, and the topology has no dead-letter topic. The record's effects are
+    /// undone.</exception>
     public void Process(InputRecord record)
     {
         _scope.Begin();
         _scope.Operator = record.From.Topic;
         var source = _sources[record.From.Topic];
         _scope.Self = source.Self;
-        if (source.IsOwn && Sender.RemoveHeader(ref record) is var (sender, time) && _senders.TryGetValue(record.From.Topic, out var senders))
+        if (source.IsOwn && Sender.RemoveHeader(ref record) is var (sender, time)
+            && _senders.TryGetValue(record.From.Topic, out var senders))
         {
             senders.Observe(sender, time);
         }
@@ -213,7 +221,9 @@ internal sealed class StreamTask
         }
 
         return _scope.Stores.Where(each => !each.Key.IsSource)
-            .SelectMany(each => each.Value.Changes, (each, change) => (each.Key, new OutputRecord(each.Key.Topic, change.Key, change.Value, Math.Max(0, NewestMs), [], Partition)));
+            .SelectMany(
+                each => each.Value.Changes, (each, change) =>
+                    (each.Key, new OutputRecord(each.Key.Topic, change.Key, change.Value, Math.Max(0, NewestMs), [], Partition)));
     }
 
     /// <param name="next">Returns the offset at which a store's restoration would continue; null if it is unchanged.</param>

@@ -10,9 +10,11 @@ namespace ActorBroker.Streams.Tasks;
 /// <param name="tables">Returns the committed state of a store.</param>
 /// <param name="globals">Returns a global table, which all tasks share and none writes.</param>
 /// <param name="wallNow">The wall clock in Unix milliseconds, for dead-letter headers.</param>
-internal sealed class TaskContext(Topology topology, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
+internal sealed class TaskContext(
+    Topology topology, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
 {
-    /// <summary>One in this many repartitioned events carries the task's stream time. It is a prime, so that cyclic keys spread these events evenly over the partitions.</summary>
+    /// <summary>One in this many repartitioned events carries the task's stream time. It is a prime, so that cyclic keys spread these
+    /// events evenly over the partitions.</summary>
     private const int TimeHeaderEvery = 13;
 
     private readonly Dictionary<object, object> _opened = [];
@@ -39,7 +41,8 @@ internal sealed class TaskContext(Topology topology, int partition, Func<StoreNo
     /// <summary>Called to rebuild in-memory state from the stores, after restoration and after a rollback.</summary>
     public List<Action> Loaders { get; } = [];
 
-    /// <summary>The stream time that closes windows, in Unix milliseconds: the newest timestamp so far, or less while senders lag (<see cref="SenderTimes"/>).</summary>
+    /// <summary>The stream time that closes windows, in Unix milliseconds: the newest timestamp so far, or less while senders lag
+    /// (<see cref="SenderTimes"/>).</summary>
     public long TimeMs { get; set; } = long.MinValue;
 
     /// <summary>The newest timestamp so far, in Unix milliseconds. It advances with the wall clock while the task is idle.</summary>
@@ -68,7 +71,8 @@ internal sealed class TaskContext(Topology topology, int partition, Func<StoreNo
     /// <summary>The stream time up to which the task has emitted all its output.</summary>
     public long SentUntilMs => _advance?.FromMs ?? TimeMs;
 
-    /// <summary><see cref="TimeMs"/>, or the previous time if an advance in progress has not yet reached the operators with this delay.</summary>
+    /// <summary><see cref="TimeMs"/>, or the previous time if an advance in progress has not yet reached the operators with this
+    /// delay.</summary>
     public long TimeFor(long heldMs) => _advance is { } advance && heldMs > advance.HeldMs ? advance.FromMs : TimeMs;
 
     /// <summary>Advances stream time, and lets each operator close the windows that have ended.</summary>
@@ -123,7 +127,8 @@ internal sealed class TaskContext(Topology topology, int partition, Func<StoreNo
         Send(new OutputRecord(topic, key, value, timestampMs, _trace?.Propagate(headers) ?? headers), SentUntilMs);
 
     /// <param name="timeMs">The stream time up to which the task had emitted all output before this record.</param>
-    public void Send(in OutputRecord record, long timeMs) => Output.Add(_sent++ % TimeHeaderEvery == 0 ? record with { Headers = Self.AddHeader(record.Headers, timeMs) } : record);
+    public void Send(in OutputRecord record, long timeMs) =>
+        Output.Add(_sent++ % TimeHeaderEvery == 0 ? record with { Headers = Self.AddHeader(record.Headers, timeMs) } : record);
 
     /// <summary>Sets a savepoint before a record is processed or time advances.</summary>
     public void Begin()
@@ -137,7 +142,8 @@ internal sealed class TaskContext(Topology topology, int partition, Func<StoreNo
     }
 
     /// <summary>Runs operators on a record. If one fails, the record's effects are undone and it becomes a dead letter.</summary>
-    /// <exception cref="StreamException">The topology has no dead-letter topic. Everything since <see cref="Begin"/> is undone, so windows that closed are open again for the next run.</exception>
+    /// <exception cref="StreamException">The topology has no dead-letter topic. Everything since <see cref="Begin"/> is undone, so windows
+    /// that closed are open again for the next run.</exception>
     public void Attempt(in InputRecord record, Action<InputRecord> work)
     {
         StepCount++;
@@ -212,7 +218,8 @@ internal sealed class TaskContext(Topology topology, int partition, Func<StoreNo
         Attempt(new InputRecord(new TopicPartition(store, partition), Offset.None, timestampMs, key, value, []), _ => work());
 
     /// <summary>The headers of a failed or late event, plus headers with the reason and its origin.</summary>
-    public IReadOnlyList<RecordHeader> WithReason(IReadOnlyList<RecordHeader> headers, string reason, Exception? cause = null) => DeadLetter.HeadersFor(
+    public IReadOnlyList<RecordHeader> WithReason(IReadOnlyList<RecordHeader> headers, string reason, Exception? cause = null) =>
+        DeadLetter.HeadersFor(
         headers,
         $"{Operator}: {reason}",
         CurrentRecord.Offset == Offset.None ? $"{CurrentRecord.Partition}" : $"{CurrentRecord.Partition}@{CurrentRecord.Offset}",

@@ -7,8 +7,10 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Runs a topology in a unit test, without a broker and with a clock that the test advances. It uses the same operators and serialization as production.</summary>
-/// <remarks>Not thread-safe. Each call is synchronous, except that events queue before a <c>Via</c> until <see cref="PassFlowsAsync"/> is called.</remarks>
+/// <summary>Runs a topology in a unit test, without a broker and with a clock that the test advances. It uses the same operators and
+/// serialization as production.</summary>
+/// <remarks>Not thread-safe. Each call is synchronous, except that events queue before a <c>Via</c> until <see cref="PassFlowsAsync"/> is
+/// called.</remarks>
 public sealed class TopologyDriver
 {
     /// <summary>The default of max.message.bytes.</summary>
@@ -29,7 +31,8 @@ public sealed class TopologyDriver
         ArgumentNullException.ThrowIfNull(topology);
         ArgumentOutOfRangeException.ThrowIfLessThan(partitions, 1);
         (_topology, _partitions, Now) = (topology, partitions, start ?? new DateTimeOffset(2000, 1, 1, 0, 0, 0, TimeSpan.Zero));
-        _globals = topology.Globals.ToDictionary(node => node.Topic, node => (node, new StateStore(node.Name, new MemoryTable(isOrdered: false), isOrdered: false)));
+        _globals = topology.Globals.ToDictionary(
+            node => node.Topic, node => (node, new StateStore(node.Name, new MemoryTable(isOrdered: false), isOrdered: false)));
         Start();
     }
 
@@ -44,7 +47,8 @@ public sealed class TopologyDriver
         var (keyBytes, valueBytes) = (_topology.SerdeOf<TKey>().Write(key), _topology.SerdeOf<TValue>().Write(value));
         if (_globals.TryGetValue(topic, out var global))
         {
-            var record = new InputRecord(new TopicPartition(topic, 0), Offset.None, (timestamp ?? Now).ToUnixTimeMilliseconds(), keyBytes, valueBytes, []);
+            var record = new InputRecord(
+                new TopicPartition(topic, 0), Offset.None, (timestamp ?? Now).ToUnixTimeMilliseconds(), keyBytes, valueBytes, []);
             if (GlobalFeed.Load(_topology, global.Node, global.Store, record, Now) is { } deadLetter)
             {
                 Write(deadLetter);
@@ -56,12 +60,14 @@ public sealed class TopologyDriver
         if (!_topology.Sources.Exists(source => source.Topic == topic))
         {
             throw new ArgumentException(
-                $"Topology {_topology.Name} does not read '{topic}'. It reads: {string.Join(", ", _topology.Sources.Select(source => source.Topic).Concat(_globals.Keys))}.", nameof(topic));
+                $"Topology {_topology.Name} does not read '{topic}'. It reads: "
+                    + $"{string.Join(", ", _topology.Sources.Select(source => source.Topic).Concat(_globals.Keys))}.", nameof(topic));
         }
 
         if (partition is { } number && (uint)number >= (uint)_partitions)
         {
-            throw new ArgumentOutOfRangeException(nameof(partition), number, $"The driver's topics have {_partitions} partitions, from 0 on.");
+            throw new ArgumentOutOfRangeException(
+                nameof(partition), number, $"The driver's topics have {_partitions} partitions, from 0 on.");
         }
 
         Write(new OutputRecord(topic, keyBytes, valueBytes, (timestamp ?? Now).ToUnixTimeMilliseconds(), [], partition));
@@ -105,7 +111,8 @@ public sealed class TopologyDriver
     {
         if (!_topology.Written.Contains(topic))
         {
-            throw new ArgumentException($"Topology {_topology.Name} does not write '{topic}'. It writes: {string.Join(", ", _topology.Written)}.", nameof(topic));
+            throw new ArgumentException(
+                $"Topology {_topology.Name} does not write '{topic}'. It writes: {string.Join(", ", _topology.Written)}.", nameof(topic));
         }
 
         var (keys, values) = (_topology.SerdeOf<TKey>(), _topology.SerdeOf<TValue>());
@@ -113,7 +120,9 @@ public sealed class TopologyDriver
         foreach (var (partition, log) in _logs.Where(log => log.Key.Topic == topic).OrderBy(log => log.Key.Partition))
         {
             found.AddRange(log.Skip(_read.GetValueOrDefault(partition)).Select(record =>
-                new Event<TKey, TValue>(keys.Read(record.Key), values.Read(record.Value), record.TimestampMs) { Headers = record.Headers }));
+                new Event<TKey, TValue>(
+                    keys.Read(record.Key), values.Read(record.Value), record.TimestampMs)
+                { Headers = record.Headers }));
             _read[partition] = log.Count;
         }
 
@@ -131,7 +140,8 @@ public sealed class TopologyDriver
 
         _runs.Clear();
         Start();
-        foreach (var (node, store, partition) in _runs.SelectMany(run => run.Value.Task.Stores, (run, store) => (store.Key, store.Value, run.Key.Partition)))
+        foreach (var (node, store, partition) in _runs.SelectMany(
+            run => run.Value.Task.Stores, (run, store) => (store.Key, store.Value, run.Key.Partition)))
         {
             foreach (var record in _logs.GetValueOrDefault(new TopicPartition(node.Topic, partition)) ?? [])
             {
@@ -153,10 +163,13 @@ public sealed class TopologyDriver
         {
             for (var partition = 0; partition < _partitions; partition++)
             {
-                var run = new Run(new StreamTask(_topology, subtopology, partition, node => new MemoryTable(node.IsOrdered), node => _globals[node.Topic].Store, () => Now.ToUnixTimeMilliseconds())
-                {
-                    Keys = new KeyCheck(_topology, subtopology, _partitions, warn: _ => { }),
-                });
+                var run = new Run(
+                    new StreamTask(
+                        _topology, subtopology, partition, node => new MemoryTable(node.IsOrdered), node => _globals[node.Topic].Store,
+                        () => Now.ToUnixTimeMilliseconds())
+                    {
+                        Keys = new KeyCheck(_topology, subtopology, _partitions, warn: _ => { }),
+                    });
                 _runs.Add((subtopology, partition), run);
                 run.Begin(Now);
             }
@@ -174,7 +187,9 @@ public sealed class TopologyDriver
                 if (Written(run.Task).Select(SizeOf).DefaultIfEmpty().Max() is > RecordBytesMax and var bytes)
                 {
                     run.Task.Rollback();
-                    run.Task.Reject(record, new InvalidOperationException($"a result or a state has {bytes} bytes, and a record can have {RecordBytesMax} (max.message.bytes)"));
+                    run.Task.Reject(
+                        record, new InvalidOperationException(
+                            $"a result or a state has {bytes} bytes, and a record can have {RecordBytesMax} (max.message.bytes)"));
                     run.Task.Process(record);
                 }
             }
@@ -200,7 +215,8 @@ public sealed class TopologyDriver
         task.Commit(_ => null);
     }
 
-    private static IEnumerable<OutputRecord> Written(StreamTask task) => task.Output.Concat(task.TakeChanges().Select(change => change.Change));
+    private static IEnumerable<OutputRecord> Written(StreamTask task) =>
+        task.Output.Concat(task.TakeChanges().Select(change => change.Change));
 
     private static int SizeOf(OutputRecord record) => (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
 

@@ -11,7 +11,8 @@ public sealed class EventStream<TKey, TValue>
 {
     private readonly List<Func<TaskContext, Step<TKey, TValue>>> _next = [];
 
-    internal EventStream(Topology topology, Subtopology subtopology, Serde<TKey> key, Lineage lineage) => (Topology, Subtopology, Key, Lineage) = (topology, subtopology, key, lineage);
+    internal EventStream(Topology topology, Subtopology subtopology, Serde<TKey> key, Lineage lineage) =>
+        (Topology, Subtopology, Key, Lineage) = (topology, subtopology, key, lineage);
 
     internal Topology Topology { get; }
 
@@ -50,7 +51,8 @@ public sealed class EventStream<TKey, TValue>
     });
 
     /// <summary>Splits the stream into matching and other events.</summary>
-    public (EventStream<TKey, TValue> Yes, EventStream<TKey, TValue> No) Split(Func<Event<TKey, TValue>, bool> predicate) => (Where(predicate), Where(e => !predicate(e)));
+    public (EventStream<TKey, TValue> Yes, EventStream<TKey, TValue> No) Split(Func<Event<TKey, TValue>, bool> predicate) =>
+        (Where(predicate), Where(e => !predicate(e)));
 
     /// <summary>Merges the events of two streams, in order of arrival.</summary>
     public EventStream<TKey, TValue> Merge(EventStream<TKey, TValue> other)
@@ -66,7 +68,8 @@ public sealed class EventStream<TKey, TValue>
     }
 
     /// <summary>Changes the key, and repartitions through an internal topic. A null key goes to any partition.</summary>
-    /// <param name="name">Names the topic TOPOLOGY-NAME-repartition. The default is a number, which can change when the topology grows.</param>
+    /// <param name="name">Names the topic TOPOLOGY-NAME-repartition. The default is a number, which can change when the topology
+    /// grows.</param>
     public EventStream<T, TValue> KeyBy<T>(Func<Event<TKey, TValue>, T> key, string? name = null)
     {
         var topic = $"{Topology.Name}-{name ?? $"key-{Topology.Sources.Count}"}-repartition";
@@ -80,11 +83,15 @@ public sealed class EventStream<TKey, TValue>
         return Repartitioned<T, TValue>(topic, serde);
     }
 
-    /// <summary>Passes the events through an Akka.Streams flow, and repartitions the output by key, as <see cref="KeyBy{T}"/> does.</summary>
+    /// <summary>Passes the events through an Akka.Streams flow, and repartitions the output by key, as <see cref="KeyBy{T}"/>
+    /// does.</summary>
     /// <param name="name">Names the output topic, TOPOLOGY-NAME-repartition.</param>
-    /// <param name="flow">Materialized for each batch of a partition's events, and must complete when its input does. If it fails, the events are retried one at a time.</param>
-    /// <param name="batchMax">The maximum batch size. A slow flow gets smaller batches, so that it finishes well within <see cref="StreamOptions.TransactionTimeout"/>.</param>
-    public EventStream<TOutKey, TOut> Via<TOutKey, TOut, TMat>(string name, Flow<Event<TKey, TValue>, Event<TOutKey, TOut>, TMat> flow, int batchMax = 500)
+    /// <param name="flow">Materialized for each batch of a partition's events, and must complete when its input does. If it fails, the
+    /// events are retried one at a time.</param>
+    /// <param name="batchMax">The maximum batch size. A slow flow gets smaller batches, so that it finishes well within
+    /// <see cref="StreamOptions.TransactionTimeout"/>.</param>
+    public EventStream<TOutKey, TOut> Via<TOutKey, TOut, TMat>(
+        string name, Flow<Event<TKey, TValue>, Event<TOutKey, TOut>, TMat> flow, int batchMax = 500)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(flow);
@@ -94,7 +101,9 @@ public sealed class EventStream<TKey, TValue>
         var flowOperator = new FlowOperator(what, batchMax, async (records, materializer) =>
         [
             .. await Source.From(records)
-                .Select(record => new Event<TKey, TValue>(Key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers })
+                .Select(
+                    record => new Event<TKey, TValue>(
+                        Key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers })
                 .Via(flow)
                 .Select(e => new OutputRecord(topic, outKey.Write(e.Key), outValue.Write(e.Value), e.TimestampMs, e.Headers))
                 .RunWith(Sink.Seq<OutputRecord>(), materializer).ConfigureAwait(false),
@@ -122,11 +131,13 @@ public sealed class EventStream<TKey, TValue>
     /// <summary>Left join with the table's value for the event's key, at the event's time.</summary>
     /// <param name="join">Receives <c>default</c> if the table has no value for the key.</param>
     public EventStream<TKey, TOut> LeftJoin<TTable, TOut>(EventTable<TKey, TTable> table, Func<TValue, TTable?, TOut> join) =>
-        With<TTable, TOut>(table, "left join", (next, e, found) => next(e.With(join(e.Value, found is null ? default : table.Value.Read(found)))));
+        With<TTable, TOut>(
+            table, "left join", (next, e, found) => next(e.With(join(e.Value, found is null ? default : table.Value.Read(found)))));
 
     /// <summary>Inner join with a global table's current value for any key.</summary>
     /// <param name="key">Selects the key to look up.</param>
-    public EventStream<TKey, TOut> Join<TTableKey, TTable, TOut>(GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable, TOut> join) =>
+    public EventStream<TKey, TOut> Join<TTableKey, TTable, TOut>(
+        GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable, TOut> join) =>
         With<TTableKey, TTable, TOut>(table, key, (next, e, found) =>
         {
             if (found is not null)
@@ -138,8 +149,10 @@ public sealed class EventStream<TKey, TValue>
     /// <summary>Left join with a global table's current value for any key.</summary>
     /// <param name="key">Selects the key to look up.</param>
     /// <param name="join">Receives <c>default</c> if the table has no value for the key.</param>
-    public EventStream<TKey, TOut> LeftJoin<TTableKey, TTable, TOut>(GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable?, TOut> join) =>
-        With<TTableKey, TTable, TOut>(table, key, (next, e, found) => next(e.With(join(e.Value, found is null ? default : table.Value.Read(found)))));
+    public EventStream<TKey, TOut> LeftJoin<TTableKey, TTable, TOut>(
+        GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable?, TOut> join) =>
+        With<TTableKey, TTable, TOut>(
+            table, key, (next, e, found) => next(e.With(join(e.Value, found is null ? default : table.Value.Read(found)))));
 
     /// <summary>Counts each key's events.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState})"/>
@@ -147,7 +160,8 @@ public sealed class EventStream<TKey, TValue>
 
     /// <summary>Reduces each key's values to one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState})"/>
-    public EventTable<TKey, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce) => Aggregate(name, reduce, static value => value);
+    public EventTable<TKey, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce) =>
+        Aggregate(name, reduce, static value => value);
 
     /// <summary>Aggregates each key's events, in order.</summary>
     /// <param name="name">The store's name, by which it keeps its state when the topology changes.</param>
@@ -163,20 +177,24 @@ public sealed class EventStream<TKey, TValue>
     public SessionStream<TKey, TValue> Window(SessionWindow window) => new(this, window);
 
     /// <summary>Inner join of two streams: every pair with the same key within the window.</summary>
-    /// <param name="name">Names the stores that buffer the events, NAME-left and NAME-right. Late events go to the topic TOPOLOGY-NAME-late.</param>
-    public EventStream<TKey, TOut> Join<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther, TOut> join) =>
+    /// <param name="name">Names the stores that buffer the events, NAME-left and NAME-right. Late events go to the topic
+    /// TOPOLOGY-NAME-late.</param>
+    public EventStream<TKey, TOut> Join<TOther, TOut>(
+        string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther, TOut> join) =>
         Join<TOther, TOut>(name, other, window, (one, another) => join(one!, another!), false, false);
 
     /// <summary>Left join of two streams. Unmatched events of this stream are emitted when their window closes.</summary>
     /// <param name="join">Receives <c>default</c> if the other stream has no match.</param>
     /// <inheritdoc cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>
-    public EventStream<TKey, TOut> LeftJoin<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther?, TOut> join) =>
+    public EventStream<TKey, TOut> LeftJoin<TOther, TOut>(
+        string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther?, TOut> join) =>
         Join<TOther, TOut>(name, other, window, (one, another) => join(one!, another), true, false);
 
     /// <summary>Outer join of two streams. Unmatched events are emitted when their window closes.</summary>
     /// <param name="join">Receives <c>default</c> for the side that has no match.</param>
     /// <inheritdoc cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>
-    public EventStream<TKey, TOut> OuterJoin<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join) =>
+    public EventStream<TKey, TOut> OuterJoin<TOther, TOut>(
+        string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join) =>
         Join(name, other, window, join, true, true);
 
     /// <summary>Writes the events to a topic.</summary>
@@ -211,7 +229,9 @@ public sealed class EventStream<TKey, TValue>
                 var key = KeyOf(e);
                 if (!take(key, e))
                 {
-                    scope.Write(late, key, value.Write(e.Value), e.TimestampMs, scope.WithReason(e.Headers, "it arrived after its window and grace period"));
+                    scope.Write(
+                        late, key, value.Write(e.Value), e.TimestampMs,
+                        scope.WithReason(e.Headers, "it arrived after its window and grace period"));
                 }
             };
         });
@@ -220,7 +240,8 @@ public sealed class EventStream<TKey, TValue>
     /// <summary>Maps each event's value with access to a store and the serialized key.</summary>
     internal EventStream<TKey, T> SelectWithState<T>(string name, string form, Func<StateStore, byte[], TValue, T> select)
     {
-        var (store, made) = (Topology.AddStore(name, Subtopology, "remember", form), new EventStream<TKey, T>(Topology, Subtopology, Key, Lineage));
+        var (store, made) =
+            (Topology.AddStore(name, Subtopology, "remember", form), new EventStream<TKey, T>(Topology, Subtopology, Key, Lineage));
         _next.Add(scope =>
         {
             var (state, next) = (scope.Store(store), made.Open(scope));
@@ -237,27 +258,35 @@ public sealed class EventStream<TKey, TValue>
         return keyed;
     }
 
-    private byte[] KeyOf(in Event<TKey, TValue> e) => Key.Write(e.Key) ?? throw new InvalidOperationException("the event has no key: set one with KeyBy, or filter the event out with Where");
+    private byte[] KeyOf(in Event<TKey, TValue> e) => Key.Write(e.Key)
+        ?? throw new InvalidOperationException("the event has no key: set one with KeyBy, or filter the event out with Where");
 
     internal void RequireSame(Topology topology)
     {
         if (topology != Topology)
         {
-            throw new ArgumentException($"It belongs to topology {topology.Name}, and this stream to {Topology.Name}: only streams of the same topology can be combined.");
+            throw new ArgumentException(
+                $"It belongs to topology {topology.Name}, and this stream to {Topology.Name}: only streams of the same topology can be "
+                    + "combined.");
         }
     }
 
     private EventStream<TKey, TOut> Join<TOther, TOut>(
-        string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join, bool emitsUnmatched, bool emitsOthersUnmatched)
+        string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join, bool emitsUnmatched,
+        bool emitsOthersUnmatched)
     {
         ArgumentNullException.ThrowIfNull(other);
         ArgumentNullException.ThrowIfNull(window);
         RequireSame(other.Topology);
         Subtopology.Unite(other.Subtopology);
-        var (left, right) = (Topology.AddStore($"{name}-left", Subtopology, "join", $"events as {Topology.SerdeOf<TValue>().Format}, by {Key.Format}", isOrdered: true),
-            Topology.AddStore($"{name}-right", Subtopology, "join", $"events as {Topology.SerdeOf<TOther>().Format}, by {Key.Format}", isOrdered: true));
+        var (left, right) =
+            (Topology.AddStore(
+                $"{name}-left", Subtopology, "join", $"events as {Topology.SerdeOf<TValue>().Format}, by {Key.Format}", isOrdered: true),
+            Topology.AddStore(
+                $"{name}-right", Subtopology, "join", $"events as {Topology.SerdeOf<TOther>().Format}, by {Key.Format}", isOrdered: true));
         var both = Lineage.With(other.Lineage);
-        var joined = new EventStream<TKey, TOut>(Topology, Subtopology, Key, emitsUnmatched ? both.Held(window.WithinMs + window.GraceMs) : both);
+        var joined = new EventStream<TKey, TOut>(
+            Topology, Subtopology, Key, emitsUnmatched ? both.Held(window.WithinMs + window.GraceMs) : both);
         AddWithLate(name, scope =>
         {
             var (one, another) = Machines(scope);
@@ -270,15 +299,22 @@ public sealed class EventStream<TKey, TValue>
         });
         return joined;
 
-        Tuple<JoinMachine<TKey, TValue, TOther, TOut>, JoinMachine<TKey, TOther, TValue, TOut>> Machines(TaskContext scope) => scope.Once(left, () => Tuple.Create(
-            new JoinMachine<TKey, TValue, TOther, TOut>(new(scope, both.HeldMs), scope.Store(left), window, Key, Topology.SerdeOf<TValue>(), join, emitsUnmatched, joined.Open(scope)),
+        Tuple<JoinMachine<TKey, TValue, TOther, TOut>, JoinMachine<TKey, TOther, TValue, TOut>> Machines(TaskContext scope) =>
+            scope.Once(left, () => Tuple.Create(
+            new JoinMachine<TKey, TValue, TOther, TOut>(
+                new(scope, both.HeldMs), scope.Store(left), window, Key, Topology.SerdeOf<TValue>(), join, emitsUnmatched,
+                joined.Open(scope)),
             new JoinMachine<TKey, TOther, TValue, TOut>(
-                new(scope, both.HeldMs), scope.Store(right), window, Key, Topology.SerdeOf<TOther>(), (another, one) => join(one, another), emitsOthersUnmatched, joined.Open(scope))));
+                new(scope, both.HeldMs), scope.Store(right), window, Key, Topology.SerdeOf<TOther>(), (another, one) => join(one, another),
+                emitsOthersUnmatched, joined.Open(scope))));
     }
 
-    private EventTable<TKey, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, bool isCount = false)
+    private EventTable<TKey, TState> Aggregate<TState>(
+        string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, bool isCount = false)
     {
-        var store = Topology.AddStore(name, Subtopology, "collect", $"one {Topology.SerdeOf<TState>().Format} for each {Key.Format}", origin: new(isCount, Lineage.Topics));
+        var store = Topology.AddStore(
+            name, Subtopology, "collect", $"one {Topology.SerdeOf<TState>().Format} for each {Key.Format}",
+            origin: new(isCount, Lineage.Topics));
         var table = new EventTable<TKey, TState>(new EventStream<TKey, TState>(Topology, Subtopology, Key, Lineage), store);
         _next.Add(scope =>
         {
@@ -313,7 +349,8 @@ public sealed class EventStream<TKey, TValue>
         return joined;
     }
 
-    private EventStream<TKey, TOut> With<TTable, TOut>(EventTable<TKey, TTable> table, string what, EventStep<TKey, TOut, TValue, byte[]?> join)
+    private EventStream<TKey, TOut> With<TTable, TOut>(
+        EventTable<TKey, TTable> table, string what, EventStep<TKey, TOut, TValue, byte[]?> join)
     {
         ArgumentNullException.ThrowIfNull(table);
         RequireSame(table.Changes.Topology);

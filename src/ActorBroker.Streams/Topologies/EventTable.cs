@@ -39,10 +39,12 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
 
     internal Serde<TValue> Value { get; }
 
-    /// <summary>Emits each change as an event with the new value. A deletion has a null value, and is skipped if the type is not nullable.</summary>
+    /// <summary>Emits each change as an event with the new value. A deletion has a null value, and is skipped if the type is not
+    /// nullable.</summary>
     public EventStream<TKey, TValue> ToStream() => Changes;
 
-    /// <summary>Writes each change to a topic, and a tombstone for each deletion. A compacted topic then holds the table's content.</summary>
+    /// <summary>Writes each change to a topic, and a tombstone for each deletion. A compacted topic then holds the table's
+    /// content.</summary>
     public Topology To(string topic)
     {
         var topology = Changes.Topology;
@@ -77,18 +79,22 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     /// <param name="name">Names the result's store and the join's internal topics.</param>
     /// <param name="key">Extracts the foreign key, or null if the value has none.</param>
     /// <param name="join">A null result omits the key.</param>
-    public EventTable<TKey, TOut> Join<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther, TOut> join) =>
+    public EventTable<TKey, TOut> Join<TOtherKey, TOther, TOut>(
+        string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther, TOut> join) =>
         Join<TOtherKey, TOther, TOut>(name, other, key, (one, another) => join(one, another!), isLeft: false);
 
     /// <summary>Left foreign-key join of two tables, which keeps all keys of this table.</summary>
     /// <param name="join">Receives <c>default</c> if the other table lacks the foreign key. A null result omits the key.</param>
-    /// <inheritdoc cref="Join{TOtherKey, TOther, TOut}(string, EventTable{TOtherKey, TOther}, Func{TValue, TOtherKey}, Func{TValue, TOther, TOut})" path="/param"/>
-    public EventTable<TKey, TOut> LeftJoin<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join) =>
+    /// <inheritdoc cref="Join{TOtherKey, TOther, TOut}(string, EventTable{TOtherKey, TOther}, Func{TValue, TOtherKey}, Func{TValue,
+    ///     TOther, TOut})" path="/param"/>
+    public EventTable<TKey, TOut> LeftJoin<TOtherKey, TOther, TOut>(
+        string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join) =>
         Join(name, other, key, join, isLeft: true);
 
     /// <summary>Regroups the table's values by another key, through an internal topic.</summary>
     /// <param name="group">Selects the group of a key and value, or null for none. Must be deterministic.</param>
-    /// <param name="name">Names the topic TOPOLOGY-NAME-repartition. The default is a number, which can change when the topology grows.</param>
+    /// <param name="name">Names the topic TOPOLOGY-NAME-repartition. The default is a number, which can change when the topology
+    /// grows.</param>
     public GroupedTable<TGroup, TValue> GroupBy<TGroup>(Func<TKey, TValue, TGroup?> group, string? name = null)
     {
         var topology = Changes.Topology;
@@ -130,7 +136,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
 
         if (Store.IsSource)
         {
-            throw new InvalidOperationException($"Table '{Store.Name}' mirrors its topic: delete keys by producing tombstones to that topic.");
+            throw new InvalidOperationException(
+                $"Table '{Store.Name}' mirrors its topic: delete keys by producing tombstones to that topic.");
         }
 
         _isExpiring = true;
@@ -138,7 +145,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         _observers.Add(scope =>
         {
             var machine = new ExpiryMachine(
-                new(scope, Changes.Lineage.HeldMs), scope.Store(store), after, (key, timeMs) => Open(scope)(key, null, new Event<TKey, TValue>(Changes.Key.Read(key), default!, timeMs)));
+                new(scope, Changes.Lineage.HeldMs), scope.Store(store), after,
+                (key, timeMs) => Open(scope)(key, null, new Event<TKey, TValue>(Changes.Key.Read(key), default!, timeMs)));
             return (byte[] key, byte[]? _, byte[]? value, in Event<TKey, TValue> _) => machine.Changed(key, value is not null);
         });
         return this;
@@ -219,7 +227,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         };
     }
 
-    private EventTable<TKey, TOut> Join<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join, bool isLeft)
+    private EventTable<TKey, TOut> Join<TOtherKey, TOther, TOut>(
+        string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join, bool isLeft)
     {
         ArgumentNullException.ThrowIfNull(other);
         var (topology, subtopology, otherSubtopology) = (Changes.Topology, Changes.Subtopology, other.Changes.Subtopology);
@@ -227,11 +236,14 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         var joined = new EventTable<TKey, TOut>(
             new EventStream<TKey, TOut>(topology, subtopology, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
             topology.AddStore(name, subtopology, "join tables", $"one {topology.SerdeOf<TOut>().Format} for each {Changes.Key.Format}"));
-        var subscriptionStore = topology.AddStore($"{name}-asking", otherSubtopology, "by", $"keys as {Changes.Key.Format}, by {other.Changes.Key.Format}", isOrdered: true);
+        var subscriptionStore = topology.AddStore(
+            $"{name}-asking", otherSubtopology, "by", $"keys as {Changes.Key.Format}, by {other.Changes.Key.Format}", isOrdered: true);
         var (subscriptionTopic, responseTopic) = ($"{topology.Name}-{name}-asks", $"{topology.Name}-{name}-answers");
         topology.Partitioner.Register(subscriptionTopic, other.Changes.Key.SuffixBytes);
         topology.Partitioner.Register(responseTopic, Changes.Key.SuffixBytes);
-        var foreignKeyJoin = new ForeignKeyJoin(name, subscriptionTopic, responseTopic, value => other.Changes.Key.Write(key(Value.Read(value))!), (TaskContext scope, byte[] at, byte[]? another, in InputRecord cause) =>
+        var foreignKeyJoin = new ForeignKeyJoin(
+            name, subscriptionTopic, responseTopic, value => other.Changes.Key.Write(key(Value.Read(value))!),
+            (TaskContext scope, byte[] at, byte[]? another, in InputRecord cause) =>
         {
             var value = scope.Store(Store).Get(at);
             var isIn = value is not null && (isLeft || another is not null);
@@ -239,27 +251,35 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
             var bytes = isIn ? joined.Value.Write(result!) : null;
             if (bytes is not null || scope.Store(joined.Store).Get(at) is not null)
             {
-                joined.Open(scope)(at, bytes, new Event<TKey, TOut>(Changes.Key.Read(at), result!, cause.TimestampMs) { Headers = cause.Headers });
+                joined.Open(scope)(
+                    at, bytes, new Event<TKey, TOut>(Changes.Key.Read(at), result!, cause.TimestampMs) { Headers = cause.Headers });
             }
         });
-        topology.AddInternalSource(subscriptionTopic, otherSubtopology, subtopology, scope => foreignKeyJoin.OpenSubscriptions(scope, scope.Store(other.Store), scope.Store(subscriptionStore)));
-        topology.AddInternalSource(responseTopic, subtopology, otherSubtopology, scope => foreignKeyJoin.OpenResponses(scope, scope.Store(Store)));
+        topology.AddInternalSource(
+            subscriptionTopic, otherSubtopology, subtopology,
+            scope => foreignKeyJoin.OpenSubscriptions(scope, scope.Store(other.Store), scope.Store(subscriptionStore)));
+        topology.AddInternalSource(
+            responseTopic, subtopology, otherSubtopology, scope => foreignKeyJoin.OpenResponses(scope, scope.Store(Store)));
         _observers.Add(scope =>
         {
             _ = joined.Open(scope);
-            return (byte[] at, byte[]? before, byte[]? value, in Event<TKey, TValue> e) => foreignKeyJoin.Changed(scope, at, before, value, Cause(at, e.TimestampMs, e.Headers));
+            return (byte[] at, byte[]? before, byte[]? value, in Event<TKey, TValue> e) =>
+                foreignKeyJoin.Changed(scope, at, before, value, Cause(at, e.TimestampMs, e.Headers));
         });
         other._observers.Add(scope =>
         {
             var subscriptions = scope.Store(subscriptionStore);
-            return (byte[] at, byte[]? _, byte[]? value, in Event<TOtherKey, TOther> e) => foreignKeyJoin.OtherChanged(scope, subscriptions, value, Cause(at, e.TimestampMs, e.Headers));
+            return (byte[] at, byte[]? _, byte[]? value, in Event<TOtherKey, TOther> e) =>
+                foreignKeyJoin.OtherChanged(scope, subscriptions, value, Cause(at, e.TimestampMs, e.Headers));
         });
         return joined;
 
-        static InputRecord Cause(byte[] at, long timestampMs, IReadOnlyList<RecordHeader> headers) => new(default, Offset.None, timestampMs, at, null, headers);
+        static InputRecord Cause(byte[] at, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
+            new(default, Offset.None, timestampMs, at, null, headers);
     }
 
-    private EventTable<TKey, TOut> Join<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue?, TOther?, TOut> join, Func<bool, bool, bool> isIn)
+    private EventTable<TKey, TOut> Join<TOther, TOut>(
+        string name, EventTable<TKey, TOther> other, Func<TValue?, TOther?, TOut> join, Func<bool, bool, bool> isIn)
     {
         ArgumentNullException.ThrowIfNull(other);
         var topology = Changes.Topology;
@@ -267,7 +287,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         Changes.Subtopology.Unite(other.Changes.Subtopology);
         var joined = new EventTable<TKey, TOut>(
             new EventStream<TKey, TOut>(topology, Changes.Subtopology, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
-            topology.AddStore(name, Changes.Subtopology, "join tables", $"one {topology.SerdeOf<TOut>().Format} for each {Changes.Key.Format}"));
+            topology.AddStore(
+                name, Changes.Subtopology, "join tables", $"one {topology.SerdeOf<TOut>().Format} for each {Changes.Key.Format}"));
         _observers.Add(scope =>
         {
             var rejoin = Rejoining(scope);
@@ -282,7 +303,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
 
         Action<byte[], Event<TKey, TOut>> Rejoining(TaskContext scope)
         {
-            var (here, there, results, keep) = (scope.Store(Store), scope.Store(other.Store), scope.Store(joined.Store), joined.Open(scope));
+            var (here, there, results, keep) =
+                (scope.Store(Store), scope.Store(other.Store), scope.Store(joined.Store), joined.Open(scope));
             return (key, e) =>
             {
                 scope.Operator = name;

@@ -6,11 +6,14 @@ using ActorBroker.Streams.Windows;
 
 namespace ActorBroker.Streams.Topologies;
 
-/// <summary>A foreign-key join. The foreign key may be in another partition, so each value subscribes to it through one topic, and receives the other table's value through a second topic: at once, and on each change.</summary>
-/// <remarks>Follows KIP-213. A response carries the hash of the subscribing value, and is discarded if that value has changed since.</remarks>
+/// <summary>A foreign-key join. The foreign key may be in another partition, so each value subscribes to it through one topic, and receives
+/// the other table's value through a second topic: at once, and on each change.</summary>
+/// <remarks>Follows KIP-213. A response carries the hash of the subscribing value, and is discarded if that value has changed
+/// since.</remarks>
 /// <param name="foreignKeyOf">Extracts the serialized foreign key from a serialized value; null if it has none.</param>
 /// <param name="found">Receives the other table's value for a key, or null.</param>
-internal sealed class ForeignKeyJoin(string name, string subscriptionTopic, string responseTopic, Func<byte[], byte[]?> foreignKeyOf, ForeignKeyJoin.Found found)
+internal sealed class ForeignKeyJoin(
+    string name, string subscriptionTopic, string responseTopic, Func<byte[], byte[]?> foreignKeyOf, ForeignKeyJoin.Found found)
 {
     private const int HashBytes = 16;
 
@@ -93,5 +96,6 @@ internal sealed class ForeignKeyJoin(string name, string subscriptionTopic, stri
 
     private static (bool IsThere, byte[] Hash, byte[] Content) Read(byte[]? message) => message is { Length: > HashBytes }
         ? (message[0] == 1, message[1..(1 + HashBytes)], message[(1 + HashBytes)..])
-        : throw new RecordFormatException("it is not a foreign-key join record: another producer has written to an internal topic of this topology");
+        : throw new RecordFormatException(
+            "it is not a foreign-key join record: another producer has written to an internal topic of this topology");
 }

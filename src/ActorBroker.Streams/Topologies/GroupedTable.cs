@@ -3,7 +3,8 @@ using ActorBroker.Streams.State;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A table's current values, grouped by another key. When a value changes or is deleted, the old value is subtracted from its group.</summary>
+/// <summary>A table's current values, grouped by another key. When a value changes or is deleted, the old value is subtracted from its
+/// group.</summary>
 public sealed class GroupedTable<TKey, TValue>
 {
     private readonly EventStream<TKey, GroupChange> _changes;
@@ -16,11 +17,14 @@ public sealed class GroupedTable<TKey, TValue>
     public EventTable<TKey, long> Count(string name) => Aggregate(name, 0L, static (count, _) => count + 1, static (count, _) => count - 1);
 
     /// <summary>Aggregates each group's values. A change within a group emits a single update.</summary>
-    /// <param name="name">The store's name, by which it keeps its state when the topology changes. The store NAME-members holds the aggregated values.</param>
+    /// <param name="name">The store's name, by which it keeps its state when the topology changes. The store NAME-members holds the
+    /// aggregated values.</param>
     /// <param name="seed">The initial state of each group.</param>
     /// <param name="subtract">The inverse of <paramref name="add"/>.</param>
-    public EventTable<TKey, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TValue, TState> subtract) =>
-        _changes.SelectWithState($"{name}-members", $"one {_value.Format} for each member", Exchange).Where(e => e.Value is not (null, null)).Aggregate(name, seed, (state, change) =>
+    public EventTable<TKey, TState> Aggregate<TState>(
+        string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TValue, TState> subtract) =>
+        _changes.SelectWithState($"{name}-members", $"one {_value.Format} for each member", Exchange)
+            .Where(e => e.Value is not (null, null)).Aggregate(name, seed, (state, change) =>
         {
             var rest = change.Leaves is null ? state : subtract(state, _value.Read(change.Leaves));
             return change.Comes is null ? rest : add(rest, _value.Read(change.Comes));

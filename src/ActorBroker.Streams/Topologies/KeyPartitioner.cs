@@ -13,7 +13,8 @@ internal sealed class KeyPartitioner : IPartitioner
     /// <param name="suffixBytes">The number of trailing key bytes to ignore in that topic.</param>
     public void Register(string topic, int suffixBytes) => _suffixBytes[topic] = suffixBytes;
 
-    public int Choose(string topic, NullableBytes key, int partitionCount) => !key.IsNull && _suffixBytes.TryGetValue(topic, out var suffix) && suffix > 0
+    public int Choose(string topic, NullableBytes key, int partitionCount) =>
+        !key.IsNull && _suffixBytes.TryGetValue(topic, out var suffix) && suffix > 0
         ? Murmur2.PartitionOf(key.Span[..^suffix], partitionCount)
         : _default.Choose(topic, key, partitionCount);
 

@@ -24,26 +24,35 @@ public sealed class SessionStream<TKey, TValue>
 
     /// <summary>Reduces each session's values to one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
-    public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce, Emit emit = Emit.OnClose) => Aggregate(name, reduce, reduce, static value => value, emit);
+    public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce, Emit emit = Emit.OnClose) =>
+        Aggregate(name, reduce, reduce, static value => value, emit);
 
     /// <summary>Aggregates each session's events, in order of arrival.</summary>
     /// <param name="name">The store's name, by which it keeps its state when the topology changes.</param>
     /// <param name="seed">The initial state of each session.</param>
-    /// <param name="merge">Merges the states of two sessions, the earlier one first, when an out-of-order event closes the gap between them.</param>
-    public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Emit emit = Emit.OnClose) =>
+    /// <param name="merge">Merges the states of two sessions, the earlier one first, when an out-of-order event closes the gap between
+    /// them.</param>
+    public EventStream<Windowed<TKey>, TState> Aggregate<TState>(
+        string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Emit emit = Emit.OnClose) =>
         Aggregate(name, add, merge, _events.Topology.SerdeOf<TState>().First(seed, add), emit);
 
-    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Func<TValue, TState> first, Emit emit, bool isCount = false)
+    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(
+        string name, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Func<TValue, TState> first, Emit emit,
+        bool isCount = false)
     {
         var topology = _events.Topology;
         var store = topology.AddStore(
-            name, _events.Subtopology, "session", $"sessions, with one {topology.SerdeOf<TState>().Format} for each {_events.Key.Format}", isOrdered: true, new(isCount, _events.Lineage.Topics));
+            name, _events.Subtopology, "session", $"sessions, with one {topology.SerdeOf<TState>().Format} for each {_events.Key.Format}",
+            isOrdered: true, new(isCount, _events.Lineage.Topics));
         var aggregator = new Aggregator<TValue, TState>(first, add, topology.SerdeOf<TState>());
         var lineage = emit == Emit.OnClose ? _events.Lineage.Held(_window.GapMs + _window.GraceMs) : _events.Lineage;
         var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Subtopology, topology.SerdeOf<Windowed<TKey>>(), lineage);
         _events.AddWithLate(name, scope =>
         {
-            var sessions = new SessionMachine<TKey, TValue, TState>(new(scope, _events.Lineage.HeldMs), scope.Store(store), _window, _events.Key, aggregator, merge, results.Open(scope)) { Emit = emit };
+            var sessions = new SessionMachine<TKey, TValue, TState>(
+                new(scope, _events.Lineage.HeldMs), scope.Store(store), _window, _events.Key, aggregator, merge,
+                results.Open(scope))
+            { Emit = emit };
             return sessions.Process;
         });
         return results;

@@ -4,7 +4,9 @@ using ActorBroker.Streams.Windows;
 namespace ActorBroker.Streams;
 
 /// <summary>Events grouped by key and event-time window.</summary>
-/// <remarks>A partition's stream time is its newest timestamp. While the partition is idle, it advances with the wall clock, so that the last window closes too. An event that arrives after its window has closed goes to the topic TOPOLOGY-STORE-late, with its key, value and timestamp.</remarks>
+/// <remarks>A partition's stream time is its newest timestamp. While the partition is idle, it advances with the wall clock, so that the
+/// last window closes too. An event that arrives after its window has closed goes to the topic TOPOLOGY-STORE-late, with its key, value and
+/// timestamp.</remarks>
 public sealed class WindowedStream<TKey, TValue>
 {
     private readonly EventStream<TKey, TValue> _events;
@@ -18,7 +20,8 @@ public sealed class WindowedStream<TKey, TValue>
 
     /// <summary>Counts the events of each key and window.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Emit)"/>
-    public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnUpdate) => Aggregate(name, static (count, _) => count + 1, static _ => 1L, emit, isCount: true);
+    public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnUpdate) =>
+        Aggregate(name, static (count, _) => count + 1, static _ => 1L, emit, isCount: true);
 
     /// <summary>Reduces the values of each key and window to one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Emit)"/>
@@ -28,17 +31,22 @@ public sealed class WindowedStream<TKey, TValue>
     /// <summary>Aggregates the events of each key and window.</summary>
     /// <param name="name">The store's name, by which it keeps its state when the topology changes.</param>
     /// <param name="seed">The initial state of each window.</param>
-    public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Emit emit = Emit.OnUpdate) =>
+    public EventStream<Windowed<TKey>, TState> Aggregate<TState>(
+        string name, TState seed, Func<TState, TValue, TState> add, Emit emit = Emit.OnUpdate) =>
         Aggregate(name, add, _events.Topology.SerdeOf<TState>().First(seed, add), emit);
 
-    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, Emit emit, bool isCount = false)
+    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(
+        string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, Emit emit, bool isCount = false)
     {
         var topology = _events.Topology;
         var what = _window.IsSliding ? $"events of the last {_window.Size} as {topology.SerdeOf<TValue>().Format}, by {_events.Key.Format}"
-            : $"windows of {_window.Size} every {_window.Every}, with one {topology.SerdeOf<TState>().Format} for each {_events.Key.Format}";
+            : $"windows of {_window.Size} every {_window.Every}, with one {topology.SerdeOf<TState>().Format} for each "
+                + $"{_events.Key.Format}";
         var store = topology.AddStore(name, _events.Subtopology, "window", what, isOrdered: true, new(isCount, _events.Lineage.Topics));
         var aggregator = new Aggregator<TValue, TState>(first, add, topology.SerdeOf<TState>());
-        var lineage = emit == Emit.OnClose ? _events.Lineage.Held((_window.IsSliding ? 0 : _window.SizeMs) + _window.GraceMs) : _events.Lineage;
+        var lineage = emit == Emit.OnClose
+            ? _events.Lineage.Held((_window.IsSliding ? 0 : _window.SizeMs) + _window.GraceMs)
+            : _events.Lineage;
         var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Subtopology, topology.SerdeOf<Windowed<TKey>>(), lineage);
         _events.AddWithLate(name, scope =>
         {
@@ -46,10 +54,12 @@ public sealed class WindowedStream<TKey, TValue>
             if (_window.IsSliding)
             {
                 return new SlidingMachine<TKey, TValue, TState>(
-                    clock, scope.Store(store), _window, emit, _events.Key, topology.SerdeOf<TValue>(), aggregator, results.Open(scope)).Process;
+                    clock, scope.Store(store), _window, emit, _events.Key, topology.SerdeOf<TValue>(), aggregator,
+                    results.Open(scope)).Process;
             }
 
-            return new WindowMachine<TKey, TValue, TState>(clock, scope.Store(store), _window, emit, _events.Key, aggregator, results.Open(scope)).Process;
+            return new WindowMachine<TKey, TValue, TState>(
+                clock, scope.Store(store), _window, emit, _events.Key, aggregator, results.Open(scope)).Process;
         });
         return results;
     }

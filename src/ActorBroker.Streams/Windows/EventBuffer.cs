@@ -5,7 +5,8 @@ namespace ActorBroker.Streams.Windows;
 
 /// <summary>An operator's buffered events, by key and time. Each has a mark bit, whose meaning the operator defines.</summary>
 /// <remarks>Store layout: (key, time) → one byte of flags (marked, has a value), then the value.</remarks>
-/// <param name="markBit">The mark's bit, 1 or 2; the other bit means "has a value". It differs between operators for compatibility with existing changelogs.</param>
+/// <param name="markBit">The mark's bit, 1 or 2; the other bit means "has a value". It differs between operators for compatibility with
+/// existing changelogs.</param>
 internal sealed class EventBuffer<TValue>(StateStore store, Serde<TValue> serde, byte markBit)
 {
     private readonly byte _hasValue = (byte)(3 - markBit);
@@ -31,5 +32,6 @@ internal sealed class EventBuffer<TValue>(StateStore store, Serde<TValue> serde,
     public TValue ValueOf(byte[] kept) => serde.Read((kept[0] & _hasValue) == 0 ? null : kept[1..]);
 
     /// <summary>A key's events in an inclusive time range, in time order.</summary>
-    public List<KeyValuePair<byte[], byte[]>> Range(byte[] key, long fromMs, long toMs) => store.Scan(KeyThenTime(key, fromMs), KeyThenTime(key, toMs + 1));
+    public List<KeyValuePair<byte[], byte[]>> Range(byte[] key, long fromMs, long toMs) =>
+        store.Scan(KeyThenTime(key, fromMs), KeyThenTime(key, toMs + 1));
 }

@@ -5,7 +5,8 @@ using ActorBroker.Streams.Tasks;
 namespace ActorBroker.Streams.Windows;
 
 /// <summary>Expires the keys of a table in one task that have not changed within the time to live.</summary>
-/// <remarks>Store layout: (time, key) → empty, and key → time. Times are rounded to a fraction of the time to live, so most changes need no write.</remarks>
+/// <remarks>Store layout: (time, key) → empty, and key → time. Times are rounded to a fraction of the time to live, so most changes need no
+/// write.</remarks>
 internal sealed class ExpiryMachine
 {
     /// <summary>The number of rounding steps per time to live. A key expires at most one step late.</summary>
@@ -84,5 +85,7 @@ internal sealed class ExpiryMachine
     }
 
     private void FindOldest() =>
-        _oldestMs = _store.All.FirstOrDefault() is { Key: [ByTime, ..] at } ? BinaryPrimitives.ReadInt64BigEndian(at.AsSpan(1)) : long.MaxValue;
+        _oldestMs = _store.All.FirstOrDefault() is { Key: [ByTime, ..] at }
+            ? BinaryPrimitives.ReadInt64BigEndian(at.AsSpan(1))
+            : long.MaxValue;
 }

@@ -21,10 +21,12 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
 
     /// <param name="emitsUnmatched">Whether an unmatched event is emitted when its window closes.</param>
     public JoinMachine(
-        OperatorClock clock, StateStore store, JoinWindow window, Serde<TKey> key, Serde<TValue> value, Func<TValue, TOther?, TOut> join, bool emitsUnmatched, Step<TKey, TOut> next)
+        OperatorClock clock, StateStore store, JoinWindow window, Serde<TKey> key, Serde<TValue> value, Func<TValue, TOther?, TOut> join,
+        bool emitsUnmatched, Step<TKey, TOut> next)
     {
         (_clock, _scope) = (clock, clock.Scope);
-        (_store, _window, _key, _events, _join, _emitsUnmatched, _next) = (store, window, key, new EventBuffer<TValue>(store, value, markBit: 1), join, emitsUnmatched, next);
+        (_store, _window, _key, _events, _join, _emitsUnmatched, _next) =
+            (store, window, key, new EventBuffer<TValue>(store, value, markBit: 1), join, emitsUnmatched, next);
         clock.OnAdvanced(Close);
         StoredTime.Keep(_scope, store, Load);
     }
@@ -79,7 +81,9 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
             {
                 _scope.Operator = _store.Name;
                 var key = Split(at).Key;
-                _scope.AttemptResult(_store.Name, key, kept[1..], time, () => _next(new Event<TKey, TOut>(_key.Read(key), _join(_events.ValueOf(kept), default), time)));
+                _scope.AttemptResult(
+                    _store.Name, key, kept[1..], time,
+                    () => _next(new Event<TKey, TOut>(_key.Read(key), _join(_events.ValueOf(kept), default), time)));
             }
         }
     }

@@ -18,7 +18,8 @@ internal sealed class SessionMachine<TKey, TValue, TState>
     private readonly Func<TState, TState, TState> _merge;
     private readonly Step<Windowed<TKey>, TState> _next;
 
-    /// <summary>The sessions by their last event's timestamp. May have stale entries for sessions that have since grown or been merged.</summary>
+    /// <summary>The sessions by their last event's timestamp. May have stale entries for sessions that have since grown or been
+    /// merged.</summary>
     private readonly PriorityQueue<byte[], long> _ends = new();
 
     public SessionMachine(
@@ -90,7 +91,9 @@ internal sealed class SessionMachine<TKey, TValue, TState>
             _scope.Operator = _store.Name;
             var ((key, start), result) = (Split(at), value[sizeof(long)..]);
             _scope.AttemptResult(_store.Name, key, result, end, () =>
-                _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(_key.Read(key), start, end), _aggregator.State.Read(result), end)));
+                _next(
+                    new Event<Windowed<TKey>, TState>(
+                        new Windowed<TKey>(_key.Read(key), start, end), _aggregator.State.Read(result), end)));
         }
     }
 

@@ -5,7 +5,8 @@ using static ActorBroker.Streams.Windows.WindowBytes;
 namespace ActorBroker.Streams.Windows;
 
 /// <summary>The sliding windows of one operator in one task. Each window ends at an event.</summary>
-/// <remarks>An event is marked if its window has emitted its result, or never will. Results are recomputed from a window's events: storing them would cost each event one write for every window that contains it.</remarks>
+/// <remarks>An event is marked if its window has emitted its result, or never will. Results are recomputed from a window's events: storing
+/// them would cost each event one write for every window that contains it.</remarks>
 internal sealed class SlidingMachine<TKey, TValue, TState>
 {
     private readonly TaskContext _scope;
@@ -35,7 +36,8 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         Step<Windowed<TKey>, TState> next)
     {
         (_clock, _scope) = (clock, clock.Scope);
-        (_store, _window, _emit, _key, _events, _aggregator, _next) = (store, window, emit, key, new EventBuffer<TValue>(store, value, markBit: 2), aggregator, next);
+        (_store, _window, _emit, _key, _events, _aggregator, _next) =
+            (store, window, emit, key, new EventBuffer<TValue>(store, value, markBit: 2), aggregator, next);
         clock.OnAdvanced(Close);
         StoredTime.Keep(_scope, store, Load);
     }
@@ -44,7 +46,8 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
     public bool Process(byte[] key, in Event<TKey, TValue> e)
     {
         var isLate = IsClosed(e.TimestampMs);
-        if (isLate && !_events.Range(key, e.TimestampMs, e.TimestampMs + _window.SizeMs).Exists(entry => !IsClosed(Split(entry.Key).TimeMs)))
+        if (isLate && !_events.Range(key, e.TimestampMs, e.TimestampMs + _window.SizeMs)
+            .Exists(entry => !IsClosed(Split(entry.Key).TimeMs)))
         {
             return false;
         }
@@ -53,11 +56,15 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         if (_emit == Emit.OnUpdate)
         {
             // Update its own window, and those of later events that arrived before it.
-            foreach (var end in _events.Range(key, e.TimestampMs, e.TimestampMs + _window.SizeMs).Select(entry => Split(entry.Key).TimeMs).Distinct())
+            foreach (var end in _events.Range(key, e.TimestampMs, e.TimestampMs + _window.SizeMs).Select(entry => Split(entry.Key).TimeMs)
+                .Distinct())
             {
                 if (!IsClosed(end))
                 {
-                    _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(e.Key, end - _window.SizeMs, end), ResultOf(key, end), end) { Headers = e.Headers });
+                    _next(
+                        new Event<Windowed<TKey>, TState>(
+                            new Windowed<TKey>(e.Key, end - _window.SizeMs, end), ResultOf(key, end), end)
+                        { Headers = e.Headers });
                 }
             }
         }
@@ -79,7 +86,9 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
             _scope.Operator = _store.Name;
             var key = Split(at).Key;
             _scope.AttemptResult(_store.Name, key, kept[1..], end, () =>
-                _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(_key.Read(key), end - _window.SizeMs, end), ResultOf(key, end), end)));
+                _next(
+                    new Event<Windowed<TKey>, TState>(
+                        new Windowed<TKey>(_key.Read(key), end - _window.SizeMs, end), ResultOf(key, end), end)));
         }
 
         while (_times.TryPeek(out var at, out var time) && IsOver(time))

@@ -4,7 +4,8 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Windows;
 
-/// <summary>Stores a task's stream time under the empty key, so that closed windows stay closed after a failover. It also stores the newest timestamp, from which time advances while the task is idle.</summary>
+/// <summary>Stores a task's stream time under the empty key, so that closed windows stay closed after a failover. It also stores the newest
+/// timestamp, from which time advances while the task is idle.</summary>
 internal static class StoredTime
 {
     private static readonly byte[] Key = [];
@@ -24,7 +25,8 @@ internal static class StoredTime
             if (store.Get(Key) is { } time)
             {
                 scope.TimeMs = Math.Max(scope.TimeMs, BinaryPrimitives.ReadInt64BigEndian(time));
-                scope.NewestMs = Math.Max(scope.NewestMs, BinaryPrimitives.ReadInt64BigEndian(time.AsSpan(time.Length - sizeof(long))));    // older records have one number for both
+                // Older records have one number for both.
+                scope.NewestMs = Math.Max(scope.NewestMs, BinaryPrimitives.ReadInt64BigEndian(time.AsSpan(time.Length - sizeof(long))));
             }
 
             load();

@@ -6,7 +6,8 @@ using static ActorBroker.Streams.Windows.WindowBytes;
 namespace ActorBroker.Streams.Windows;
 
 /// <summary>The open windows of one operator in one task.</summary>
-/// <remarks>Store layout: (window start, key) → the last event's timestamp, then the aggregate. The oldest windows therefore sort first.</remarks>
+/// <remarks>Store layout: (window start, key) → the last event's timestamp, then the aggregate. The oldest windows therefore sort
+/// first.</remarks>
 internal sealed class WindowMachine<TKey, TValue, TState>
 {
     private readonly TaskContext _scope;
@@ -21,7 +22,9 @@ internal sealed class WindowMachine<TKey, TValue, TState>
     /// <summary>A lower bound for the starts of the open windows.</summary>
     private long _oldestMs = long.MaxValue;
 
-    public WindowMachine(OperatorClock clock, StateStore store, TimeWindow window, Emit emit, Serde<TKey> key, Aggregator<TValue, TState> aggregator, Step<Windowed<TKey>, TState> next)
+    public WindowMachine(
+        OperatorClock clock, StateStore store, TimeWindow window, Emit emit, Serde<TKey> key, Aggregator<TValue, TState> aggregator,
+        Step<Windowed<TKey>, TState> next)
     {
         (_clock, _scope) = (clock, clock.Scope);
         (_store, _window, _emit, _key, _aggregator, _next) = (store, window, emit, key, aggregator, next);
@@ -40,12 +43,17 @@ internal sealed class WindowMachine<TKey, TValue, TState>
             _oldestMs = Math.Min(_oldestMs, start);
             var at = TimeThenKey(start, key);
             var before = _store.Get(at);
-            var result = before is null ? _aggregator.First(e.Value) : _aggregator.Add(_aggregator.State.Read(before[sizeof(long)..]), e.Value);
+            var result = before is null
+                ? _aggregator.First(e.Value)
+                : _aggregator.Add(_aggregator.State.Read(before[sizeof(long)..]), e.Value);
             var time = Math.Max(e.TimestampMs, before is null ? long.MinValue : BinaryPrimitives.ReadInt64BigEndian(before));
             _store.Put(at, ValueOf(time, _aggregator.Write(result)));
             if (_emit == Emit.OnUpdate)
             {
-                _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(e.Key, start, start + _window.SizeMs), result, time) { Headers = e.Headers });
+                _next(
+                    new Event<Windowed<TKey>, TState>(
+                        new Windowed<TKey>(e.Key, start, start + _window.SizeMs), result, time)
+                    { Headers = e.Headers });
             }
         }
 

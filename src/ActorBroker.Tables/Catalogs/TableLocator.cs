@@ -23,7 +23,8 @@ internal sealed class TableLocator(BrokerClient client, string group = Connector
 
     /// <summary>Whether an untrusted name is a relative path that cannot leave its folder.</summary>
     public static bool IsObjectName(string name) => name.Length <= NameLengthMax && name.Split('/').All(
-        part => part is [not '.', ..] && part.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_' or '='));
+        part => part is [not '.', ..]
+            && part.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_' or '='));
 
     /// <summary>Finds the topic for a table name. Engines lowercase names, so a unique match that ignores case counts.</summary>
     public static string? TopicFor(string table, IEnumerable<string> topics) =>

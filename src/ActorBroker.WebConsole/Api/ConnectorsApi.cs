@@ -32,7 +32,8 @@ internal static class ConnectorsApi
         call.Caller.MayRead(catalog.Descriptions.Name) && call.Caller.MayRead(catalog.Statuses.Name);
 
     /// <inheritdoc cref="ConnectorReports.CurrentStatus"/>
-    public static ConnectorStatus? StatusOf(ApiCall call, ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all) =>
+    public static ConnectorStatus? StatusOf(
+        ApiCall call, ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all) =>
         ConnectorReports.CurrentStatus(connector, all, call.Services.Host.Clock);
 
     public static async Task<ConnectorView[]> ListAsync(ApiCall call)
@@ -59,11 +60,13 @@ internal static class ConnectorsApi
     {
         call.Details = request.Action.ToString();
         var catalog = ConnectorReports.IsWorkerGroup(call["workers"]) ? new ConnectorCatalog(call.Client, call["workers"]) : null;
-        if (catalog is null || (await catalog.ListAsync(ct: call.Ct)).GetValueOrDefault(call["name"]) is not { Goal: not ConnectorGoal.Delete } connector)
+        if (catalog is null
+            || (await catalog.ListAsync(ct: call.Ct)).GetValueOrDefault(call["name"]) is not { Goal: not ConnectorGoal.Delete } connector)
         {
             throw Refusal.NotFound("There is no such connector, or it is being deleted.");
         }
 
-        await catalog.PutAsync(connector with { Goal = request.Action == ConnectorAction.Pause ? ConnectorGoal.Pause : ConnectorGoal.Run }, call.Ct);
+        await catalog.PutAsync(
+            connector with { Goal = request.Action == ConnectorAction.Pause ? ConnectorGoal.Pause : ConnectorGoal.Run }, call.Ct);
     }
 }

@@ -85,12 +85,18 @@ internal static class DeadLettersApi
             DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + InternalNames.ReplayedSuffix));
     }
 
-    public static async Task<LetterView> ShowAsync(ApiCall call) => await ViewOfAsync(await FindAsync(call), new RecordViewer(call, RecordViewer.WholeBytesMax));
+    public static async Task<LetterView> ShowAsync(ApiCall call) =>
+        await ViewOfAsync(await FindAsync(call), new RecordViewer(call, RecordViewer.WholeBytesMax));
 
     public static async Task ReplayOneAsync(ApiCall call, DeadLetterEdit edit)
     {
         var (letter, target) = (await FindAsync(call), TargetOf(call));
-        if (letter.IsReplayed && !edit.IsAgain) throw new Refusal(StatusCodes.Status409Conflict, $"Dead letter {letter.Id} was replayed before. Set isAgain to send it once more.");
+        if (letter.IsReplayed && !edit.IsAgain)
+        {
+            throw new Refusal(
+                StatusCodes.Status409Conflict, $"Dead letter {letter.Id} was replayed before. Set isAgain to send it once more.");
+        }
+
         call.Details = edit.Value is not null || edit.IsTombstone ? "edited" : "";
         var value = edit.IsTombstone ? null : await BytesInput.EncodeAsync(call, edit.Value) ?? letter.Value;
         await call.Admin.ReplayDeadLetterAsync(letter with { Value = value }, target, call.Ct);
@@ -103,7 +109,8 @@ internal static class DeadLettersApi
         try
         {
             var filter = new DeadLetterFilter { ReasonMatches = ReasonPatterns.Matching(request.Reason) };
-            return new Replayed(await call.Admin.ReplayDeadLettersAsync(TopicOf(call), filter, TargetOf(call), progress, call.Ct), IsDone: true);
+            return new Replayed(
+                await call.Admin.ReplayDeadLettersAsync(TopicOf(call), filter, TargetOf(call), progress, call.Ct), IsDone: true);
         }
         catch (TimeoutException)
         {
@@ -114,31 +121,41 @@ internal static class DeadLettersApi
     private static string TopicOf(ApiCall call) => DeadLetterAdmin.IsDeadLetterTopic(call.Topic().Name)
         || (bool.TryParse(call.Topic().Configs.GetValueOrDefault(ShareSettingNames.AcceptsDeadLetters), out var accepts) && accepts)
         ? call["topic"]
-        : throw Refusal.NotFound($"Topic {call["topic"]} has no dead letters: such topics are called GROUP.dead-letters, or NAME-dead-letters.");
+        : throw Refusal.NotFound(
+            $"Topic {call["topic"]} has no dead letters: such topics are called GROUP.dead-letters, or NAME-dead-letters.");
 
-    private static DeadLetterId IdOf(string text) => DeadLetterId.Parse(text) ?? throw Refusal.BadRequest("The id of a dead letter is PARTITION@OFFSET, such as 0@17.");
+    private static DeadLetterId IdOf(string text) =>
+        DeadLetterId.Parse(text) ?? throw Refusal.BadRequest("The id of a dead letter is PARTITION@OFFSET, such as 0@17.");
 
     private static async Task<DeadLetter> FindAsync(ApiCall call) =>
-        await call.Admin.FindDeadLetterAsync(TopicOf(call), IdOf(call["id"]), call.Ct) ?? throw Refusal.NotFound("There is no such dead letter, or not any more.");
+        await call.Admin.FindDeadLetterAsync(TopicOf(call), IdOf(call["id"]), call.Ct)
+            ?? throw Refusal.NotFound("There is no such dead letter, or not any more.");
 
     private static string TargetOf(ApiCall call)
     {
         var (target, marks) = (RecordsApi.Writable(call, call.Topic("target")).Name, call["topic"] + InternalNames.ReplayedSuffix);
-        if (call.Image.Topic(marks) is null) call.Demand(new RequiredPermission(AccessOperation.Create, ResourceKind.Topic, marks, OrOnCluster: true));
+        if (call.Image.Topic(marks) is null)
+        {
+            call.Demand(new RequiredPermission(AccessOperation.Create, ResourceKind.Topic, marks, OrOnCluster: true));
+        }
+
         return target == call["topic"] ? throw Refusal.BadRequest("Dead letters cannot be replayed to their own topic.") : target;
     }
 
     private static async Task<LetterView> ViewOfAsync(DeadLetter letter, RecordViewer viewer)
     {
-        var record = new StoredRecord(letter.Id.Partition, letter.Id.Offset.Value, letter.TimestampMs, letter.Key, letter.Value, letter.Headers);
+        var record = new StoredRecord(
+            letter.Id.Partition, letter.Id.Offset.Value, letter.TimestampMs, letter.Key, letter.Value, letter.Headers);
         return new LetterView(
-            letter.Id.ToString(), await viewer.ShowAsync(record), Cut(letter.Reason, 1000), Cut(letter.Exception, 20_000), Cut(letter.Origin, 300),
+            letter.Id.ToString(), await viewer.ShowAsync(record), Cut(letter.Reason, 1000), Cut(letter.Exception, 20_000),
+            Cut(letter.Origin, 300),
             Cut(letter.Source?.TopicPartition.Topic, 300), letter.Attempts, letter.Time, letter.IsReplayed);
 
         static string? Cut(string? text, int letters) => text is null ? null : Words.Cut(text, letters);
     }
 
-    /// <summary>Ends a long replay at a point where every sent record is marked as replayed, so that the next request sends nothing twice.</summary>
+    /// <summary>Ends a long replay at a point where every sent record is marked as replayed, so that the next request sends nothing
+    /// twice.</summary>
     private sealed class ReplayProgress(ApiCall call) : IProgress<long>
     {
         private readonly long _began = call.Services.Host.Clock.GetTimestamp();

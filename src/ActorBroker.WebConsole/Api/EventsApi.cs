@@ -5,7 +5,9 @@ using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;
 
-internal sealed record EventView(DateTimeOffset Time, string Kind, string Sentence, string Cause, int? Epoch, string? Group, string? Client, string[] Topics, int[] Nodes);
+internal sealed record EventView(
+    DateTimeOffset Time, string Kind, string Sentence, string Cause, int? Epoch, string? Group, string? Client, string[] Topics,
+    int[] Nodes);
 
 internal sealed record EventsView(EventView[] Events, bool HasOlder, string[] Kinds);
 
@@ -47,12 +49,14 @@ internal static class EventsApi
             Until = call.Query<DateTimeOffset>("until"),
             Limit = take + 1,
             MayDescribe = (resource, name) =>
-                (withInternal || !InternalNames.HasPrefix(name)) && call.Caller.Has(new RequiredPermission(AccessOperation.Describe, resource, name)),
+                (withInternal || !InternalNames.HasPrefix(name))
+                    && call.Caller.Has(new RequiredPermission(AccessOperation.Describe, resource, name)),
         };
         var events = await call.Admin.ReadEventsAsync(filter, ct: call.Ct);
         return new EventsView([.. events.Reverse().Take(take).Select(ViewOf)], events.Count > take, [.. EventKinds.All]);
     }
 
     private static EventView ViewOf(CausalEvent entry) => new(
-        entry.Time, entry.Kind, entry.Sentence, entry.Cause, entry.Epoch, entry.Group, entry.Client, [.. entry.Partitions.Select(each => each.Topic).Distinct().Take(TopicsMax)], [.. entry.Nodes]);
+        entry.Time, entry.Kind, entry.Sentence, entry.Cause, entry.Epoch, entry.Group, entry.Client,
+        [.. entry.Partitions.Select(each => each.Topic).Distinct().Take(TopicsMax)], [.. entry.Nodes]);
 }

@@ -25,7 +25,8 @@ internal sealed record MemberView(string Id, string? Instance, string Client, st
     [property: Description("May be truncated.")] string[] Partitions, int PartitionCount);
 
 internal sealed record GroupPartition(
-    string Topic, int Partition, long? Committed, long? End, long? Lag, [property: Description("The ID of the assigned member.")] string? Member,
+    string Topic, int Partition, long? Committed, long? End, long? Lag,
+    [property: Description("The ID of the assigned member.")] string? Member,
     Series Trend, [property: Description("The lag is the last known one.")] bool IsStale);
 
 internal sealed record GroupView(
@@ -48,17 +49,25 @@ internal static class GroupsApi
         var (sample, isWanted, topic) = (await call.SampleAsync(), call.Filter(), call.Query("topic"));
         var byLag = call.Query("sort") is null or "lag";
         var rows = Rows(call, sample, topic).Where(row => isWanted(row.Name) && (topic is null || row.TopicCount > 0));
-        return call.PageOf(rows.OrderByDescending(row => byLag ? row.Lag : 0).ThenBy(row => row.Name, StringComparer.Ordinal), row => WithTrend(call, sample, row, topic));
+        return call.PageOf(
+            rows.OrderByDescending(row => byLag ? row.Lag : 0).ThenBy(row => row.Name, StringComparer.Ordinal),
+            row => WithTrend(call, sample, row, topic));
     }
 
     public static async Task<GroupView> DescribeAsync(ApiCall call)
     {
         var (name, sample, isWanted) = (call["group"], await call.SampleAsync(), call.Filter());
-        var group = await FindAsync(call) ?? (sample.Lags.Contains(name) ? new GroupDescription(name, "Empty", "", "", []) : throw Refusal.NotFound("There is no such group."));
-        var members = group.Members.Select(member => member with { Partitions = member.Partitions.RemoveAll(each => !call.Caller.SeesTopic(each.Topic)) }).ToArray();
-        var readers = members.SelectMany(member => member.Partitions, (member, partition) => (partition, member.MemberId)).DistinctBy(each => each.partition).ToDictionary();
+        var group = await FindAsync(call)
+            ?? (sample.Lags.Contains(name)
+                ? new GroupDescription(name, "Empty", "", "", [])
+                : throw Refusal.NotFound("There is no such group."));
+        var members = group.Members.Select(
+            member => member with { Partitions = member.Partitions.RemoveAll(each => !call.Caller.SeesTopic(each.Topic)) }).ToArray();
+        var readers = members.SelectMany(member => member.Partitions, (member, partition) => (partition, member.MemberId))
+            .DistinctBy(each => each.partition).ToDictionary();
         var lags = LagsOf(call, sample, name).ToDictionary(each => each.Partition, PartitionLag? (each) => each);
-        var partitions = lags.Keys.Union(readers.Keys).Where(each => isWanted(each.Topic)).OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
+        var partitions = lags.Keys.Union(readers.Keys).Where(each => isWanted(each.Topic))
+            .OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
         var (window, brief) = (call.Services.Sampler.Lags.Now(), call.Services.Sampler.Lags.Now(ListedTrendPoints));
         var isShare = group.ProtocolType == ShareGroupAdmin.ProtocolType;
         var starts = isShare ? await OffsetsApi.StartOffsetsAsync(call) : null;

@@ -67,7 +67,8 @@ internal static class LinksApi
         }
 
         var copied =
-            call.Image.Topic(name)?.Partitions.Aggregate((long?)0, (sum, each) => sum + sample.LeaderMetricsOf(new(name, each.Number))?.HighWatermark);
+            call.Image.Topic(name)?.Partitions.Aggregate(
+                (long?)0, (sum, each) => sum + sample.LeaderMetricsOf(new(name, each.Number))?.HighWatermark);
         return new(name, state.ToLowerInvariant(), lag > 0 || state is "Following" or "Promoted" ? lag : null, copied, detail);
     }
 }

@@ -50,14 +50,18 @@ internal sealed record NodeView(
         NodeView Of(NodeImage node)
         {
             var (held, metrics) = (Array.FindAll(partitions, each => each.Replicas.Contains(node.Id)), sample.Node(node.Id));
-            var left = !node.IsDrained ? 0 : held.Count(each => each.Leader == node.Id || usable.Any(other => !each.Replicas.Contains(other)));
+            var left = !node.IsDrained
+                ? 0
+                : held.Count(each => each.Leader == node.Id || usable.Any(other => !each.Replicas.Contains(other)));
             var state = !node.IsOnline ? NodeState.Offline
                 : sample.Unresponsive.Contains(node.Id) ? NodeState.Silent
                 : node.IsDrained ? (left > 0 ? NodeState.Draining : NodeState.Drained)
                 : node.IsLeaving ? NodeState.Leaving : NodeState.Online;
-            var (isController, leaders) = (call.Services.Host.Node.Metadata.Leader == node.Id, held.Count(each => image.LeaderOf(each) == node.Id));
+            var (isController, leaders) =
+                (call.Services.Host.Node.Metadata.Leader == node.Id, held.Count(each => image.LeaderOf(each) == node.Id));
             return new NodeView(
-                node.Id.Value, $"{node.Host}:{node.Port}", string.IsNullOrEmpty(node.Rack) ? null : node.Rack, state, node.IsDrained, isController, leaders, held.Length, left,
+                node.Id.Value, $"{node.Host}:{node.Port}", string.IsNullOrEmpty(node.Rack) ? null : node.Rack, state, node.IsDrained,
+                isController, leaders, held.Length, left,
                 metrics?.Fenced ?? 0, metrics?.Bytes, metrics?.Metrics.Disk, metrics?.Metrics.Connections, metrics?.Rates);
         }
     }
@@ -92,9 +96,12 @@ internal static class NodesApi
     public static async Task<NodesView> ListAsync(ApiCall call)
     {
         var (sample, image) = (await call.SampleAsync(), call.Image);
-        var moves = image.Topics.Values.SelectMany(topic => topic.Partitions.Where(each => each.Move is not null), (topic, each) => (Topic: topic.Name, Partition: each))
+        var moves = image.Topics.Values.SelectMany(
+            topic => topic.Partitions.Where(each => each.Move is not null), (topic, each) => (Topic: topic.Name, Partition: each))
             .Where(each => call.Caller.SeesTopic(each.Topic)).OrderBy(each => each.Partition.Move!.Number).ToList();
-        return new NodesView(NodeView.All(call, image, sample), moves.Count, [.. moves.Take(ReassignmentsMax).Select(each => ViewOf(each.Topic, each.Partition, sample))]);
+        return new NodesView(
+            NodeView.All(call, image, sample), moves.Count,
+            [.. moves.Take(ReassignmentsMax).Select(each => ViewOf(each.Topic, each.Partition, sample))]);
     }
 
     public static Task<Page<Placement>> PlacementAsync(ApiCall call)
@@ -103,14 +110,18 @@ internal static class NodesApi
         var topics = image.Topics.Values.Where(topic => isWanted(topic.Name) && call.Caller.SeesTopic(topic.Name));
         return Task.FromResult(call.PageOf(
             topics.OrderBy(topic => Sample.IsInternal(topic.Name)).ThenBy(topic => topic.Name, StringComparer.Ordinal),
-            topic => new Placement(topic.Name, topic.Partitions.Length, [.. topic.Partitions.Take(PlacesMax).Select(each => PartitionPlace.Of(each, image))])));
+            topic => new Placement(
+                topic.Name, topic.Partitions.Length,
+                [.. topic.Partitions.Take(PlacesMax).Select(each => PartitionPlace.Of(each, image))])));
     }
 
     public static Task DrainAsync(ApiCall call, DrainRequest request)
     {
         var node = new NodeId(call.Number<int>("node"));
         call.Details = request.IsDrained ? "drain" : "use again";
-        return call.Image.Nodes.ContainsKey(node) ? call.Admin.DrainNodeAsync(node, request.IsDrained, ct: call.Ct) : throw Refusal.NotFound($"There is no node {node}.");
+        return call.Image.Nodes.ContainsKey(node)
+            ? call.Admin.DrainNodeAsync(node, request.IsDrained, ct: call.Ct)
+            : throw Refusal.NotFound($"There is no node {node}.");
     }
 
     public static Task ReassignAsync(ApiCall call, ReassignRequest request)
@@ -129,6 +140,7 @@ internal static class NodesApi
         var bytes = sample.LeaderMetricsOf(name)?.Bytes ?? 0;
         var copied = move.To == NodeId.None ? bytes : Math.Min(bytes, sample.BytesAt(name, move.To));
         return new ReassignmentView(
-            topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), sample.LeaderMetricsOf(name)?.Bytes, copied);
+            topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To),
+            sample.LeaderMetricsOf(name)?.Bytes, copied);
     }
 }

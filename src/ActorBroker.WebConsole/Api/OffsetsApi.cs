@@ -22,7 +22,8 @@ internal sealed record ResetRequest(
     [property: Description("For offset: the target. For shift: the distance, negative to rewind.")] long? Number = null,
     [property: Description("Omit for all partitions.")] int? Partition = null);
 
-internal sealed record ResetStep(int Partition, [property: Description("Absent if the group has no committed offset.")] long? From, long To, long End);
+internal sealed record ResetStep(
+    int Partition, [property: Description("Absent if the group has no committed offset.")] long? From, long To, long End);
 
 internal sealed record ResetPlan(
     ResetStep[] Steps,
@@ -35,11 +36,19 @@ internal static class OffsetsApi
     public static async Task<ResetPlan> PlanAsync(ApiCall call, ResetRequest request)
     {
         var (topic, image) = (call.Topic(), call.Image);
-        if (request is { To: ResetTarget.Time, Time: null } || request.Time < DateTimeOffset.UnixEpoch) throw Refusal.BadRequest("Give a time from 1970 on.");
-        if (request is { To: ResetTarget.Offset or ResetTarget.Shift, Number: null }) throw Refusal.BadRequest("Give a number.");
-        if (request.Partition is { } number && topic.Partition(number) is null) throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}.");
+        if (request is { To: ResetTarget.Time, Time: null } || request.Time < DateTimeOffset.UnixEpoch)
+        {
+            throw Refusal.BadRequest("Give a time from 1970 on.");
+        }
 
-        var isLed = topic.Partitions.Where(each => (request.Partition ?? each.Number) == each.Number).ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
+        if (request is { To: ResetTarget.Offset or ResetTarget.Shift, Number: null }) throw Refusal.BadRequest("Give a number.");
+        if (request.Partition is { } number && topic.Partition(number) is null)
+        {
+            throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}.");
+        }
+
+        var isLed = topic.Partitions.Where(each => (request.Partition ?? each.Number) == each.Number)
+            .ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
         TopicPartition[] partitions = [.. isLed[true].Select(each => new TopicPartition(topic.Name, each))];
         var group = await GroupsApi.FindAsync(call);
         var committed = group?.ProtocolType == ShareGroupAdmin.ProtocolType
@@ -47,13 +56,16 @@ internal static class OffsetsApi
             : await call.Admin.GroupOffsetsAsync(call["group"], partitions, ct: call.Ct);
         var starts = await call.Admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: call.Ct);
         var ends = await call.Admin.OffsetsAsync(partitions, OffsetSpec.Latest, ct: call.Ct);
-        var timed = request.To == ResetTarget.Time ? await call.Admin.OffsetsAsync(partitions, OffsetSpec.AtTimestamp(request.Time!.Value), ct: call.Ct) : null;
+        var timed = request.To == ResetTarget.Time
+            ? await call.Admin.OffsetsAsync(partitions, OffsetSpec.AtTimestamp(request.Time!.Value), ct: call.Ct)
+            : null;
         var steps = partitions.Where(each => request.To != ResetTarget.Shift || committed.ContainsKey(each)).Select(Step);
         return new ResetPlan([.. steps], group?.Members.Length ?? 0, [.. isLed[false]]);
 
         ResetStep Step(TopicPartition partition)
         {
-            var (from, start, end) = (committed.GetValueOrDefault(partition)?.Offset.Value, starts[partition].Offset.Value, ends[partition].Offset.Value);
+            var (from, start, end) =
+                (committed.GetValueOrDefault(partition)?.Offset.Value, starts[partition].Offset.Value, ends[partition].Offset.Value);
             Int128 wanted = request.To switch
             {
                 ResetTarget.Beginning => start,
@@ -71,13 +83,16 @@ internal static class OffsetsApi
         var topic = call.Topic();
         if (offsets.Count == 0 || offsets.Any(each => topic.Partition(each.Key) is null || each.Value < 0))
         {
-            throw Refusal.BadRequest($"Give offsets from 0 on for partitions from 0 to {topic.Partitions.Length - 1}, such as {{\"0\": 17}}.");
+            throw Refusal.BadRequest(
+                $"Give offsets from 0 on for partitions from 0 to {topic.Partitions.Length - 1}, such as {{\"0\": 17}}.");
         }
 
-        var ends = await call.Admin.OffsetsAsync([.. offsets.Keys.Select(each => new TopicPartition(topic.Name, each))], OffsetSpec.Latest, ct: call.Ct);
+        var ends = await call.Admin.OffsetsAsync(
+            [.. offsets.Keys.Select(each => new TopicPartition(topic.Name, each))], OffsetSpec.Latest, ct: call.Ct);
         if (ends.FirstOrDefault(each => offsets[each.Key.Partition] > each.Value.Offset.Value) is { Value: { } end } beyond)
         {
-            throw Refusal.BadRequest($"{beyond.Key} ends at offset {end.Offset}: the group cannot resume at {offsets[beyond.Key.Partition]}.");
+            throw Refusal.BadRequest(
+                $"{beyond.Key} ends at offset {end.Offset}: the group cannot resume at {offsets[beyond.Key.Partition]}.");
         }
 
         call.Details = string.Join(", ", offsets.Select(each => $"{each.Key} to {each.Value}"));

@@ -51,12 +51,17 @@ internal static class OverviewApi
         Fault?[] faults =
         [
             call.Services.Host.Node.Metadata.Leader == NodeId.None
-                ? new Fault(Severity.Error, "There is no metadata leader, which needs a majority of the nodes. Nodes and partitions show their last known state.", [])
+                ? new Fault(
+                    Severity.Error,
+                    "There is no metadata leader, which needs a majority of the nodes. Nodes and partitions show their last known state.",
+                    [])
                 : null,
             .. (nodes ?? []).SelectMany(FaultsOf),
             Count(rows, row => row.Offline, Severity.Error, "offline: no leader serves producers and consumers"),
             Count(rows, row => row.UnderReplicated, Severity.Warning, "under-replicated: replicas are offline or lagging"),
-            sample.Failure is { } why ? new Fault(Severity.Warning, $"Rates, sizes and lags are incomplete. {(caller.SeesCluster ? why : "")}".Trim(), []) : null,
+            sample.Failure is { } why
+                ? new Fault(Severity.Warning, $"Rates, sizes and lags are incomplete. {(caller.SeesCluster ? why : "")}".Trim(), [])
+                : null,
         ];
         return new Overview(
             [.. faults.OfType<Fault>().OrderByDescending(fault => fault.Severity)],
@@ -88,7 +93,12 @@ internal static class OverviewApi
     {
         if (node.State == NodeState.Offline) yield return new(Severity.Error, $"Node {node.Id} is offline.", []);
         if (node.State == NodeState.Silent) yield return new(Severity.Error, $"Node {node.Id} does not respond.", []);
-        if (node.Fenced > 0) yield return new(Severity.Error, $"Node {node.Id} has taken {Words.Count(node.Fenced, "partition")} offline after storage errors.", []);
+        if (node.Fenced > 0)
+        {
+            yield return new(
+                Severity.Error, $"Node {node.Id} has taken {Words.Count(node.Fenced, "partition")} offline after storage errors.", []);
+        }
+
         if (node.Disk is { IsFull: true })
         {
             yield return new(Severity.Error, $"The disk of node {node.Id} is full: producers are refused.", []);

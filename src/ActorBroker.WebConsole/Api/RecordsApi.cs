@@ -81,14 +81,16 @@ internal static class RecordsApi
         var topic = Writable(call, call.Topic());
         if (given.Partition is { } number && topic.Partition(number) is null)
         {
-            throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
+            throw Refusal.BadRequest(
+                $"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
         }
 
         var (key, value) = (await BytesInput.EncodeAsync(call, given.Key), await BytesInput.EncodeAsync(call, given.Value));
         var record = new ProducerRecord<byte[], byte[]>(topic.Name, key, value)
         {
             Partition = given.Partition,
-            Headers = [.. (given.Headers ?? []).Select(header => new RecordHeader(header?.Name ?? throw Refusal.BadRequest("A header is null."), header.Value?.ToBytes()))],
+            Headers = [.. (given.Headers ?? []).Select(
+                header => new RecordHeader(header?.Name ?? throw Refusal.BadRequest("A header is null."), header.Value?.ToBytes()))],
         };
         var stored = await call.Services.Producer.SendAsync(record, call.Ct).WaitAsync(call.Ct);
         call.Details = $"{stored.TopicPartition}@{stored.Offset}";
@@ -127,13 +129,15 @@ internal static class RecordsApi
         }
     }
 
-    /// <summary>Makes the broker's further checks of a producer. The broker would apply them to the node's client, which has every permission.</summary>
+    /// <summary>Makes the broker's further checks of a producer. The broker would apply them to the node's client, which has every
+    /// permission.</summary>
     /// <exception cref="Refusal">The caller may not write to the topic.</exception>
     public static TopicImage Writable(ApiCall call, TopicImage topic)
     {
         if (TopicNames.IsInternal(topic.Name) || ReservedNames.Has(ResourceKind.Topic, topic.Name))
         {
-            throw new Refusal(StatusCodes.Status409Conflict, $"Topic {topic.Name} is an internal topic, and accepts no records from the console.");
+            throw new Refusal(
+                StatusCodes.Status409Conflict, $"Topic {topic.Name} is an internal topic, and accepts no records from the console.");
         }
 
         if (RetryPartner.Of(topic.Name, call.Image) is { } deadLetters)

@@ -23,12 +23,17 @@ internal static class RouteTable
         new Route("DescribeOverview", Get, "overview", "Problems, rates, highest lags and nodes.").Returns(OverviewApi.DescribeAsync),
         new Route("DescribeHealth", Get, "health", "The findings of actorbroker doctor.").Returns(HealthApi.DescribeAsync),
 
-        new Route("ListTopics", Get, "topics", "Topics, with their sizes and rates.") { Query = TopicsApi.ListQuery }.Returns(TopicsApi.ListAsync),
-        new Route("DescribeTopic", Get, "topics/{topic}", "A topic, and its rates over time.", OnTopic(Describe)).Returns(TopicsApi.DescribeAsync),
+        new Route("ListTopics", Get, "topics", "Topics, with their sizes and rates.") { Query = TopicsApi.ListQuery }.Returns(
+            TopicsApi.ListAsync),
+        new Route("DescribeTopic", Get, "topics/{topic}", "A topic, and its rates over time.", OnTopic(Describe))
+            .Returns(TopicsApi.DescribeAsync),
         new Route("CreateTopics", Post, "topics/{topic}", "Creates a topic.", OnTopic(Create) with { OrOnCluster = true })
             .Does<TopicToCreate>(TopicsApi.CreateAsync).AsChange(),
-        new Route("DeleteTopics", Remove, "topics/{topic}", "Deletes a topic and its records.", OnTopic(Delete)).Does(TopicsApi.DeleteAsync).AsChange(),
-        new Route("ListPartitions", Get, "topics/{topic}/partitions", "Partitions, their replicas and offsets.", OnTopic(Describe)) { Query = ApiCall.Paging[1..] }
+        new Route("DeleteTopics", Remove, "topics/{topic}", "Deletes a topic and its records.", OnTopic(Delete)).Does(TopicsApi.DeleteAsync)
+            .AsChange(),
+        new Route(
+            "ListPartitions", Get, "topics/{topic}/partitions", "Partitions, their replicas and offsets.",
+            OnTopic(Describe)) { Query = ApiCall.Paging[1..] }
             .Returns(TopicsApi.PartitionsAsync),
         new Route("CreatePartitions", Post, "topics/{topic}/partitions", "Adds partitions. This remaps keys.", OnTopic(Alter))
             .Does<PartitionCount>(TopicsApi.AddPartitionsAsync).AsChange(),
@@ -36,58 +41,88 @@ internal static class RouteTable
             .Returns(TopicsApi.SettingsAsync),
         new Route("AlterConfigs", Patch, "topics/{topic}/settings", "Changes settings; null restores the default.", OnTopic(AlterConfigs))
             .Does<Dictionary<string, string?>>(TopicsApi.ChangeAsync).AsChange(),
-        new Route("DescribeTable", Get, "topics/{topic}/table", "The topic's Iceberg table.", OnTopic(Read)).Returns(TablesApi.DescribeAsync),
+        new Route("DescribeTable", Get, "topics/{topic}/table", "The topic's Iceberg table.", OnTopic(Read))
+            .Returns(TablesApi.DescribeAsync),
 
-        new Route("SearchRecords", Post, "topics/{topic}/search", "Finds committed records in all partitions, with a limit on work.", OnTopic(Read))
+        new Route(
+            "SearchRecords", Post, "topics/{topic}/search", "Finds committed records in all partitions, with a limit on work.",
+            OnTopic(Read))
             .Streams<SearchQuery, SearchLine>(RecordsApi.SearchAsync),
-        new Route("ReadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}", "One record, with more of its content.", OnTopic(Read))
+        new Route(
+            "ReadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}", "One record, with more of its content.",
+            OnTopic(Read))
         {
             Query = RecordsApi.ReadQuery,
         }.Returns(RecordsApi.ReadAsync),
         new Route("DownloadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}/raw", "The stored bytes.", OnTopic(Read))
             .Returns(RecordsApi.DownloadAsync),
-        new Route("Produce", Post, "topics/{topic}/records", "Writes a record.", OnTopic(Write)).Returns<NewRecord, RecordPlace>(RecordsApi.ProduceAsync).AsChange(),
+        new Route("Produce", Post, "topics/{topic}/records", "Writes a record.", OnTopic(Write))
+            .Returns<NewRecord, RecordPlace>(RecordsApi.ProduceAsync).AsChange(),
         new Route("CopyRecords", Post, "topics/{topic}/copy/{target}", "Copies search results to another topic, oldest first.",
             OnTopic(Read), OnTopic(Write, "target"))
             .Streams<SearchQuery, SearchLine>(RecordsApi.CopyAsync).AsChange(),
 
-        new Route("ListGroups", Get, "groups", "Consumer groups, the worst lag first.") { Query = GroupsApi.ListQuery }.Returns(GroupsApi.ListAsync),
-        new Route("DescribeGroup", Get, "groups/{group}", "A group's members, and its lags over time.", OnGroup(Describe)) { Query = ApiCall.Paging }.Returns(GroupsApi.DescribeAsync),
-        new Route("DeleteGroups", Remove, "groups/{group}", "Deletes a group that has no members.", OnGroup(Delete)).Does(GroupsApi.DeleteAsync).AsChange(),
+        new Route("ListGroups", Get, "groups", "Consumer groups, the worst lag first.") { Query = GroupsApi.ListQuery }.Returns(
+            GroupsApi.ListAsync),
+        new Route(
+            "DescribeGroup", Get, "groups/{group}", "A group's members, and its lags over time.",
+            OnGroup(Describe)) { Query = ApiCall.Paging }.Returns(GroupsApi.DescribeAsync),
+        new Route("DeleteGroups", Remove, "groups/{group}", "Deletes a group that has no members.", OnGroup(Delete))
+            .Does(GroupsApi.DeleteAsync).AsChange(),
         new Route("PlanOffsets", Post, "groups/{group}/offsets/{topic}/plan", "Previews an offset reset (dry run).",
             OnGroup(Describe), OnTopic(Describe))
             .Returns<ResetRequest, ResetPlan>(OffsetsApi.PlanAsync),
-        new Route("ResetOffsets", Put, "groups/{group}/offsets/{topic}", "Sets offsets, by partition, of a group that has no members.", OnGroup(Read), OnTopic(Read))
+        new Route(
+            "ResetOffsets", Put, "groups/{group}/offsets/{topic}", "Sets offsets, by partition, of a group that has no members.",
+            OnGroup(Read), OnTopic(Read))
             .Does<Dictionary<int, long>>(OffsetsApi.SetAsync).AsChange(),
 
         new Route("ListDeadLetterTopics", Get, "dead-letters", "Topics with dead letters.").Returns(DeadLettersApi.ListAsync),
-        new Route("ListDeadLetters", Get, "dead-letters/{topic}", "Dead letters, with counts by reason.", OnTopic(Read)) { Query = DeadLettersApi.Query }
+        new Route(
+            "ListDeadLetters", Get, "dead-letters/{topic}", "Dead letters, with counts by reason.",
+            OnTopic(Read)) { Query = DeadLettersApi.Query }
             .Returns(DeadLettersApi.ReadAsync),
-        new Route("ReadDeadLetter", Get, "dead-letters/{topic}/letters/{id}", "One dead letter, with its exception.", OnTopic(Read)).Returns(DeadLettersApi.ShowAsync),
-        new Route("ReplayDeadLetter", Post, "dead-letters/{topic}/letters/{id}/replay/{target}", "Replays a dead letter, as it is or with another value.", ToReplay())
+        new Route("ReadDeadLetter", Get, "dead-letters/{topic}/letters/{id}", "One dead letter, with its exception.", OnTopic(Read))
+            .Returns(DeadLettersApi.ShowAsync),
+        new Route(
+            "ReplayDeadLetter", Post, "dead-letters/{topic}/letters/{id}/replay/{target}",
+            "Replays a dead letter, as it is or with another value.", ToReplay())
             .Does<DeadLetterEdit>(DeadLettersApi.ReplayOneAsync).AsChange(),
         new Route("ReplayDeadLetters", Post, "dead-letters/{topic}/replay/{target}", "Replays the pending dead letters.", ToReplay())
             .Returns<ReplayRequest, Replayed>(DeadLettersApi.ReplayAllAsync).AsChange(),
 
         new Route("ListStreams", Get, "streams", "Stream topologies.") { Query = ApiCall.Paging }.Returns(StreamsApi.ListAsync),
-        new Route("DescribeStream", Get, "streams/{name}", "A topology's parts, with rates between them.", OnTopic(Read, "name") with { Form = "{0}" + InternalNames.MembersSuffix })
+        new Route(
+            "DescribeStream", Get, "streams/{name}", "A topology's parts, with rates between them.",
+            OnTopic(Read, "name") with { Form = "{0}" + InternalNames.MembersSuffix })
             .Returns(StreamsApi.DescribeAsync),
-        new Route("ListConnectors", Get, "connectors", "Connectors of all groups of workers, without their settings.").Returns(ConnectorsApi.ListAsync),
-        new Route("ControlConnector", Post, "connectors/{workers}/{name}", "Pauses, resumes or restarts a connector.", OnConnectors(Read), OnConnectors(Write))
+        new Route("ListConnectors", Get, "connectors", "Connectors of all groups of workers, without their settings.")
+            .Returns(ConnectorsApi.ListAsync),
+        new Route(
+            "ControlConnector", Post, "connectors/{workers}/{name}", "Pauses, resumes or restarts a connector.", OnConnectors(Read),
+            OnConnectors(Write))
             .Does<ConnectorControlRequest>(ConnectorsApi.ControlAsync).AsChange(),
 
-        new Route("ListNodes", Get, "nodes", "Nodes, and partition reassignments in progress.", OnCluster(Describe)).Returns(NodesApi.ListAsync),
-        new Route("ListPlacement", Get, "placement", "Where the replicas and leaders of topics are.", OnCluster(Describe)) { Query = ApiCall.Paging }.Returns(NodesApi.PlacementAsync),
+        new Route("ListNodes", Get, "nodes", "Nodes, and partition reassignments in progress.", OnCluster(Describe))
+            .Returns(NodesApi.ListAsync),
+        new Route(
+            "ListPlacement", Get, "placement", "Where the replicas and leaders of topics are.",
+            OnCluster(Describe)) { Query = ApiCall.Paging }.Returns(NodesApi.PlacementAsync),
         new Route("DrainNode", Put, "nodes/{node}/drain", "Drains a node, or returns it to service.", OnCluster(AlterConfigs))
             .Does<DrainRequest>(NodesApi.DrainAsync).AsChange(),
-        new Route("MovePartition", Put, "topics/{topic}/partitions/{partition}/replicas", "Starts reassigning a partition to these nodes.", OnCluster(Alter))
+        new Route(
+            "MovePartition", Put, "topics/{topic}/partitions/{partition}/replicas", "Starts reassigning a partition to these nodes.",
+            OnCluster(Alter))
             .Does<ReassignRequest>(NodesApi.ReassignAsync).AsChange(),
-        new Route("CancelMove", Remove, "topics/{topic}/partitions/{partition}/replicas", "Cancels a reassignment, and returns the partition to automatic placement.", OnCluster(Alter))
+        new Route(
+            "CancelMove", Remove, "topics/{topic}/partitions/{partition}/replicas",
+            "Cancels a reassignment, and returns the partition to automatic placement.", OnCluster(Alter))
             .Does(NodesApi.CancelReassignmentAsync).AsChange(),
 
         new Route("ListEvents", Get, "events", "Events and their causes, newest first.") { Query = EventsApi.Query }
             .Returns(EventsApi.ListAsync),
-        new Route("ListLinks", Get, "links", "Cluster links and their topics' progress.") { Query = ApiCall.Paging }.Returns(LinksApi.ListAsync),
+        new Route("ListLinks", Get, "links", "Cluster links and their topics' progress.") { Query = ApiCall.Paging }.Returns(
+            LinksApi.ListAsync),
 
         new Route("ListSubjects", Get, "schemas", "Schema subjects.") { Query = SchemasApi.ListQuery }.Returns(SchemasApi.ListAsync),
         new Route("DescribeSubject", Get, "schemas/{subject}", "A version. Needs Describe on its topic.") { Query = SchemasApi.Query }
@@ -120,7 +155,9 @@ internal static class RouteTable
 
     private static RoutePermission OnCluster(AccessOperation operation) => new(operation, ResourceKind.Cluster);
 
-    private static RoutePermission[] ToReplay() => [OnTopic(Read), OnTopic(Write, "target"), OnTopic(Write) with { Form = "{0}" + InternalNames.ReplayedSuffix }];
+    private static RoutePermission[] ToReplay() =>
+        [OnTopic(Read), OnTopic(Write, "target"), OnTopic(Write) with { Form = "{0}" + InternalNames.ReplayedSuffix }];
 
-    private static RoutePermission OnConnectors(AccessOperation operation) => OnTopic(operation, "workers") with { Form = ConnectorCatalog.DescriptionsOf("{0}") };
+    private static RoutePermission OnConnectors(AccessOperation operation) =>
+        OnTopic(operation, "workers") with { Form = ConnectorCatalog.DescriptionsOf("{0}") };
 }

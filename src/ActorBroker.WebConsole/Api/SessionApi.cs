@@ -25,7 +25,8 @@ internal static class SessionApi
     public static Task<SessionView> DescribeAsync(ApiCall call) => Task.FromResult(ViewOf(call, call.Caller));
 
     public static Task<SessionView> LogInAsync(ApiCall call, Credentials credentials) =>
-        Task.FromResult(ViewOf(call, call.Services.Sessions.LogIn(call.Context, call.Caller.Address, credentials.User, credentials.Password)));
+        Task.FromResult(
+            ViewOf(call, call.Services.Sessions.LogIn(call.Context, call.Caller.Address, credentials.User, credentials.Password)));
 
     public static Task LogOutAsync(ApiCall call)
     {

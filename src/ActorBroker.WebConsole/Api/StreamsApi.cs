@@ -7,7 +7,8 @@ using ActorBroker.WebConsole.Records;
 namespace ActorBroker.WebConsole.Api;
 
 /// <summary>An edge between a sub-topology and a topic.</summary>
-internal sealed record StreamEdge(string Topic, [property: Description("Records per second over all members, as last reported.")] double Rate)
+internal sealed record StreamEdge(
+    string Topic, [property: Description("Records per second over all members, as last reported.")] double Rate)
 {
     [Description("For a source topic: the lag in records.")]
     public long? Lag { get; init; }
@@ -21,7 +22,8 @@ internal sealed record StreamMember(string Name, string? Address, int Partitions
 internal sealed record StreamRow(
     string Name, [property: Description("Members that have reported recently.")] int Members, long? Lag, double ReadRate, double WriteRate);
 
-internal sealed record StreamView(StreamRow Stream, [property: Description("Empty where no member has reported them.")] StreamPart[] Parts, StreamMember[] Members);
+internal sealed record StreamView(
+    StreamRow Stream, [property: Description("Empty where no member has reported them.")] StreamPart[] Parts, StreamMember[] Members);
 
 /// <summary>Stream topologies, from the reports that their members write to the topic NAME-members.</summary>
 internal static class StreamsApi
@@ -32,13 +34,17 @@ internal static class StreamsApi
     /// <summary>Members report every ten seconds.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(35);
 
-    private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+    private static readonly JsonSerializerOptions Reading = new(
+        JsonSerializerDefaults.Web)
+    { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
     /// <summary>A topology's consumer group has the topology's name.</summary>
     public static async Task<Page<StreamRow>> ListAsync(ApiCall call)
     {
         var (sample, isWanted) = (await call.SampleAsync(), call.Filter());
-        var groups = sample.Groups.Where(name => isWanted(name) && call.Image.Topic(name + InternalNames.MembersSuffix) is not null && call.Caller.MayRead(name + InternalNames.MembersSuffix));
+        var groups = sample.Groups.Where(
+            name => isWanted(name) && call.Image.Topic(name + InternalNames.MembersSuffix) is not null
+                && call.Caller.MayRead(name + InternalNames.MembersSuffix));
         var page = call.PageOf(groups.Order(StringComparer.Ordinal), name => name);
         List<StreamRow> rows = [];
         foreach (var name in page.Items) rows.Add((await DescribeAsync(call, name)).Stream);
@@ -49,7 +55,8 @@ internal static class StreamsApi
 
     private static async Task<StreamView> DescribeAsync(ApiCall call, string name)
     {
-        var topic = call.Image.Topic(name + InternalNames.MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
+        var topic = call.Image.Topic(name + InternalNames.MembersSuffix)
+            ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
         var (newest, alive) = await ReadAsync(call, topic);
         StreamMember[] members = [.. alive.OrderBy(each => each.Member, StringComparer.Ordinal).Select(each => new StreamMember(
             each.Member, each.Address, each.Partitions.Length, SumOf(each.Partitions.Select(partition => partition.Lag)), each.ReadRate,
@@ -69,7 +76,8 @@ internal static class StreamsApi
         static long? SumOf(IEnumerable<long?> lags) => lags.Aggregate((long?)0, (sum, each) => sum + each);
 
         double RateOf(int part, Func<StreamPart, StreamEdge[]> edges, string of) =>
-            alive.Select(each => each.Parts?.ElementAtOrDefault(part)).OfType<StreamPart>().SelectMany(edges).Where(edge => edge.Topic == of).Sum(edge => edge.Rate);
+            alive.Select(each => each.Parts?.ElementAtOrDefault(part)).OfType<StreamPart>().SelectMany(edges)
+                .Where(edge => edge.Topic == of).Sum(edge => edge.Rate);
     }
 
     /// <returns>The newest report, from which even a stopped topology is drawn, and the last report of each live member.</returns>
@@ -94,12 +102,14 @@ internal static class StreamsApi
         return (newest, alive);
     }
 
-    /// <returns>Null if the member has left, or the value is not a valid report. Any client with Write permission may have produced it.</returns>
+    /// <returns>Null if the member has left, or the value is not a valid report. Any client with Write permission may have produced
+    /// it.</returns>
     private static Report? Parse(byte[]? json)
     {
         try
         {
-            return json is { Length: > 0 and <= ReportBytesMax } && JsonSerializer.Deserialize<Report>(json, Reading) is { IsWhole: true } report ? report : null;
+            return json is { Length: > 0 and <= ReportBytesMax }
+                && JsonSerializer.Deserialize<Report>(json, Reading) is { IsWhole: true } report ? report : null;
         }
         catch (JsonException)
         {
@@ -107,11 +117,14 @@ internal static class StreamsApi
         }
     }
 
-    private sealed record Report(string Member, ReportedPartition[] Partitions, double ReadRate, double WriteRate, string? Address = null, StreamPart[]? Parts = null)
+    private sealed record Report(
+        string Member, ReportedPartition[] Partitions, double ReadRate, double WriteRate, string? Address = null,
+        StreamPart[]? Parts = null)
     {
         /// <summary>List items can be null despite their nullable annotations.</summary>
         public bool IsWhole => !Partitions.Contains(null)
-            && Array.TrueForAll(Parts ?? [], part => part is not null && !part.Operators.Contains(null) && !part.Reads.Concat(part.Writes).Contains(null));
+            && Array.TrueForAll(
+                Parts ?? [], part => part is not null && !part.Operators.Contains(null) && !part.Reads.Concat(part.Writes).Contains(null));
     }
 
     private sealed record ReportedPartition(string Topic, long? Lag = null);

@@ -26,7 +26,8 @@ internal sealed record TieringView(
     {
         var settings = TopicsApi.SettingsOf(call, topic).Tiering;
         if (!settings.IsEnabled || Topics.TopicNames.IsInternal(topic.Name)) return null;
-        var all = topic.Partitions.Select(each => UploadView.Of(sample.LeaderMetricsOf(new(topic.Name, each.Number)))).OfType<UploadView>().ToList();
+        var all = topic.Partitions.Select(each => UploadView.Of(sample.LeaderMetricsOf(new(topic.Name, each.Number)))).OfType<UploadView>()
+            .ToList();
         var total = all.Count < topic.Partitions.Length
             ? null
             : new UploadView(all.Sum(each => each.RemoteBytes), all.Sum(each => each.PendingBytes), all.Max(each => each.LagMs));

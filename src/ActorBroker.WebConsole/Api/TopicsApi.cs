@@ -20,7 +20,8 @@ internal static class TopicsApi
 
     public static async Task<Page<TopicRow>> ListAsync(ApiCall call)
     {
-        var (sample, image, isWanted, withInternal) = (await call.SampleAsync(), call.Image, call.Filter(), call.Query<bool>("internal") == true);
+        var (sample, image, isWanted, withInternal) =
+            (await call.SampleAsync(), call.Image, call.Filter(), call.Query<bool>("internal") == true);
         Func<Cluster.TopicImage, double?> weight = call.Query("sort") switch
         {
             null or "name" => _ => 0,
@@ -30,7 +31,8 @@ internal static class TopicsApi
             "out" => topic => sample.RatesOf(topic)?.RecordsOut,
             _ => throw Refusal.BadRequest("sort is one of name, partitions, size, in and out."),
         };
-        var topics = image.Topics.Values.Where(topic => (withInternal || !Sample.IsInternal(topic.Name)) && isWanted(topic.Name) && call.Caller.SeesTopic(topic.Name));
+        var topics = image.Topics.Values.Where(
+            topic => (withInternal || !Sample.IsInternal(topic.Name)) && isWanted(topic.Name) && call.Caller.SeesTopic(topic.Name));
         var page = call.PageOf(topics.OrderByDescending(weight).ThenBy(topic => topic.Name, StringComparer.Ordinal), topic => topic);
         return new(page.Total, page.Skip, await RowsAsync(call, sample, page.Items));
     }
@@ -117,8 +119,10 @@ internal static class TopicsApi
     /// <summary>Queries only leaders that have just reported, so that a failed node does not delay the page.</summary>
     private static Task<IReadOnlyDictionary<TopicPartition, FoundOffset>?> StartsAsync(
         ApiCall call, Sample sample, IEnumerable<TopicPartition> partitions) => call.Admin
-            .OffsetsAsync([.. partitions.Where(each => sample.LeaderMetricsOf(each) is not null)], OffsetSpec.Earliest, OffsetsTimeout, call.Ct)
+            .OffsetsAsync(
+                [.. partitions.Where(each => sample.LeaderMetricsOf(each) is not null)], OffsetSpec.Earliest, OffsetsTimeout, call.Ct)
             .OrNullAsync();
 
-    private static string Format(Dictionary<string, string> settings) => string.Join(", ", settings.Select(each => $"{each.Key}={each.Value ?? "(default)"}"));
+    private static string Format(Dictionary<string, string> settings) =>
+        string.Join(", ", settings.Select(each => $"{each.Key}={each.Value ?? "(default)"}"));
 }

@@ -14,7 +14,9 @@ namespace ActorBroker.WebConsole.Http;
 /// <remarks>Not thread-safe. Invalid input throws a <see cref="Refusal"/>.</remarks>
 /// <param name="names">The values of the route's path parameters.</param>
 /// <param name="action">The route's name.</param>
-internal sealed class ApiCall(HttpContext context, IReadOnlyDictionary<string, string> names, HttpCaller caller, ConsoleServices services, string action, CancellationToken ct)
+internal sealed class ApiCall(
+    HttpContext context, IReadOnlyDictionary<string, string> names, HttpCaller caller, ConsoleServices services, string action,
+    CancellationToken ct)
 {
     private const int PageSizeMax = 1000;
 
@@ -47,14 +49,16 @@ internal sealed class ApiCall(HttpContext context, IReadOnlyDictionary<string, s
     /// <summary>The audit log's details of a change, besides the path parameters. Never the content of a record.</summary>
     public string Details { get; set; } = "";
 
-    private string What => string.Join(", ", names.Select(each => $"{each.Key} {each.Value}").Append(Details).Where(part => part.Length > 0));
+    private string What =>
+        string.Join(", ", names.Select(each => $"{each.Key} {each.Value}").Append(Details).Where(part => part.Length > 0));
 
     public string this[string name] => names[name];
 
     public Task<Sample> SampleAsync() => services.Sampler.LatestAsync(ct);
 
     /// <summary>The topic that the path names.</summary>
-    public TopicImage Topic(string name = "topic") => Image.Topic(names[name]) ?? throw Refusal.NotFound($"There is no topic {TopicNames.Shorten(names[name])}.");
+    public TopicImage Topic(string name = "topic") =>
+        Image.Topic(names[name]) ?? throw Refusal.NotFound($"There is no topic {TopicNames.Shorten(names[name])}.");
 
     /// <summary>The partition that the path names.</summary>
     public TopicPartition Partition()
@@ -77,7 +81,8 @@ internal sealed class ApiCall(HttpContext context, IReadOnlyDictionary<string, s
         where T : struct, IParsable<T> => Query(name) is { } text ? Parse<T>(name, text) : null;
 
     /// <summary>The predicate for the query parameter <c>filter</c>.</summary>
-    public Func<string, bool> Filter() => Query("filter") is { } part ? name => name.Contains(part, StringComparison.OrdinalIgnoreCase) : _ => true;
+    public Func<string, bool> Filter() =>
+        Query("filter") is { } part ? name => name.Contains(part, StringComparison.OrdinalIgnoreCase) : _ => true;
 
     /// <summary>The page of a list that the parameters <c>skip</c> and <c>take</c> select.</summary>
     public Page<TOut> PageOf<T, TOut>(IEnumerable<T> sorted, Func<T, TOut> show)
@@ -103,17 +108,20 @@ internal sealed class ApiCall(HttpContext context, IReadOnlyDictionary<string, s
         // A cross-site form cannot send this content type.
         if (!context.Request.HasJsonContentType())
         {
-            throw new Refusal(StatusCodes.Status415UnsupportedMediaType, "Send the body with Content-Type: application/json (curl --json).");
+            throw new Refusal(
+                StatusCodes.Status415UnsupportedMediaType, "Send the body with Content-Type: application/json (curl --json).");
         }
 
         try
         {
-            return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, ApiJson.Options, ct) ?? throw new JsonException("It is null.");
+            return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, ApiJson.Options, ct)
+                ?? throw new JsonException("It is null.");
         }
         catch (JsonException cause)
         {
             // The serializer's own messages name .NET types. It wraps the syntax errors of its reader.
-            var problem = cause.InnerException is JsonException ? $"invalid JSON at line {cause.LineNumber + 1}, column {cause.BytePositionInLine + 1}"
+            var problem = cause.InnerException is JsonException
+                ? $"invalid JSON at line {cause.LineNumber + 1}, column {cause.BytePositionInLine + 1}"
                 : cause.Path is null or "$" ? "it is not an object with all required fields"
                 : $"the field {TopicNames.Shorten(cause.Path)} is unknown, incomplete or of the wrong type";
             throw Refusal.BadRequest($"The body cannot be read: {problem}. See /api/v1/openapi.json.");
@@ -145,7 +153,11 @@ internal sealed class ApiCall(HttpContext context, IReadOnlyDictionary<string, s
     private static T Parse<T>(string name, string text)
         where T : struct, IParsable<T> => T.TryParse(text, CultureInfo.InvariantCulture, out var value)
             ? value
-            : throw Refusal.BadRequest($"{name}={TopicNames.Shorten(text)} is not {(value is DateTimeOffset ? "a time, such as 2026-12-24T18:00:00Z" : value is bool ? "true or false" : "an integer in the allowed range")}.");
+            : throw Refusal.BadRequest(
+                $"{name}={TopicNames.Shorten(text)} is not "
+                    + (value is DateTimeOffset ? "a time, such as 2026-12-24T18:00:00Z."
+                        : value is bool ? "true or false."
+                        : "an integer in the allowed range."));
 }
 
 /// <summary>A page of a list.</summary>

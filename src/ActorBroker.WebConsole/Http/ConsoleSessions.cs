@@ -11,7 +11,8 @@ namespace ActorBroker.WebConsole.Http;
 /// <remarks>Thread-safe. Sessions are kept in this node's memory, and hold the user's identity, never permissions.</remarks>
 internal sealed class ConsoleSessions(ConsoleHost host)
 {
-    /// <summary>The pages send this header with every request, and a cookie is accepted only with it. Other sites cannot set it, which prevents CSRF.</summary>
+    /// <summary>The pages send this header with every request, and a cookie is accepted only with it. Other sites cannot set it, which
+    /// prevents CSRF.</summary>
     public const string PageHeader = "X-ActorBroker-Console";
 
     private const string ClientId = "console";
@@ -63,9 +64,11 @@ internal sealed class ConsoleSessions(ConsoleHost host)
 
     /// <summary>A value that changes when the user is removed or gets a new password.</summary>
     private byte[] SecretOf(string user) =>
-        [.. Node.Clients.Sasl!.Users.Find(user, ScramMechanism.Sha256).ServerKey, .. Node.Clients.Sasl.Users.Find(user, ScramMechanism.Sha512).ServerKey];
+        [.. Node.Clients.Sasl!.Users.Find(user, ScramMechanism.Sha256).ServerKey,
+            .. Node.Clients.Sasl.Users.Find(user, ScramMechanism.Sha512).ServerKey];
 
-    private bool IsValid(Session session) => host.Clock.GetElapsedTime(session.Began) < SessionTime && session.Secret.AsSpan().SequenceEqual(SecretOf(session.User));
+    private bool IsValid(Session session) =>
+        host.Clock.GetElapsedTime(session.Began) < SessionTime && session.Secret.AsSpan().SequenceEqual(SecretOf(session.User));
 
     /// <summary>Evicts the oldest sessions, first the same user's, so that one user cannot log out the others.</summary>
     private void MakeRoom(string user)

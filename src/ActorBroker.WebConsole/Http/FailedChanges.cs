@@ -2,11 +2,13 @@ using ActorBroker.Limits;
 
 namespace ActorBroker.WebConsole.Http;
 
-/// <summary>Bounds each user's failed changes. A change is audited before it is tried, so the audit log's limit on denials does not.</summary>
+/// <summary>Bounds each user's failed changes. A change is audited before it is tried, so the audit log's limit on denials does
+/// not.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class FailedChanges(TimeProvider clock)
 {
-    public const string Refusal = "Too many of this user's changes have failed: the limit is 30, and then one a second. Try again in a moment.";
+    public const string Refusal =
+        "Too many of this user's changes have failed: the limit is 30, and then one a second. Try again in a moment.";
 
     private static readonly TimeSpan Burst = TimeSpan.FromSeconds(30) - RateBudget.Saved;
     private readonly RateBudgets _budgets = new(max: 10_000);

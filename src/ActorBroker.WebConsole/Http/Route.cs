@@ -9,16 +9,20 @@ namespace ActorBroker.WebConsole.Http;
 /// <summary>A permission that a route requires.</summary>
 /// <param name="Of">The path parameter that names the resource; null for the cluster.</param>
 /// <param name="Form">The format of the resource's name, with <c>{0}</c> for the parameter.</param>
-internal sealed record RoutePermission(AccessOperation Operation, ResourceKind Resource, string? Of = null, string Form = "{0}", bool OrOnCluster = false)
+internal sealed record RoutePermission(
+    AccessOperation Operation, ResourceKind Resource, string? Of = null, string Form = "{0}", bool OrOnCluster = false)
 {
     public RequiredPermission NeedOf(IReadOnlyDictionary<string, string> names) =>
-        Of is null ? RequiredPermission.OnCluster(Operation) : new RequiredPermission(Operation, Resource, Form.Replace("{0}", names[Of], StringComparison.Ordinal), OrOnCluster);
+        Of is null
+            ? RequiredPermission.OnCluster(Operation)
+            : new RequiredPermission(Operation, Resource, Form.Replace("{0}", names[Of], StringComparison.Ordinal), OrOnCluster);
 }
 
 /// <summary>One operation of the JSON API. Authorization, auditing and the OpenAPI document are all derived from it.</summary>
 /// <param name="Name">The name in the audit log, and OpenAPI's operationId.</param>
 /// <param name="Path">Relative to the API's root; <c>{name}</c> matches one segment.</param>
-/// <param name="Permissions">All are required. Without any, every authenticated caller is served, and the response is filtered by permissions.</param>
+/// <param name="Permissions">All are required. Without any, every authenticated caller is served, and the response is filtered by
+/// permissions.</param>
 internal sealed record Route(string Name, string Method, string Path, string Summary, params RoutePermission[] Permissions)
 {
     /// <summary>The operation changes something, and is written to the audit log.</summary>
@@ -41,9 +45,11 @@ internal sealed record Route(string Name, string Method, string Path, string Sum
 
     public Func<ApiCall, Task> HandleAsync { get; private init; } = null!;
 
-    public Route Returns<T>(Func<ApiCall, Task<T>> handle) => this with { Response = typeof(T), HandleAsync = async call => await call.SendAsync(await handle(call)) };
+    public Route Returns<T>(Func<ApiCall, Task<T>> handle) =>
+        this with { Response = typeof(T), HandleAsync = async call => await call.SendAsync(await handle(call)) };
 
-    public Route Returns<TBody, T>(Func<ApiCall, TBody, Task<T>> handle) => Returns(async call => await handle(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
+    public Route Returns<TBody, T>(Func<ApiCall, TBody, Task<T>> handle) =>
+        Returns(async call => await handle(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
 
     public Route Does(Func<ApiCall, Task> act) => this with
     {
@@ -54,7 +60,8 @@ internal sealed record Route(string Name, string Method, string Path, string Sum
         },
     };
 
-    public Route Does<TBody>(Func<ApiCall, TBody, Task> act) => Does(async call => await act(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
+    public Route Does<TBody>(Func<ApiCall, TBody, Task> act) =>
+        Does(async call => await act(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
 
     public Route Streams<TBody, T>(Func<ApiCall, TBody, IAsyncEnumerable<T>> lines) => this with
     {

@@ -15,7 +15,8 @@ internal sealed class StaticPages
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
-    private readonly FrozenDictionary<string, PageFile> _files = typeof(StaticPages).Assembly.GetManifestResourceNames().ToFrozenDictionary(name => name, Load);
+    private readonly FrozenDictionary<string, PageFile> _files = typeof(StaticPages).Assembly.GetManifestResourceNames()
+        .ToFrozenDictionary(name => name, Load);
 
     public async Task ServeAsync(HttpContext context)
     {

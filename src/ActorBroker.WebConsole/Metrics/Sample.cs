@@ -8,7 +8,8 @@ namespace ActorBroker.WebConsole.Metrics;
 /// <summary>Records and bytes per second.</summary>
 internal readonly record struct Rates(double RecordsIn, double BytesIn, double RecordsOut, double BytesOut)
 {
-    public static Rates operator +(Rates a, Rates b) => new(a.RecordsIn + b.RecordsIn, a.BytesIn + b.BytesIn, a.RecordsOut + b.RecordsOut, a.BytesOut + b.BytesOut);
+    public static Rates operator +(Rates a, Rates b) =>
+        new(a.RecordsIn + b.RecordsIn, a.BytesIn + b.BytesIn, a.RecordsOut + b.RecordsOut, a.BytesOut + b.BytesOut);
 }
 
 /// <summary>The metrics of a node that responded.</summary>
@@ -73,7 +74,8 @@ internal sealed class Sample
 
     public IEnumerable<string> Groups => States.Keys.Union(Lags.Select(group => group.Key));
 
-    public IEnumerable<KeyValuePair<string, Rates>> TopicRates => _topics.Select(topic => KeyValuePair.Create(topic.Key, topic.Value.Rates));
+    public IEnumerable<KeyValuePair<string, Rates>> TopicRates =>
+        _topics.Select(topic => KeyValuePair.Create(topic.Key, topic.Value.Rates));
 
     /// <summary>Why the metrics of an online node are missing, or null.</summary>
     public string? Failure { get; init; }
@@ -129,7 +131,9 @@ internal sealed class Sample
     /// <summary>Counters reset when a node restarts or a topic is recreated.</summary>
     private static Rates RatesBetween(TopicFigures? before, TopicFigures now, double seconds)
     {
-        return new(Rate(before?.RecordsIn, now.RecordsIn), Rate(before?.BytesIn, now.BytesIn), Rate(before?.RecordsOut, now.RecordsOut), Rate(before?.BytesOut, now.BytesOut));
+        return new(
+            Rate(before?.RecordsIn, now.RecordsIn), Rate(before?.BytesIn, now.BytesIn), Rate(before?.RecordsOut, now.RecordsOut),
+            Rate(before?.BytesOut, now.BytesOut));
 
         double Rate(long? from, long to) => Math.Round(Math.Max(0, to - (from ?? 0)) / Math.Max(seconds, 0.001), 2);
     }

@@ -13,7 +13,8 @@ internal enum Measure
 }
 
 /// <summary>Polls the metrics of all nodes, once for all users, and keeps the history of rates and lags for the charts.</summary>
-/// <remarks>Thread-safe. Polling starts with the first request, slows down while the console is unused, and stops after an hour of that.</remarks>
+/// <remarks>Thread-safe. Polling starts with the first request, slows down while the console is unused, and stops after an hour of
+/// that.</remarks>
 internal sealed class Sampler
 {
     /// <summary>The key in <see cref="Rates"/> for the sum of all topics except internal ones.</summary>
@@ -31,7 +32,8 @@ internal sealed class Sampler
     private static readonly TimeSpan RatesOverMin = TimeSpan.FromSeconds(1);
 
     private readonly ConsoleHost _host;
-    private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private TaskCompletionSource<Sample> _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Taken? _latest;
     private long _requestedAt;
@@ -96,7 +98,8 @@ internal sealed class Sampler
     {
         using var time = new CancellationTokenSource(pause, Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(time.Token, end);
-        await ((Task)_wanted.Reader.ReadAsync(either.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await ((Task)_wanted.Reader.ReadAsync(either.Token).AsTask()).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         return !end.IsCancellationRequested;
     }
 
@@ -105,10 +108,12 @@ internal sealed class Sampler
         var (admin, began, image) = (_host.Client().Admin, Clock.GetTimestamp(), _host.Node.Metadata.Current);
         var requests = image.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeMetricsAsync(node.Id, NodeTimeout, end));
         var listing = admin.ListGroupsAsync(NodeTimeout, end);
-        await Task.WhenAll([.. requests.Values, listing]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await Task.WhenAll([.. requests.Values, listing]).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         end.ThrowIfCancellationRequested();
 
-        var nodes = requests.Where(each => each.Value is { IsCompletedSuccessfully: true, Result: not null }).ToDictionary(each => each.Key, each => each.Value.Result!);
+        var nodes = requests.Where(each => each.Value is { IsCompletedSuccessfully: true, Result: not null })
+            .ToDictionary(each => each.Key, each => each.Value.Result!);
         var states = listing.IsCompletedSuccessfully ? listing.Result.ToDictionary(group => group.GroupId, group => group.State) : null;
         var since = _base is null ? TimeSpan.Zero : Clock.GetElapsedTime(_base.At, began);
         var sample =
@@ -116,7 +121,8 @@ internal sealed class Sampler
             {
                 Unresponsive = [.. requests.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
                 Failure = requests.Where(each => !nodes.ContainsKey(each.Key))
-                .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} runs a version that reports no metrics.").FirstOrDefault(),
+                .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} runs a version that reports no metrics.")
+                .FirstOrDefault(),
             };
         var taken = new Taken(sample, began);
         if (_base is null || since >= RatesOverMin)
@@ -142,7 +148,8 @@ internal sealed class Sampler
             return;
         }
 
-        var all = sample.TopicRates.Where(topic => !Sample.IsInternal(topic.Key)).Aggregate(default(Rates), (sum, topic) => sum + topic.Value);
+        var all = sample.TopicRates.Where(topic => !Sample.IsInternal(topic.Key))
+            .Aggregate(default(Rates), (sum, topic) => sum + topic.Value);
         var busy = sample.TopicRates.Where(topic => topic.Value != default).Prepend(KeyValuePair.Create(AllTopics, all));
         Rates.Add(now, busy.SelectMany(topic => new[]
         {

@@ -19,7 +19,8 @@ internal sealed class SearchWork(SearchQuery query, RecordFilter filter)
     /// <summary>The bytes read, plus the bytes decompressed.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>The remaining memory for copies of matches that are not returned yet. Matches without a copy are read again later.</summary>
+    /// <summary>The remaining memory for copies of matches that are not returned yet. Matches without a copy are read again
+    /// later.</summary>
     public long RoomBytes { get; set; } = 16 * ByteSizes.MiB;
 }
 
@@ -27,7 +28,8 @@ internal sealed class SearchWork(SearchQuery query, RecordFilter filter)
 /// <param name="RoomBytes">The size of the copy.</param>
 internal readonly record struct SearchMatch(long Offset, long TimestampMs, StoredRecord? Copy, int RoomBytes);
 
-/// <summary>Searches one partition, one window of offsets at a time. Logs can be read only forward, so in a backward search each window precedes the last.</summary>
+/// <summary>Searches one partition, one window of offsets at a time. Logs can be read only forward, so in a backward search each window
+/// precedes the last.</summary>
 /// <remarks>Not thread-safe.</remarks>
 /// <param name="from">The first offset to search.</param>
 /// <param name="to">The end offset, exclusive.</param>
@@ -64,7 +66,8 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
     public long Rank => (HasFound ? _found.Peek().TimestampMs : _edgeMs) is var time && work.IsBackward ? ~time : time;
 
     /// <summary>The range that a continuation must scan to find every match that was not taken from this scan.</summary>
-    public (long From, long To) Rest => !HasFound ? (From, To) : work.IsBackward ? (From, _found.Peek().Offset + 1) : (_found.Peek().Offset, To);
+    public (long From, long To) Rest =>
+        !HasFound ? (From, To) : work.IsBackward ? (From, _found.Peek().Offset + 1) : (_found.Peek().Offset, To);
 
     public SearchMatch Take()
     {
@@ -129,7 +132,8 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         var (hasDropped, bytesBefore) = (false, work.Bytes);
         foreach (var piece in slice.Pieces)
         {
-            for (var rest = piece.Span; BatchView.Read(rest, int.MaxValue, out var batch) == BatchError.None; rest = rest[batch.SizeInBytes..])
+            for (var rest = piece.Span; BatchView.Read(rest, int.MaxValue, out var batch) == BatchError.None;
+                rest = rest[batch.SizeInBytes..])
             {
                 if (batch.BaseOffset.Value >= end) return (end, hasDropped);
                 work.Bytes += batch.SizeInBytes;
@@ -172,6 +176,8 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         var bytes = record.SizeInBytes + ((long)record.HeaderCount * HeaderRoomBytes);
         var hasRoom = bytes <= work.RoomBytes;
         work.RoomBytes -= hasRoom ? bytes : 0;
-        _found.Enqueue(new SearchMatch(record.Offset.Value, record.Timestamp, hasRoom ? StoredRecord.Of(Partition, record) : null, hasRoom ? (int)bytes : 0));
+        _found.Enqueue(
+            new SearchMatch(
+                record.Offset.Value, record.Timestamp, hasRoom ? StoredRecord.Of(Partition, record) : null, hasRoom ? (int)bytes : 0));
     }
 }

@@ -6,7 +6,8 @@ using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Records;
 
-/// <summary>Searches all partitions of a topic, merged by timestamp. Only the partition that may have the next match is read. The search has read_committed isolation, and stops at its time and byte limits.</summary>
+/// <summary>Searches all partitions of a topic, merged by timestamp. Only the partition that may have the next match is read. The search
+/// has read_committed isolation, and stops at its time and byte limits.</summary>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class RecordSearch
 {
@@ -33,7 +34,8 @@ internal sealed class RecordSearch
     {
         get
         {
-            var stop = _scans.TrueForAll(scan => scan.IsDone) ? SearchStop.End : _found == _query.Limit ? SearchStop.Limit : SearchStop.Work;
+            var stop = _scans.TrueForAll(scan => scan.IsDone) ? SearchStop.End : _found == _query.Limit ? SearchStop.Limit
+                : SearchStop.Work;
             var next = stop == SearchStop.End ? null : _query with
             {
                 From = _scans.ToDictionary(scan => scan.Partition, scan => scan.Rest.From),
@@ -50,21 +52,28 @@ internal sealed class RecordSearch
     {
         var (host, ct) = (call.Services.Host, call.Ct);
         if (query.Limit < 1 || query.Limit > limitMax) throw Refusal.BadRequest($"limit = {query.Limit}: use 1 to {limitMax}.");
-        if (query.WorkBytes is < 1 or > SearchQuery.WorkBytesMax) throw Refusal.BadRequest($"workBytes = {query.WorkBytes}: use 1 to {SearchQuery.WorkBytesMax}.");
+        if (query.WorkBytes is < 1 or > SearchQuery.WorkBytesMax)
+        {
+            throw Refusal.BadRequest($"workBytes = {query.WorkBytes}: use 1 to {SearchQuery.WorkBytesMax}.");
+        }
+
         if (new[] { query.Key, query.Text, query.Header, query.Where }.Max(text => text?.Length)
             is > RecordFilter.LengthMax and var length)
         {
-            throw Refusal.BadRequest($"The search text has {length} characters, and the limit is {RecordFilter.LengthMax}. Search for a part of it.");
+            throw Refusal.BadRequest(
+                $"The search text has {length} characters, and the limit is {RecordFilter.LengthMax}. Search for a part of it.");
         }
 
         if (query.Partition is { } number && topic.Partition(number) is null)
         {
-            throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
+            throw Refusal.BadRequest(
+                $"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
         }
 
         var schemas = (query.Key ?? query.Text ?? query.Where) is null ? RegisteredSchemas.None : await RegisteredSchemas.ReadAsync(call);
         var (search, image) = (new RecordSearch(call.Admin, host.Clock, topic.Name, query, new(query, schemas, ct)), call.Image);
-        var isLed = topic.Partitions.Where(each => (query.Partition ?? each.Number) == each.Number).ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
+        var isLed = topic.Partitions.Where(each => (query.Partition ?? each.Number) == each.Number)
+            .ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
         search._offline.AddRange(isLed[false]);
         await search.BoundAsync([.. isLed[true].Select(each => new TopicPartition(topic.Name, each))], ct);
         return search;
@@ -75,7 +84,8 @@ internal sealed class RecordSearch
     {
         var began = _clock.GetTimestamp();
         var reportedAt = began;
-        var waiting = new PriorityQueue<PartitionScan, (long, int)>(_scans.Where(scan => !scan.IsDone).Select(scan => (scan, (scan.Rank, scan.Partition))));
+        var waiting = new PriorityQueue<PartitionScan, (long, int)>(
+            _scans.Where(scan => !scan.IsDone).Select(scan => (scan, (scan.Rank, scan.Partition))));
         while (_found < _query.Limit && waiting.TryDequeue(out var scan, out _))
         {
             var isLate = _clock.GetElapsedTime(began) > WorkTimeMax;
@@ -124,13 +134,16 @@ internal sealed class RecordSearch
             _ends[number] = end;
             _total += to - from;
 
-            long? Given(IReadOnlyDictionary<int, long>? offsets) => offsets is not null && offsets.TryGetValue(number, out var offset) ? offset : null;
+            long? Given(IReadOnlyDictionary<int, long>? offsets) =>
+                offsets is not null && offsets.TryGetValue(number, out var offset) ? offset : null;
 
-            long? OrEnd(IReadOnlyDictionary<TopicPartition, FoundOffset>? found) => found?[partition].Offset.Value is < 0 ? end : found?[partition].Offset.Value;
+            long? OrEnd(IReadOnlyDictionary<TopicPartition, FoundOffset>? found) =>
+                found?[partition].Offset.Value is < 0 ? end : found?[partition].Offset.Value;
         }
 
         // Negative timestamps have special meanings in ListOffsets.
-        static OffsetSpec At(DateTimeOffset time) => OffsetSpec.AtTimestamp(time < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : time);
+        static OffsetSpec At(DateTimeOffset time) =>
+            OffsetSpec.AtTimestamp(time < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : time);
 
         Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> OffsetsAsync(OffsetSpec spec) =>
             _admin.OffsetsAsync(partitions, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, WorkTimeMax, ct);

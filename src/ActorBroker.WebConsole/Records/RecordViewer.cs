@@ -50,7 +50,8 @@ internal sealed record RecordView(
     Payload? Key = null,
     [property: Description("Absent for a tombstone.")] Payload? Value = null);
 
-/// <summary>Decodes records for one caller: by their schemas, or as JSON, text or bytes. A view's size is bounded, however large the record is.</summary>
+/// <summary>Decodes records for one caller: by their schemas, or as JSON, text or bytes. A view's size is bounded, however large the record
+/// is.</summary>
 /// <remarks>Belongs to one request.</remarks>
 /// <param name="bytesMax">The number of bytes shown of a key or a value.</param>
 internal sealed class RecordViewer(ApiCall call, int bytesMax)
@@ -66,7 +67,8 @@ internal sealed class RecordViewer(ApiCall call, int bytesMax)
     private const int HeadersMax = 50;
     private const int NameLengthMax = 200;
 
-    private static readonly SearchValues<byte> Unprintable = SearchValues.Create([.. Enumerable.Range(0, 32).Except([9, 10, 13, 27]).Select(code => (byte)code)]);
+    private static readonly SearchValues<byte> Unprintable = SearchValues.Create(
+        [.. Enumerable.Range(0, 32).Except([9, 10, 13, 27]).Select(code => (byte)code)]);
     private RegisteredSchemas? _schemas;
 
     public DecoderChoice KeyDecoder { get; init; }
@@ -91,7 +93,8 @@ internal sealed class RecordViewer(ApiCall call, int bytesMax)
 
         var text = Encoding.UTF8.GetString(bytes, 0, Math.Min(bytes.Length, bytesMax));
         var isCut = bytes.Length > bytesMax;
-        return new Payload(IsJson(bytes) ? PayloadFormat.Json : PayloadFormat.Text, isCut ? text.TrimEnd('\uFFFD') : text, bytes.Length, isCut);
+        return new Payload(
+            IsJson(bytes) ? PayloadFormat.Json : PayloadFormat.Text, isCut ? text.TrimEnd('\uFFFD') : text, bytes.Length, isCut);
     }
 
     private static bool IsJson(ReadOnlySpan<byte> bytes)
@@ -108,7 +111,8 @@ internal sealed class RecordViewer(ApiCall call, int bytesMax)
         }
     }
 
-    private HeaderView Show(RecordHeader header) => new(Words.Cut(header.Key, NameLengthMax), header.Value is null ? null : Plain(header.Value, bytesMax / 8));
+    private HeaderView Show(RecordHeader header) =>
+        new(Words.Cut(header.Key, NameLengthMax), header.Value is null ? null : Plain(header.Value, bytesMax / 8));
 
     private async Task<Payload?> ShowAsync(byte[]? bytes, DecoderChoice decoder)
     {

@@ -16,7 +16,8 @@ internal sealed record RegisteredSchemas(SchemaSnapshot? Snapshot = null, string
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     public static Func<AccessOperation, string?, bool> PermissionsOf(ApiCall call) => (operation, topic) =>
-        call.Caller.Has(topic is null ? RequiredPermission.OnCluster(operation) : new RequiredPermission(operation, ResourceKind.Topic, topic));
+        call.Caller.Has(
+            topic is null ? RequiredPermission.OnCluster(operation) : new RequiredPermission(operation, ResourceKind.Topic, topic));
 
     public static async Task<RegisteredSchemas> ReadAsync(ApiCall call)
     {

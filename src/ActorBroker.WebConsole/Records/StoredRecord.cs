@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.WebConsole.Records;
 
 /// <summary>A copy of a stored record.</summary>
-internal sealed record StoredRecord(int Partition, long Offset, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers)
+internal sealed record StoredRecord(
+    int Partition, long Offset, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers)
 {
     public static StoredRecord Of(int partition, in Record record) =>
         new(partition, record.Offset.Value, record.Timestamp, record.Key.ToArray(), record.Value.ToArray(), record.Headers.ToList());
@@ -28,7 +29,9 @@ internal sealed record StoredRecord(int Partition, long Offset, long TimestampMs
     public ProducerRecord<byte[], byte[]> To(string topic) => new(topic, Key, Value)
     {
         Headers = Headers,
-        Timestamp = TimestampMs >= 0 && TimestampMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs) : null,
+        Timestamp = TimestampMs >= 0 && TimestampMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs)
+            : null,
     };
 
     private static StoredRecord? FirstOf(int partition, ReadOnlySpan<byte> batches, long offset)

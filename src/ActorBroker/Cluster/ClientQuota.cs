@@ -35,7 +35,8 @@ public sealed record QuotaEntity(string Type, string? Name)
         UserAndClientId => Parts().Select(part => part.FindProblem()).FirstOrDefault(problem => problem is not null),
         not (User or ClientId or Ip) => $"'{Type}' has no quotas; {User}, {ClientId} and {Ip} have",
         _ when Name?.Length > NameLengthMax => $"a name of {Name.Length} characters; the limit is {NameLengthMax}",
-        Ip when Name is not null && !IPAddress.TryParse(Name, out _) => $"'{Name}' is not an address: write it in numbers, as 10.0.0.7 or fd00::7",
+        Ip when Name is not null && !IPAddress.TryParse(Name, out _) =>
+            $"'{Name}' is not an address: write it in numbers, as 10.0.0.7 or fd00::7",
         _ => null,
     };
 

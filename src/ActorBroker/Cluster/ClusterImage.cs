@@ -47,14 +47,16 @@ public sealed record ClusterImage(
     public string ClusterIdText => TextOf(ClusterId);
 
     /// <summary>A cluster's id as clients see it: 22 characters.</summary>
-    public static string TextOf(Guid clusterId) => Convert.ToBase64String(clusterId.ToByteArray()).TrimEnd('=').Replace('+', '-').Replace('/', '_');
+    public static string TextOf(Guid clusterId) =>
+        Convert.ToBase64String(clusterId.ToByteArray()).TrimEnd('=').Replace('+', '-').Replace('/', '_');
 
     public int PartitionCount => Topics.Values.Sum(topic => topic.Partitions.Length);
 
     /// <summary>The nodes that clients can reach.</summary>
     public IEnumerable<NodeImage> OnlineNodes => Nodes.Values.Where(node => node.IsOnline).OrderBy(node => node.Id.Value);
 
-    /// <summary>The highest replication factor for a new partition. Offline nodes count unless drained or decommissioned, but a majority of the replicas must be online.</summary>
+    /// <summary>The highest replication factor for a new partition. Offline nodes count unless drained or decommissioned, but a majority of
+    /// the replicas must be online.</summary>
     public int PlaceableNodes
     {
         get
@@ -67,10 +69,13 @@ public sealed record ClusterImage(
     /// <summary>The partition's leader if it and a majority of the replicas are online; otherwise <see cref="NodeId.None"/>.</summary>
     /// <remarks>During a reassignment only the Raft group knows its voters, so an online leader is enough.</remarks>
     public NodeId LeaderOf(PartitionImage partition) =>
-        IsOnline(partition.Leader) && !partition.IsLeaderless && (partition.Move is not null || IsMajorityOnline(partition.Replicas)) ? partition.Leader : NodeId.None;
+        IsOnline(partition.Leader) && !partition.IsLeaderless && (partition.Move is not null || IsMajorityOnline(partition.Replicas))
+            ? partition.Leader
+            : NodeId.None;
 
     /// <summary>The preferred leader: the first replica that is not on a drained node.</summary>
-    public NodeId PreferredLeaderOf(PartitionImage partition) => partition.PreferredLeader(node => Nodes.GetValueOrDefault(node)?.IsDrained == true);
+    public NodeId PreferredLeaderOf(PartitionImage partition) =>
+        partition.PreferredLeader(node => Nodes.GetValueOrDefault(node)?.IsDrained == true);
 
     /// <summary>Whether the replica is online and in the ISR.</summary>
     public bool IsInSync(PartitionImage partition, NodeId replica) => IsOnline(replica) && partition.OutOfSync?.Contains(replica) != true;
@@ -81,7 +86,8 @@ public sealed record ClusterImage(
 
     public TopicImage? Topic(Guid id) => TopicsById.GetValueOrDefault(id);
 
-    /// <summary>The topic's overrides on top of the cluster-wide defaults, which internal topics ignore. Other settings use the node's defaults.</summary>
+    /// <summary>The topic's overrides on top of the cluster-wide defaults, which internal topics ignore. Other settings use the node's
+    /// defaults.</summary>
     public ImmutableDictionary<string, string> ConfigsOf(TopicImage topic)
     {
         ArgumentNullException.ThrowIfNull(topic);
@@ -127,7 +133,8 @@ public enum NodeStatus
 {
     Online,
 
-    /// <summary>Serves clients but gets no new partitions: it is shutting down or being drained (<see cref="NodeImage.IsDrained"/>).</summary>
+    /// <summary>Serves clients but gets no new partitions: it is shutting down or being drained
+    /// (<see cref="NodeImage.IsDrained"/>).</summary>
     Draining,
 
     /// <summary>Stopped or unreachable.</summary>
@@ -174,9 +181,11 @@ public sealed record NodeImage(
 /// <param name="FirstEpoch">The initial leader epoch of its partitions.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicImage(
-    Guid Id, string Name, bool IsInternal, ImmutableArray<PartitionImage> Partitions, ImmutableDictionary<string, string> Configs, int FirstEpoch = 1)
+    Guid Id, string Name, bool IsInternal, ImmutableArray<PartitionImage> Partitions, ImmutableDictionary<string, string> Configs,
+    int FirstEpoch = 1)
 {
-    /// <summary>Whether the partition still has its initial epoch, leader and replicas. Only then can an empty replica join from the image alone; later it may lack records that the other replicas have.</summary>
+    /// <summary>Whether the partition still has its initial epoch, leader and replicas. Only then can an empty replica join from the image
+    /// alone; later it may lack records that the other replicas have.</summary>
     public bool IsAsCreated(PartitionImage partition)
     {
         ArgumentNullException.ThrowIfNull(partition);

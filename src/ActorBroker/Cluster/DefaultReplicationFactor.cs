@@ -4,7 +4,8 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Cluster;
 
 /// <summary>The replication factor of topics that specify none: broker.topics.default-replication-factor.</summary>
-/// <param name="Fixed">Null (<c>auto</c>): 3 with at least three nodes, one of which may be offline, otherwise 1. Two replicas would not help, because one of two is not a majority.</param>
+/// <param name="Fixed">Null (<c>auto</c>): 3 with at least three nodes, one of which may be offline, otherwise 1. Two replicas would not
+/// help, because one of two is not a majority.</param>
 public readonly record struct DefaultReplicationFactor(int? Fixed)
 {
     private const string Setting = "default-replication-factor";
@@ -17,7 +18,8 @@ public readonly record struct DefaultReplicationFactor(int? Fixed)
     {
         var text = topics.Text(Setting);
         return text == Auto ? new DefaultReplicationFactor(null)
-            : int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _) ? new DefaultReplicationFactor(topics.Count(Setting, 1, short.MaxValue))
+            : int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
+            ? new DefaultReplicationFactor(topics.Count(Setting, 1, short.MaxValue))
             : throw topics.Wrong(Setting, $"is neither a whole number nor {Auto}");
     }
 

@@ -11,9 +11,11 @@ internal static class IsrResets
 
     /// <summary>A single replica is its own leader and needs no confirmation, unless its data is gone.</summary>
     public static ClusterImage OnStarted(ClusterImage image, NodeId node, bool isEmpty) => Reset(
-        image, node, partition => isEmpty ? partition.WithEmptied(node) : partition.Replicas.Length > 1 ? partition.WithOutOfSync(node) : partition);
+        image, node, partition => isEmpty ? partition.WithEmptied(node) : partition.Replicas.Length > 1 ? partition.WithOutOfSync(node)
+            : partition);
 
-    /// <summary>Leaders report nothing about an offline node, so it may have fallen behind. Partitions that it still leads keep it.</summary>
+    /// <summary>Leaders report nothing about an offline node, so it may have fallen behind. Partitions that it still leads keep
+    /// it.</summary>
     public static ClusterImage OnOnline(ClusterImage image, NodeId node) => Reset(
         image, node, partition => partition.Leader == node || partition.Replicas.Length == 1 ? partition : partition.WithOutOfSync(node));
 

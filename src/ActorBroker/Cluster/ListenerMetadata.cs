@@ -38,7 +38,8 @@ internal sealed class ListenerMetadata(IClusterMetadata metadata, string listene
         Nodes = image.Nodes.SetItems(image.Nodes.Values
             .Select(node => (Node: node, Address: node.Listeners?.FirstOrDefault(address => address.Listener == listener)))
             .Where(found => found.Address is not null)
-            .Select(found => KeyValuePair.Create(found.Node.Id, found.Node with { Host = found.Address!.Host, Port = found.Address.Port }))),
+            .Select(
+                found => KeyValuePair.Create(found.Node.Id, found.Node with { Host = found.Address!.Host, Port = found.Address.Port }))),
     };
 
     private sealed record Translation(ClusterImage From, ClusterImage To);

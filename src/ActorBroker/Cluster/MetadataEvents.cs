@@ -20,7 +20,8 @@ public sealed record ClusterCreated(Guid ClusterId) : IMetadataEvent;
 /// <param name="Listeners">Its other addresses for clients; null: none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeRegistered(
-    int Node, int Incarnation, Guid FolderId, string Host, int Port, string? Rack, string AkkaAddress, ListenerAddress[]? Listeners = null) : IMetadataEvent;
+    int Node, int Incarnation, Guid FolderId, string Host, int Port, string? Rack, string AkkaAddress, ListenerAddress[]? Listeners = null)
+        : IMetadataEvent;
 
 /// <summary>Event: a node's status has changed.</summary>
 /// <param name="IsAlive">It can be reached.</param>
@@ -89,12 +90,14 @@ public sealed record StartedMove(Guid TopicId, int Partition, long Number, int F
 
 /// <summary>Event: the target has caught up and replaces the source as a replica.</summary>
 /// <param name="Epoch">The epoch of the reporting leader.</param>
-/// <param name="Leader">That leader. −1 is a legacy value that is only read: the target was copied from the only replica, and leads.</param>
+/// <param name="Leader">That leader. −1 is a legacy value that is only read: the target was copied from the only replica, and
+/// leads.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveFinished(Guid TopicId, int Partition, long Number, int Epoch, int Leader = -1) : IMetadataEvent;
 
 /// <summary>Event: a reassignment was cancelled.</summary>
-/// <param name="MustWithdraw">The Raft group must remove the replica that the reassignment may have added. False is a legacy value that is only read.</param>
+/// <param name="MustWithdraw">The Raft group must remove the replica that the reassignment may have added. False is a legacy value that is
+/// only read.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveCancelled(Guid TopicId, int Partition, long Number, bool MustWithdraw = false) : IMetadataEvent;
 
@@ -104,17 +107,20 @@ public sealed record PartitionsPlaced(PlacedPartition[] Partitions) : IMetadataE
 
 /// <summary>One of <see cref="PartitionsPlaced"/>.</summary>
 /// <param name="Node">−1: wherever the balancer puts it.</param>
-/// <param name="Nodes">The replicas, preferred leader first. All −1: that many replicas on any nodes. Null: only <paramref name="Node"/>.</param>
+/// <param name="Nodes">The replicas, preferred leader first. All −1: that many replicas on any nodes. Null: only
+/// <paramref name="Node"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacedPartition(Guid TopicId, int Partition, int Node, int[]? Nodes = null);
 
 /// <summary>Event: an unclean leader election. Each partition drops its other replicas and continues from one node's log.</summary>
-/// <param name="Folders">The data directories of the nodes dropped by an unsafe recovery of the metadata quorum. Their contents may conflict with later changes. Null: none.</param>
+/// <param name="Folders">The data directories of the nodes dropped by an unsafe recovery of the metadata quorum. Their contents may
+/// conflict with later changes. Null: none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicasGivenUp(RemainingReplica[] Partitions, Guid[]? Folders = null) : IMetadataEvent;
 
 /// <summary>One partition in <see cref="ReplicasGivenUp"/>.</summary>
-/// <param name="Node">The new leader, and the only replica until others are rebuilt. If it has no data, the partition restarts empty.</param>
+/// <param name="Node">The new leader, and the only replica until others are rebuilt. If it has no data, the partition restarts
+/// empty.</param>
 /// <param name="Epoch">Above every epoch that may have had a leader. The entry is ignored if the partition has already reached it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemainingReplica(Guid TopicId, int Partition, int Node, int Epoch);
@@ -140,8 +146,10 @@ public sealed record ProducerIdsReserved(long End) : IMetadataEvent;
 /// <summary>The metadata state in a snapshot.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredCluster(
-    Guid ClusterId, long ProducerIdsEnd, long MoveNumbersEnd, StoredNode[] Nodes, StoredTopic[] Topics, int DeletedEpochsEnd = 1, Guid[]? GivenUpFolders = null,
-    Dictionary<string, string>? TopicDefaults = null, QuotaConfigured[]? Quotas = null, UserConfigured[]? Users = null, AccessRule[]? Access = null) : IStored
+    Guid ClusterId, long ProducerIdsEnd, long MoveNumbersEnd, StoredNode[] Nodes, StoredTopic[] Topics, int DeletedEpochsEnd = 1,
+    Guid[]? GivenUpFolders = null,
+    Dictionary<string, string>? TopicDefaults = null, QuotaConfigured[]? Quotas = null, UserConfigured[]? Users = null,
+    AccessRule[]? Access = null) : IStored
 {
     [JsonPropertyName("Groups")]
     [JsonInclude]
@@ -183,4 +191,5 @@ public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged S
 /// <param name="Moved">The partitions whose replica set has changed since creation; null if none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredTopic(
-    TopicCreated Topic, int[] Leaders, int[] Epochs, StartedMove[] Moves, int[]? Placed = null, LaggingReplicas[]? Lagging = null, int[][]? PlacedOn = null, int[]? Moved = null);
+    TopicCreated Topic, int[] Leaders, int[] Epochs, StartedMove[] Moves, int[]? Placed = null, LaggingReplicas[]? Lagging = null,
+    int[][]? PlacedOn = null, int[]? Moved = null);

@@ -8,7 +8,8 @@ namespace ActorBroker.Cluster;
 /// <summary>The metadata state at an offset. It replaces the log's records before that offset.</summary>
 /// <param name="EndOffset">The first record that it does not hold.</param>
 /// <param name="Epochs">The leader epochs of the records that it replaces.</param>
-/// <remarks><code>file  "ABMETAS1" | crc32c uint32 of what follows | endOffset int64 | epochCount int32, (epoch int32, start int64)… | state JSON</code>
+/// <remarks><code>file  "ABMETAS1" | crc32c uint32 of what follows | endOffset int64 | epochCount int32, (epoch int32, start int64)… |
+/// state JSON</code>
 /// Little endian.</remarks>
 internal sealed record MetadataSnapshot(long EndOffset, ImmutableArray<Raft.EpochStart> Epochs, StoredCluster State)
 {
@@ -63,17 +64,21 @@ internal sealed record MetadataSnapshot(long EndOffset, ImmutableArray<Raft.Epoc
         var epochs = ImmutableArray.CreateBuilder<Raft.EpochStart>();
         for (var i = 0; i < count; i++, at += EpochBytes)
         {
-            epochs.Add(new Raft.EpochStart(BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[(at + 4)..])));
+            epochs.Add(
+                new Raft.EpochStart(
+                    BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[(at + 4)..])));
         }
 
         if (end is < 0 or > OffsetMax || !AreAscending(epochs, end))
         {
-            throw new LogCorruptException(source, BodyAt, $"the metadata snapshot ends at offset {end}, after epochs {string.Join(", ", epochs.Take(EpochsNamed))}");
+            throw new LogCorruptException(
+                source, BodyAt, $"the metadata snapshot ends at offset {end}, after epochs {string.Join(", ", epochs.Take(EpochsNamed))}");
         }
 
         try
         {
-            return new MetadataSnapshot(end, epochs.ToImmutable(), (StoredCluster)StateSerializer.Read(StateSerializer.SnapshotManifest, bytes[at..]));
+            return new MetadataSnapshot(
+                end, epochs.ToImmutable(), (StoredCluster)StateSerializer.Read(StateSerializer.SnapshotManifest, bytes[at..]));
         }
         catch (JsonException cause)
         {

@@ -15,7 +15,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     /// <summary>See <see cref="ReplicasGivenUp.Folders"/>.</summary>
     public ImmutableHashSet<Guid> GivenUpFolders { get; init; } = [];
 
-    /// <summary>The metadata version of this broker. New events increment it, and are written only when all nodes support them. The data directory's format is incremented with it (Storage/DataFolder.cs), because older versions cannot read them.</summary>
+    /// <summary>The metadata version of this broker. New events increment it, and are written only when all nodes support them. The data
+    /// directory's format is incremented with it (Storage/DataFolder.cs), because older versions cannot read them.</summary>
     public const int EventsVersion = 10;
 
     /// <summary>The first version that knows <see cref="ReplicasGivenUp"/>.</summary>
@@ -82,7 +83,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     }
 
     public StoredCluster ToSnapshot() => new(
-        Image.ClusterId, ProducerIdsEnd, MoveNumbersEnd, [.. Image.Nodes.Values.Select(Stored)], [.. Image.Topics.Values.Select(Stored)], DeletedEpochsEnd,
+        Image.ClusterId, ProducerIdsEnd, MoveNumbersEnd, [.. Image.Nodes.Values.Select(Stored)], [.. Image.Topics.Values.Select(Stored)],
+        DeletedEpochsEnd,
         GivenUpFolders.IsEmpty ? null : [.. GivenUpFolders.Order()],
         Image.TopicDefaults.IsEmpty ? null : Image.TopicDefaults.ToDictionary(),
         Image.Quotas.IsEmpty ? null : [.. Image.Quotas.Select(quota => new QuotaConfigured(quota.Key, quota.Value.ToDictionary()))],
@@ -117,7 +119,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         NodeStatusChanged changed => Known(changed.Node) is { } node ? WithNode(WithStatus(node, changed)) : this,
         NodeThrottled throttled => Known(throttled.Node) is { } node ? WithNode(node with { Throttle = throttled.Throttle }) : this,
         NodeRemoved removed => WithImage(Image with { Nodes = Image.Nodes.Remove(new NodeId(removed.Node)) }),
-        TopicCreated created => Image.Topic(created.TopicId) is null && Image.Topic(created.Name) is null ? WithImage(Image.With(ImageOf(created))) : this,
+        TopicCreated created =>
+            Image.Topic(created.TopicId) is null && Image.Topic(created.Name) is null ? WithImage(Image.With(ImageOf(created))) : this,
         TopicDeleted deleted => Image.Topic(deleted.TopicId) is { } topic ? Without(topic) : this,
         PartitionsAdded added => Image.Topic(added.Name) is { } topic ? WithImage(Image.With(Grown(topic, added.Replicas))) : this,
         TopicConfigured { Name: "" } given => WithImage(Image with { TopicDefaults = given.Configs.ToImmutableDictionary() }),
@@ -125,13 +128,16 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             ? WithImage(Image.With(topic with { Configs = configured.Configs.ToImmutableDictionary() }))
             : this,
         LeadersElected elected => elected.Topics.Aggregate(this, (state, led) => state.WithLeaders(elected.Node, led)),
-        InSyncChanged changed => changed.Partitions.GroupBy(lagging => lagging.TopicId).Aggregate(this, (state, topic) => state.WithLagging(topic.Key, topic)),
+        InSyncChanged changed =>
+            changed.Partitions.GroupBy(lagging => lagging.TopicId).Aggregate(this, (state, topic) => state.WithLagging(topic.Key, topic)),
         MovesStarted started => WithPartitions(started.Moves, move => (move.TopicId, move.Partition), WithReassignment) with
         {
             MoveNumbersEnd = started.Moves.Aggregate(MoveNumbersEnd, (end, move) => Math.Max(end, move.Number + 1)),
         },
-        MoveFinished finished => WithReassignmentEnded(finished.TopicId, finished.Partition, finished.Number, each => each.With(finished, KeepsIsr)),
-        MoveCancelled cancelled => WithReassignmentEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
+        MoveFinished finished =>
+            WithReassignmentEnded(finished.TopicId, finished.Partition, finished.Number, each => each.With(finished, KeepsIsr)),
+        MoveCancelled cancelled =>
+            WithReassignmentEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
         ReplicasGivenUp given => WithPartitions(given.Partitions, each => (each.TopicId, each.Partition), WithSoleReplica) with
         {
             GivenUpFolders = GivenUpFolders.Union(given.Folders ?? []),
@@ -139,20 +145,24 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         PartitionsPlaced placed => WithPartitions(placed.Partitions, each => (each.TopicId, each.Partition), WithPlacement),
         QuotaConfigured quota => WithImage(Image with
         {
-            Quotas = quota.Limits.Count > 0 ? Image.Quotas.SetItem(quota.Entity, quota.Limits.ToImmutableDictionary()) : Image.Quotas.Remove(quota.Entity),
+            Quotas = quota.Limits.Count > 0
+                ? Image.Quotas.SetItem(quota.Entity, quota.Limits.ToImmutableDictionary())
+                : Image.Quotas.Remove(quota.Entity),
         }),
         GroupConfigured config => WithImage(Image with
         {
             GroupConfigs = config.IsEmpty ? Image.GroupConfigs.Remove(config.Group) : Image.GroupConfigs.SetItem(config.Group, config),
         }),
-        UserConfigured user => WithImage(Image with { Users = user.Credentials.Length > 0 ? ImageOf(user).PutInto(Image.Users) : Image.Users.Remove(user.Name) }),
+        UserConfigured user => WithImage(
+            Image with { Users = user.Credentials.Length > 0 ? ImageOf(user).PutInto(Image.Users) : Image.Users.Remove(user.Name) }),
         AccessChanged changed => WithImage(Image with { Access = Image.Access.With(changed.Added, changed.Removed) }),
         ProducerIdsReserved reserved => this with { ProducerIdsEnd = Math.Max(ProducerIdsEnd, reserved.End) },
         _ => throw new InvariantException($"metadata event {change.GetType().Name} is known"),
     };
 
     public static TopicImage ImageOf(TopicCreated created) => Grown(
-        new TopicImage(created.TopicId, created.Name, created.IsInternal, [], created.Configs.ToImmutableDictionary(), created.FirstEpoch), created.Replicas);
+        new TopicImage(created.TopicId, created.Name, created.IsInternal, [], created.Configs.ToImmutableDictionary(), created.FirstEpoch),
+        created.Replicas);
 
     private static UserImage ImageOf(UserConfigured user) => new(user.Name, [.. user.Credentials]);
 
@@ -175,9 +185,12 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     private MetadataState WithEmptied(EmptiedReplica[] replicas) => WithPartitions(
         replicas,
         replica => (replica.TopicId, replica.Partition),
-        (partition, replica) => partition.Replicas.Contains(new NodeId(replica.Node)) ? partition.WithEmptied(new NodeId(replica.Node)) : null);
+        (partition, replica) => partition.Replicas.Contains(new NodeId(replica.Node))
+            ? partition.WithEmptied(new NodeId(replica.Node))
+            : null);
 
-    /// <summary>Uses one builder per topic, which may have thousands of partitions. A reassignment's target may be elected before the reassignment ends.</summary>
+    /// <summary>Uses one builder per topic, which may have thousands of partitions. A reassignment's target may be elected before the
+    /// reassignment ends.</summary>
     private MetadataState WithLeaders(int node, LedTopic led)
     {
         if (Image.Topic(led.TopicId) is not { } topic)
@@ -189,7 +202,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         var partitions = topic.Partitions.ToBuilder();
         foreach (var (number, epoch) in led.Partitions.Zip(led.Epochs))
         {
-            if (topic.Partition(number) is not null && partitions[number] is var partition && partition.IsWith(leader) && epoch >= partition.Epoch.Value)
+            if (topic.Partition(number) is not null && partitions[number] is var partition && partition.IsWith(leader)
+                && epoch >= partition.Epoch.Value)
             {
                 partitions[number] = epoch == partition.Epoch.Value
                     ? partition with { Leader = leader }
@@ -210,7 +224,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         var partitions = topic.Partitions.ToBuilder();
         foreach (var lagging in changes)
         {
-            if (topic.Partition(lagging.Partition) is not null && partitions[lagging.Partition] is var partition && lagging.Epoch >= partition.Epoch.Value)
+            if (topic.Partition(lagging.Partition) is not null && partitions[lagging.Partition] is var partition
+                && lagging.Epoch >= partition.Epoch.Value)
             {
                 var isNextTerm = lagging.Epoch > partition.Epoch.Value;    // the current leader may be out of sync in the next term
                 partitions[lagging.Partition] =
@@ -228,7 +243,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     }
 
     private static PartitionImage? WithSoleReplica(PartitionImage partition, RemainingReplica remaining) =>
-        partition.Epoch.Value < remaining.Epoch ? partition.WithSoleReplica(new NodeId(remaining.Node), new LeaderEpoch(remaining.Epoch)) : null;
+        partition.Epoch.Value < remaining.Epoch
+            ? partition.WithSoleReplica(new NodeId(remaining.Node), new LeaderEpoch(remaining.Epoch))
+            : null;
 
     private static PartitionImage WithPlacement(PartitionImage partition, PlacedPartition placed) =>
         (partition with { Placed = placed.Nodes is { } ids ? Nodes(ids) : placed.Node < 0 ? null : [new NodeId(placed.Node)] }).Settled();
@@ -265,7 +282,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     }
 
     private static NodeImage ImageOf(NodeRegistered node) =>
-        new(new NodeId(node.Node), node.Host, node.Port, node.Rack, node.AkkaAddress, node.Incarnation, node.FolderId, Listeners: node.Listeners);
+        new(new NodeId(node.Node), node.Host, node.Port, node.Rack, node.AkkaAddress, node.Incarnation, node.FolderId,
+            Listeners: node.Listeners);
 
     private static NodeImage WithStatus(NodeImage node, NodeStatusChanged status) => node with
     {
@@ -276,7 +294,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     };
 
     private static StoredNode Stored(NodeImage node) => new(
-        new NodeRegistered(node.Id.Value, node.Incarnation, node.FolderId, node.Host, node.Port, node.Rack, node.AkkaAddress, node.Listeners),
+        new NodeRegistered(
+            node.Id.Value, node.Incarnation, node.FolderId, node.Host, node.Port, node.Rack, node.AkkaAddress, node.Listeners),
         new NodeStatusChanged(node.Id.Value, node.IsOnline, node.IsDrained, node.IsLeaving, node.IsGivenUp),
         node.Throttle)
     {
@@ -300,9 +319,15 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         [.. topic.Partitions.Where(partition => partition.Move is not null).Select(partition => new StartedMove(
             topic.Id, partition.Number, partition.Move!.Number, partition.Move.From.Value, partition.Move.To.Value))],
         Placed: null,
-        topic.Partitions.Any(partition => partition.OutOfSync is not null) ? [.. topic.Partitions.SelectMany(partition => Lagging(topic.Id, partition))] : null,
-        topic.Partitions.Any(partition => partition.Placed is not null) ? [.. topic.Partitions.Select(partition => Numbers(partition.Placed ?? []))] : null,
-        topic.Partitions.Any(partition => partition.HasMoved) ? [.. topic.Partitions.Where(partition => partition.HasMoved).Select(partition => partition.Number)] : null);
+        topic.Partitions.Any(partition => partition.OutOfSync is not null)
+            ? [.. topic.Partitions.SelectMany(partition => Lagging(topic.Id, partition))]
+            : null,
+        topic.Partitions.Any(partition => partition.Placed is not null)
+            ? [.. topic.Partitions.Select(partition => Numbers(partition.Placed ?? []))]
+            : null,
+        topic.Partitions.Any(partition => partition.HasMoved)
+            ? [.. topic.Partitions.Where(partition => partition.HasMoved).Select(partition => partition.Number)]
+            : null);
 
     private static IEnumerable<LaggingReplicas> Lagging(Guid topic, PartitionImage partition) => partition.OutOfSync is { } nodes
         ? [new LaggingReplicas(topic, partition.Number, partition.Epoch.Value, Numbers(nodes))]
@@ -340,6 +365,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     private static TopicImage Grown(TopicImage topic, int[][] replicas) => topic with
     {
         Partitions = topic.Partitions.AddRange(replicas.Select((nodes, i) => new PartitionImage(
-            topic.Partitions.Length + i, [.. nodes.Select(node => new NodeId(node))], new NodeId(nodes[0]), new LeaderEpoch(topic.FirstEpoch)))),
+            topic.Partitions.Length + i, [.. nodes.Select(node => new NodeId(node))], new NodeId(nodes[0]),
+            new LeaderEpoch(topic.FirstEpoch)))),
     };
 }

@@ -6,13 +6,17 @@ namespace ActorBroker.Cluster;
 
 /// <summary>A partition of a topic.</summary>
 /// <param name="Replicas">Nodes that hold it, the preferred leader first.</param>
-/// <param name="Leader">The last elected leader, online or not (see <see cref="ClusterImage.LeaderOf"/>). <see cref="NodeId.None"/> after an unclean election, until the remaining replica leads.</param>
+/// <param name="Leader">The last elected leader, online or not (see <see cref="ClusterImage.LeaderOf"/>). <see cref="NodeId.None"/> after
+/// an unclean election, until the remaining replica leads.</param>
 /// <param name="Move">The reassignment in progress, if any.</param>
-/// <param name="Placed">The manual placement, preferred leader first. All <see cref="NodeId.None"/>: a replica count that is not reached yet, on any nodes. Null: the balancer decides.</param>
-/// <param name="OutOfSync">The replicas outside the ISR; null if none (see <see cref="ClusterImage.IsInSync"/>). If it includes the leader, see <see cref="IsLeaderless"/>.</param>
+/// <param name="Placed">The manual placement, preferred leader first. All <see cref="NodeId.None"/>: a replica count that is not reached
+/// yet, on any nodes. Null: the balancer decides.</param>
+/// <param name="OutOfSync">The replicas outside the ISR; null if none (see <see cref="ClusterImage.IsInSync"/>). If it includes the leader,
+/// see <see cref="IsLeaderless"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionImage(
-    int Number, ImmutableArray<NodeId> Replicas, NodeId Leader, LeaderEpoch Epoch, PartitionMove? Move = null, NodeId[]? Placed = null, NodeId[]? OutOfSync = null)
+    int Number, ImmutableArray<NodeId> Replicas, NodeId Leader, LeaderEpoch Epoch, PartitionMove? Move = null, NodeId[]? Placed = null,
+    NodeId[]? OutOfSync = null)
 {
     /// <summary>Its replica set has changed since creation. Reordering does not count.</summary>
     public bool HasMoved { get; init; }
@@ -31,10 +35,12 @@ public sealed record PartitionImage(
     /// <summary>Whether it has several replicas or a reassignment, and so needs a Raft group.</summary>
     public bool IsGroup => Replicas.Length > 1 || Move is not null;
 
-    /// <summary>An unclean election has dropped its other replicas. The remaining one leads alone, whatever its Raft membership was.</summary>
+    /// <summary>An unclean election has dropped its other replicas. The remaining one leads alone, whatever its Raft membership
+    /// was.</summary>
     public bool IsLeftAlone => Leader == NodeId.None && !IsGroup;
 
-    /// <summary>It has no leader, although its nodes may be online: a majority of the replicas is unresponsive or has lost its data.</summary>
+    /// <summary>It has no leader, although its nodes may be online: a majority of the replicas is unresponsive or has lost its
+    /// data.</summary>
     public bool IsLeaderless => OutOfSync?.Contains(Leader) == true;
 
     /// <summary>Whether the node is a replica, or the source or target of the reassignment.</summary>
@@ -65,7 +71,8 @@ public sealed record PartitionImage(
         };
     }
 
-    internal PartitionImage WithOutOfSync(NodeId node) => IsOutOfSync(node) ? this : WithOutOfSync(each => each == node || IsOutOfSync(each));
+    internal PartitionImage WithOutOfSync(NodeId node) =>
+        IsOutOfSync(node) ? this : WithOutOfSync(each => each == node || IsOutOfSync(each));
 
     internal PartitionImage WithEmptied(NodeId node) => WithOutOfSync(node) with { Emptied = Emptied.Remove(node).Add(node) };
 
@@ -94,7 +101,8 @@ public sealed record PartitionImage(
         return Replicas[0];
     }
 
-    /// <summary>Whether a majority of the voters is available. Only the Raft group knows whether a joining or leaving replica votes, so the majority must hold both with and without it.</summary>
+    /// <summary>Whether a majority of the voters is available. Only the Raft group knows whether a joining or leaving replica votes, so the
+    /// majority must hold both with and without it.</summary>
     internal bool HasMajority(Predicate<NodeId> isAvailable)
     {
         // A replica that is being rebuilt still counts as a voter, but cannot vote.
@@ -102,7 +110,8 @@ public sealed record PartitionImage(
         var moving = Move is null ? NodeId.None : Move.To != NodeId.None ? Move.To : Move.From;
         NodeId[] certainVoters = [.. Replicas.Where(node => isRebuilt || node != moving)];
         var available = certainVoters.Count(node => isAvailable(node) && node != moving);
-        return available > certainVoters.Length / 2 && (moving == NodeId.None || available + (isAvailable(moving) ? 1 : 0) > (certainVoters.Length + 1) / 2);
+        return available > certainVoters.Length / 2
+            && (moving == NodeId.None || available + (isAvailable(moving) ? 1 : 0) > (certainVoters.Length + 1) / 2);
     }
 
     /// <summary>A reassignment must neither remove the last replica nor add a node that already has one.</summary>
@@ -110,20 +119,28 @@ public sealed record PartitionImage(
         (move.From == NodeId.None ? move.To != NodeId.None : Replicas.Contains(move.From))
         && (move.To == NodeId.None || move.To == move.From ? Replicas.Length > 1 : !Replicas.Contains(move.To));
 
-    /// <summary>The partition after its reassignment. A report from any epoch completes it, but only a newer epoch changes the leader.</summary>
+    /// <summary>The partition after its reassignment. A report from any epoch completes it, but only a newer epoch changes the
+    /// leader.</summary>
     /// <param name="keepsIsr">See <see cref="WithLeader"/>.</param>
     internal PartitionImage With(MoveFinished finished, bool keepsIsr)
     {
         Check.That(Move is not null);
         if (finished.Leader < 0 && Replicas.Contains(Move.From) && Move.To != NodeId.None)
         {
-            var only = this with { Replicas = Replicas.Replace(Move.From, Move.To), Move = null, Leader = Move.To, Epoch = new LeaderEpoch(finished.Epoch) };
+            var only = this with
+            {
+                Replicas = Replicas.Replace(Move.From, Move.To),
+                Move = null,
+                Leader = Move.To,
+                Epoch = new LeaderEpoch(finished.Epoch),
+            };
             return only.Settled();
         }
 
         var moved = Move switch
         {
-            { To: var to } when to == NodeId.None => this with { Replicas = Move.IsWithdrawal ? Replicas : Replicas.Remove(Move.From), Move = null },
+            { To: var to } when to == NodeId.None =>
+                this with { Replicas = Move.IsWithdrawal ? Replicas : Replicas.Remove(Move.From), Move = null },
             { From: var from } when from == NodeId.None => this with { Replicas = Replicas.Add(Move.To), Move = null },
             _ => this with { Replicas = Replicas.Replace(Move.From, Move.To), Move = Move.Withdrawing(Move.From) },
         };
@@ -176,7 +193,8 @@ public sealed record PartitionImage(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionMove(long Number, NodeId From, NodeId To)
 {
-    /// <summary>The last phase of the reassignment with the negated number: the Raft group removes its member on <see cref="From"/>. If that node is still among the replicas, it was rebuilt after a data loss and keeps its newest member.</summary>
+    /// <summary>The last phase of the reassignment with the negated number: the Raft group removes its member on <see cref="From"/>. If
+    /// that node is still among the replicas, it was rebuilt after a data loss and keeps its newest member.</summary>
     public bool IsWithdrawal => Number < 0;
 
     internal PartitionMove Withdrawing(NodeId from) => new(-Number, from, NodeId.None);

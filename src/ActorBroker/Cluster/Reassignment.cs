@@ -28,14 +28,18 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
         return adding.Count + removing.Count + missing == 0 ? null : new Reassignment(adding, removing, missing);
     }
 
-    private static (List<NodeId> Adding, List<NodeId> Removing, int Missing) RemainingSteps(ClusterImage image, PartitionImage partition, NodeId[] placed)
+    private static (List<NodeId> Adding, List<NodeId> Removing, int Missing) RemainingSteps(
+        ClusterImage image, PartitionImage partition, NodeId[] placed)
     {
         var isAnywhere = placed[0] == NodeId.None;
-        List<NodeId> adding = isAnywhere ? [] : [.. placed.Where(node => !partition.Replicas.Contains(node) && StatusOf(image, node) == NodeStatus.Online)];
+        List<NodeId> adding = isAnywhere
+            ? []
+            : [.. placed.Where(node => !partition.Replicas.Contains(node) && StatusOf(image, node) == NodeStatus.Online)];
         var tooMany = Math.Max(0, partition.Replicas.Length + adding.Count - placed.Length);
         // Remove the least useful replicas first, and the preferred leader last.
         List<NodeId> removing = [.. partition.Replicas.Reverse().Where(node => !placed.Contains(node))
-            .OrderByDescending(node => node == partition.Move?.From).ThenByDescending(node => StatusOf(image, node)).ThenBy(node => node == partition.Leader).Take(tooMany)];
+            .OrderByDescending(node => node == partition.Move?.From).ThenByDescending(node => StatusOf(image, node))
+            .ThenBy(node => node == partition.Leader).Take(tooMany)];
 
         // Any node stands in for an assigned node that is decommissioned or drained. One that is only offline is waited for.
         var unfilled = isAnywhere ? placed.Length : placed.Count(node => !partition.Replicas.Contains(node)
@@ -43,7 +47,8 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
         return (adding, removing, Math.Clamp(placed.Length - partition.Replicas.Length - adding.Count, 0, unfilled));
     }
 
-    private static NodeStatus StatusOf(ClusterImage image, NodeId node) => image.Nodes.GetValueOrDefault(node)?.Status ?? NodeStatus.Offline;
+    private static NodeStatus StatusOf(ClusterImage image, NodeId node) =>
+        image.Nodes.GetValueOrDefault(node)?.Status ?? NodeStatus.Offline;
 
     private static void Include(List<NodeId> nodes, NodeId node)
     {

@@ -27,10 +27,12 @@ internal static class RetryPartner
     }
 
     /// <summary>The dead-letter topic of a retry topic, for which its producers also need permission; null if it has none.</summary>
-    public static string? Of(string topic, ClusterImage image) => RetryTopics.GroupOf(topic) is { } group ? image.Topic(RetryTopics.DeadLettersOf(group))?.Name : null;
+    public static string? Of(string topic, ClusterImage image) =>
+        RetryTopics.GroupOf(topic) is { } group ? image.Topic(RetryTopics.DeadLettersOf(group))?.Name : null;
 
     /// <summary>The retry topic of a dead-letter topic; null if it has none.</summary>
     public static string? RetryTopicOf(string topic, ClusterImage image) =>
         topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal)
-        && image.Topic(RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length])) is { } retry && retry.Configs.ContainsKey(DeliverySettingNames.RetryDelays) ? retry.Name : null;
+        && image.Topic(RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length])) is { } retry
+        && retry.Configs.ContainsKey(DeliverySettingNames.RetryDelays) ? retry.Name : null;
 }

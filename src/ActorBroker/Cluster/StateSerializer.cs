@@ -59,10 +59,12 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 
     /// <exception cref="JsonException">The bytes are not what the manifest says, or something is missing in them.</exception>
     /// <exception cref="ArgumentException">The manifest is not known.</exception>
-    public static object Read(string manifest, ReadOnlySpan<byte> json) => Checked(manifest, JsonSerializer.Deserialize(json, TypeOf(manifest), StateJson.Default));
+    public static object Read(string manifest, ReadOnlySpan<byte> json) =>
+        Checked(manifest, JsonSerializer.Deserialize(json, TypeOf(manifest), StateJson.Default));
 
     /// <inheritdoc cref="Read(string, ReadOnlySpan{byte})"/>
-    public static object Read(string manifest, JsonElement json) => Checked(manifest, json.Deserialize(TypeOf(manifest), StateJson.Default));
+    public static object Read(string manifest, JsonElement json) =>
+        Checked(manifest, json.Deserialize(TypeOf(manifest), StateJson.Default));
 
     public override string Manifest(object o) => ManifestOf(o);
 
@@ -78,7 +80,9 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 
     private static Type TypeOf(string manifest) => Types.TryGetValue(manifest, out var type)
         ? type
-        : throw new ArgumentException($"Manifest {manifest} is not known to this version of the broker: was the data folder written by a newer one?", nameof(manifest));
+        : throw new ArgumentException(
+            $"Manifest {manifest} is not known to this version of the broker: was the data folder written by a newer one?",
+            nameof(manifest));
 }
 
 /// <remarks>A property that is added later needs a default value, because older files lack it.</remarks>

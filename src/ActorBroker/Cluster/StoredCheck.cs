@@ -3,7 +3,8 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>Validates deserialized events and snapshots: finds null list elements and inconsistent parts. A valid value can be applied to any state.</summary>
+/// <summary>Validates deserialized events and snapshots: finds null list elements and inconsistent parts. A valid value can be applied to
+/// any state.</summary>
 internal static class StoredCheck
 {
     /// <summary>The validation error; null if valid.</summary>
@@ -16,7 +17,8 @@ internal static class StoredCheck
         GroupConfigured { Share: { } share } => ProblemOf(share),
         LeadersElected elected => elected.Topics.Contains(null!) ? "a topic is null" : null,
         InSyncChanged changed => changed.Partitions.Contains(null!) ? "a partition is null" : null,
-        PartitionsPlaced placed when Array.Exists(placed.Partitions, partition => partition?.Nodes is []) => "a partition is placed on no node",
+        PartitionsPlaced placed when Array.Exists(placed.Partitions, partition => partition?.Nodes is []) =>
+            "a partition is placed on no node",
         MovesStarted started => started.Moves.Contains(null!) ? "a move is null" : null,
         PartitionsPlaced placed => placed.Partitions.Contains(null!) ? "a partition is null" : null,
         ReplicasGivenUp given => given.Partitions.Contains(null!) ? "a partition is null" : null,
@@ -32,12 +34,16 @@ internal static class StoredCheck
 
     private static string? ProblemOf(TopicCreated topic) => ProblemOf(topic.Replicas) ?? ProblemOf(topic.Configs);
 
-    private static string? ProblemOf(UserConfigured user) => user.Credentials.Contains(null!) ? "a credential is null" : user.Credentials.Select(each => each.FindProblem()).FirstOrDefault(IsProblem);
+    private static string? ProblemOf(UserConfigured user) => user.Credentials.Contains(null!)
+        ? "a credential is null"
+        : user.Credentials.Select(each => each.FindProblem()).FirstOrDefault(IsProblem);
 
-    private static string? ProblemOf(AccessRule[] rules) => rules.Contains(null!) ? "a rule is null" : rules.Select(Security.Access.AclValidation.WhyInvalid).FirstOrDefault(IsProblem);
+    private static string? ProblemOf(AccessRule[] rules) =>
+        rules.Contains(null!) ? "a rule is null" : rules.Select(Security.Access.AclValidation.WhyInvalid).FirstOrDefault(IsProblem);
 
     private static string? ProblemOf(int[][] replicas) =>
-        replicas.Contains(null!) ? "a partition's replicas are null" : Array.Exists(replicas, nodes => nodes.Length == 0) ? "a partition has no replica" : null;
+        replicas.Contains(null!) ? "a partition's replicas are null"
+            : Array.Exists(replicas, nodes => nodes.Length == 0) ? "a partition has no replica" : null;
 
     private static string? ProblemOf(Dictionary<string, string> configs) =>
         configs.FirstOrDefault(each => each.Value is null) is { Key: { } name } ? $"setting {name} is null" : null;
@@ -56,27 +62,35 @@ internal static class StoredCheck
         : snapshot.Groups?.Any(config => IsProblem(ProblemOf(config.Share ?? []))) == true ? "a group's setting is null"
         : snapshot.Users?.Contains(null!) == true ? "a user is null"
         : snapshot.Users?.DistinctBy(user => user.Name).Count() < snapshot.Users?.Length ? "two users have the same name"
-        : (snapshot.Users ?? []).Select(ProblemOf).FirstOrDefault(IsProblem) ?? ProblemOf(snapshot.Access ?? []) ?? ProblemOf(snapshot.TopicDefaults ?? []) ?? snapshot.Topics.Select(ProblemOf).FirstOrDefault(IsProblem);
+        : (snapshot.Users ?? []).Select(ProblemOf).FirstOrDefault(IsProblem) ?? ProblemOf(snapshot.Access ?? [])
+            ?? ProblemOf(snapshot.TopicDefaults ?? []) ?? snapshot.Topics.Select(ProblemOf).FirstOrDefault(IsProblem);
 
     private static string? ProblemOf(StoredTopic stored)
     {
         var replicas = stored.Topic.Replicas;
         return ProblemOf(stored.Topic)
             ?? (stored.Leaders.Length != replicas.Length || stored.Epochs.Length != replicas.Length
-                ? $"topic {stored.Topic.Name} has {replicas.Length} partitions, {stored.Leaders.Length} leaders and {stored.Epochs.Length} epochs"
-            : (stored.PlacedOn?.Length ?? stored.Placed?.Length ?? replicas.Length) is var places && places != replicas.Length ? $"topic {stored.Topic.Name} has {replicas.Length} partitions and {places} places"
+                ? $"topic {stored.Topic.Name} has {replicas.Length} partitions, {stored.Leaders.Length} leaders and {stored.Epochs.Length} "
+                    + "epochs"
+            : (stored.PlacedOn?.Length ?? stored.Placed?.Length ?? replicas.Length) is var places && places != replicas.Length
+            ? $"topic {stored.Topic.Name} has {replicas.Length} partitions and {places} places"
             : stored.PlacedOn?.Contains(null!) == true ? "a place is null"
             : stored.Lagging?.Contains(null!) == true ? "a partition is null"
             : stored.Moves.Contains(null!) ? "a move is null"
-            : stored.Moves.DistinctBy(move => move.Partition).Count() < stored.Moves.Length ? $"topic {stored.Topic.Name} has two moves of one partition"
-            : Array.Exists(stored.Moves, move => move.Partition < 0 || move.Partition >= replicas.Length || (move.From >= 0 && move.Number > 0 && !replicas[move.Partition].Contains(move.From)))
+            : stored.Moves.DistinctBy(move => move.Partition).Count() < stored.Moves.Length
+            ? $"topic {stored.Topic.Name} has two moves of one partition"
+            : Array.Exists(
+                stored.Moves, move => move.Partition < 0 || move.Partition >= replicas.Length
+                    || (move.From >= 0 && move.Number > 0 && !replicas[move.Partition].Contains(move.From)))
                 ? $"topic {stored.Topic.Name} has a move from where it has no replica"
             : null);
     }
 
     private static string? ProblemOf(ReplicaState state)
     {
-        IEnumerable<StoredMembership> memberships = state.StartingOver is { } over ? [.. state.Memberships, over.Membership] : state.Memberships;
+        IEnumerable<StoredMembership> memberships = state.StartingOver is { } over
+            ? [.. state.Memberships, over.Membership]
+            : state.Memberships;
         return state.Controls?.IsValid() == false ? "the control entries are incomplete or out of order"
             : memberships.Select(ProblemOf).FirstOrDefault(IsProblem);
     }

@@ -22,7 +22,8 @@ public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cred
     {
         ArgumentNullException.ThrowIfNull(name);
         return name.Length is 0 or > NameLengthMax ? $"a user's name has 1 to {NameLengthMax} characters, and this one {name.Length}"
-            : name.Any(char.IsControl) || name.Trim() != name || name == "*" ? "a user's name has no control characters, does not begin or end with a blank, and is not *"
+            : name.Any(char.IsControl) || name.Trim() != name || name == "*"
+            ? "a user's name has no control characters, does not begin or end with a blank, and is not *"
             : null;
     }
 }

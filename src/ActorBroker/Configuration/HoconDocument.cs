@@ -110,10 +110,12 @@ internal sealed class HoconDocument
         var joined = parts.Where(part => !part.IsString() || !string.IsNullOrWhiteSpace(part.GetString())).ToArray();
         return joined switch
         {
-            _ when parts.All(part => part.IsString()) => ValueOf(new HoconLiteral { Value = string.Concat(parts.SelectMany(part => part.Values).Select(part => part.GetString())) }),
+            _ when parts.All(part => part.IsString()) =>
+                ValueOf(new HoconLiteral { Value = string.Concat(parts.SelectMany(part => part.Values).Select(part => part.GetString())) }),
             _ when joined.All(part => part.IsObject()) => ValueOf(Merge(joined.Select(part => part.GetObject()))),
             _ when joined.All(part => !part.IsObject() && !part.IsString()) => ValueOf(ListOf(joined.SelectMany(part => part.GetArray()))),
-            _ => throw new NodeStartException($"{given.Place}: text, lists and sections cannot be joined. Is a comma or a line's end missing?"),
+            _ => throw new NodeStartException(
+                $"{given.Place}: text, lists and sections cannot be joined. Is a comma or a line's end missing?"),
         };
     }
 
@@ -122,7 +124,8 @@ internal sealed class HoconDocument
         reference = reference with { Path = _rename(reference.Path) };
         _used.Add(reference.Path[0]);
         var name = string.Join('.', reference.Path);
-        var value = (reference.Scope.Length > 0 ? Find([.. reference.Scope, .. reference.Path]) : null) ?? Find(reference.Path) ?? _defaults.GetValue(name);
+        var value = (reference.Scope.Length > 0 ? Find([.. reference.Scope, .. reference.Path]) : null) ?? Find(reference.Path)
+            ?? _defaults.GetValue(name);
         if (value is null && Environment.GetEnvironmentVariable(name) is { } text)
         {
             value = ValueOf(new HoconLiteral { Value = text });
@@ -130,7 +133,9 @@ internal sealed class HoconDocument
 
         return value is not null || reference.IsOptional
             ? value
-            : throw new NodeStartException($"{from.Place}: ${{{name}}} is set neither here nor in the environment, or refers to itself. If it may be missing, write ${{?{name}}}.");
+            : throw new NodeStartException(
+                $"{from.Place}: ${{{name}}} is set neither here nor in the environment, or refers to itself. If it may be missing, write "
+                    + $"${{?{name}}}.");
     }
 
     private HoconValue? Find(string[] path)

@@ -3,8 +3,10 @@ using System.Text;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>A strict HOCON parser that reports error locations. Akka's parser accepts <c>a = [1, 2</c> or a missing <c>}</c>, so a node would start with part of its settings.</summary>
-/// <remarks>Source of the format: https://github.com/lightbend/config/blob/main/HOCON.md. Files are the only includes, and must be there.</remarks>
+/// <summary>A strict HOCON parser that reports error locations. Akka's parser accepts <c>a = [1, 2</c> or a missing <c>}</c>, so a node
+/// would start with part of its settings.</summary>
+/// <remarks>Source of the format: https://github.com/lightbend/config/blob/main/HOCON.md. Files are the only includes, and must be
+/// there.</remarks>
 internal sealed class HoconReader
 {
     private const string OnlyInQuotes = "$\"{}[]:=,#`^?!@*&\\“”„";
@@ -239,7 +241,10 @@ internal sealed class HoconReader
 
         return _at > start
             ? Decoded(start, _text[start.._at])
-            : throw Broken(start, Next is '=' or ':' ? $"'{Next}' in a value is allowed only in quotes. Or is a value, a comma or a line's end missing before it?" : $"'{Next}' is allowed only in quotes");
+            : throw Broken(
+                start, Next is '=' or ':'
+                    ? $"'{Next}' in a value is allowed only in quotes. Or is a value, a comma or a line's end missing before it?"
+                    : $"'{Next}' is allowed only in quotes");
     }
 
     private string ReadQuoted()
@@ -287,7 +292,8 @@ internal sealed class HoconReader
             return Escaped[which];
         }
 
-        if (Next == 'u' && _at + 4 < _text.Length && ushort.TryParse(_text.AsSpan(_at + 1, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code))
+        if (Next == 'u' && _at + 4 < _text.Length
+            && ushort.TryParse(_text.AsSpan(_at + 1, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code))
         {
             _at += 4;
             return (char)code;
@@ -333,7 +339,8 @@ internal sealed class HoconReader
     }
 
     /// <summary>Whether the next character needs no quotes.</summary>
-    private bool IsPlain() => _at < _text.Length && !IsSpace(Next) && Next != '\n' && !OnlyInQuotes.Contains(Next, StringComparison.Ordinal) && !IsComment;
+    private bool IsPlain() =>
+        _at < _text.Length && !IsSpace(Next) && Next != '\n' && !OnlyInQuotes.Contains(Next, StringComparison.Ordinal) && !IsComment;
 
     private static bool IsSpace(char next) => next != '\n' && (char.IsWhiteSpace(next) || next == '\uFEFF');
 
@@ -365,7 +372,8 @@ internal sealed class HoconReader
     }
 
     /// <summary>Rejects the replacement character, which marks invalid UTF-8. Comments are not checked.</summary>
-    private string Decoded(int at, string text) => text.Contains('\uFFFD', StringComparison.Ordinal) ? throw Broken(at, "this is not UTF-8. Save the file in UTF-8.") : text;
+    private string Decoded(int at, string text) =>
+        text.Contains('\uFFFD', StringComparison.Ordinal) ? throw Broken(at, "this is not UTF-8. Save the file in UTF-8.") : text;
 
     private NodeStartException Broken(int at, string what) => new($"{_source.PlaceOf(at)}: {what}");
 }

@@ -64,7 +64,8 @@ internal sealed class HoconKey
 }
 
 /// <summary>What follows a key, or an item of a list.</summary>
-/// <param name="Parts">Each a <see cref="string"/>, a <see cref="HoconSection"/>, a list of <see cref="HoconAssignment"/> or a <see cref="HoconReference"/>.</param>
+/// <param name="Parts">Each a <see cref="string"/>, a <see cref="HoconSection"/>, a list of <see cref="HoconAssignment"/> or a
+/// <see cref="HoconReference"/>.</param>
 /// <param name="At">Where it begins in its source.</param>
 internal sealed record HoconAssignment(IReadOnlyList<object> Parts, HoconSource Source, int At)
 {

@@ -28,7 +28,10 @@ internal sealed record HoconSource(string Name, string Text, string? File = null
             var length = reader.ReadBlock(text);
             if (length > CharactersMax || text.AsSpan(0, length).Contains('\0'))
             {
-                throw new NodeStartException($"{name} cannot be read: it is {(length > CharactersMax ? $"larger than {CharactersMax / 1024}k" : "not text in UTF-8")}. Is it a file of settings?");
+                throw new NodeStartException(
+                    $"{name} cannot be read: it is "
+                        + $"{(length > CharactersMax ? $"larger than {CharactersMax / 1024}k" : "not text in UTF-8")}. Is it a file of "
+                        + "settings?");
             }
 
             return new HoconSource(name, new string(text, 0, length).ReplaceLineEndings("\n"), Path.GetFullPath(path));
@@ -40,5 +43,6 @@ internal sealed record HoconSource(string Name, string Text, string? File = null
     }
 
     /// <summary><c>broker.hocon line 7</c>; the name alone where all is one line.</summary>
-    public string PlaceOf(int at) => Text.Contains('\n', StringComparison.Ordinal) || File is not null ? $"{Name} line {Text.AsSpan(0, at).Count('\n') + 1}" : Name;
+    public string PlaceOf(int at) =>
+        Text.Contains('\n', StringComparison.Ordinal) || File is not null ? $"{Name} line {Text.AsSpan(0, at).Count('\n') + 1}" : Name;
 }

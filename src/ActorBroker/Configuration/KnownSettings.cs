@@ -24,7 +24,10 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
             else if (isAlone && !Sections.Contains(name) && !document.Used.Contains(name))
             {
                 throw KafkaSetting(document, name, value)
-                    ?? Wrong(document, [name], $"is unknown, and nothing refers to it. Did you mean {Nearest(name, [.. Sections[..2], .. Paths("broker", reference.GetValue("broker"))])}?");
+                    ?? Wrong(
+                        document, [name],
+                        $"is unknown, and nothing refers to it. Did you mean "
+                            + $"{Nearest(name, [.. Sections[..2], .. Paths("broker", reference.GetValue("broker"))])}?");
             }
         }
     }
@@ -55,7 +58,8 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
         {
             string[] inner = [.. path, name];
             var shape = section.GetKey(name) ?? section.GetKey(SettingsReader.AnyName) ?? RemovedSettings.ShapeOf(inner);
-            Check(document, inner, value, shape ?? throw KafkaSetting(document, string.Join('.', inner), value) ?? Unknown(document, inner));
+            Check(
+                document, inner, value, shape ?? throw KafkaSetting(document, string.Join('.', inner), value) ?? Unknown(document, inner));
         }
     }
 
@@ -67,12 +71,14 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
     private NodeStartException Unknown(HoconDocument document, string[] path) => Wrong(
         document, path, $"is unknown. Did you mean {Nearest(string.Join('.', path), Paths("broker", reference.GetValue("broker")))}?");
 
-    private static NodeStartException Wrong(HoconDocument document, string[] path, string what) => new($"{document.PlaceOf(path)}: {string.Join('.', path)} {what}");
+    private static NodeStartException Wrong(HoconDocument document, string[] path, string what) =>
+        new($"{document.PlaceOf(path)}: {string.Join('.', path)} {what}");
 
     private static IEnumerable<string> Paths(string path, HoconValue value) =>
         value.GetObject() is { } section ? section.Items.SelectMany(item => Paths($"{path}.{item.Key}", item.Value)).Prepend(path) : [path];
 
-    /// <summary>Compares the last segment first, then the whole path: <c>broker.port</c> is nearer to <c>broker.kafka.port</c> than to <c>broker.rack</c>.</summary>
+    /// <summary>Compares the last segment first, then the whole path: <c>broker.port</c> is nearer to <c>broker.kafka.port</c> than to
+    /// <c>broker.rack</c>.</summary>
     private static string Nearest(string path, IEnumerable<string> known) =>
         known.MinBy(candidate => (Spelling.Distance(Last(candidate), Last(path)), Spelling.Distance(candidate, path)))!;
 

@@ -2,7 +2,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>The size limit of an Akka.Remote message. A message above the sender's frame limit is logged and dropped without a reply. One above the receiver's limit breaks the connection.</summary>
+/// <summary>The size limit of an Akka.Remote message. A message above the sender's frame limit is logged and dropped without a reply. One
+/// above the receiver's limit breaks the connection.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RemoteFrame
 {

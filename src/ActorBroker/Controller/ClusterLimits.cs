@@ -10,7 +10,8 @@ namespace ActorBroker.Controller;
 /// <param name="LeaveTimeout">The longest time that a stopping node waits for another node to take over its vote.</param>
 /// <param name="RecordsPerSnapshot">The number of metadata log records between snapshots.</param>
 public sealed record ClusterLimits(
-    int MovesMax, int MovesPerNodeMax, TimeSpan BalanceDelay, TimeSpan MoveTimeout, TimeSpan MoveRetryDelay, TimeSpan ReplaceDelay, TimeSpan LeaveTimeout, int RecordsPerSnapshot)
+    int MovesMax, int MovesPerNodeMax, TimeSpan BalanceDelay, TimeSpan MoveTimeout, TimeSpan MoveRetryDelay, TimeSpan ReplaceDelay,
+    TimeSpan LeaveTimeout, int RecordsPerSnapshot)
 {
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static ClusterLimits Read(SettingsReader at) => new(

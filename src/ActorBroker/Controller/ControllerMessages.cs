@@ -95,19 +95,22 @@ public sealed record DeleteTopic(RequestId Id, string Name) : IControllerCommand
 /// <param name="PartitionsTotal">The new number of all partitions; above the present one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CreatePartitions(
-    RequestId Id, string Name, int PartitionsTotal, ImmutableArray<ImmutableArray<NodeId>> Assignment, bool ValidateOnly) : IControllerCommand;
+    RequestId Id, string Name, int PartitionsTotal, ImmutableArray<ImmutableArray<NodeId>> Assignment, bool ValidateOnly)
+        : IControllerCommand;
 
 /// <summary>Command: change a topic's settings. Answered by <see cref="TopicReady"/> or <see cref="ControllerRefused"/>.</summary>
 /// <param name="Name">Empty for the cluster-wide topic defaults. The reply's topic then carries only these settings.</param>
 /// <param name="IsWhole">Replace all existing overrides.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigureTopic(RequestId Id, string Name, ImmutableArray<SettingChange> Changes, bool IsWhole, bool ValidateOnly) : IControllerCommand;
+public sealed record ConfigureTopic(RequestId Id, string Name, ImmutableArray<SettingChange> Changes, bool IsWhole, bool ValidateOnly)
+    : IControllerCommand;
 
 /// <summary>Command: allocate a producer id. Answered by <see cref="ProducerIdReserved"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReserveProducerId(RequestId Id) : IControllerCommand;
 
-/// <summary>Command: start or cancel partition reassignments. Answered by <see cref="MovesPlanned"/> once they are accepted; they then run in batches.</summary>
+/// <summary>Command: start or cancel partition reassignments. Answered by <see cref="MovesPlanned"/> once they are accepted; they then run
+/// in batches.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MovePartitions(RequestId Id, ImmutableArray<PartitionTarget> Targets) : IControllerCommand;
 
@@ -116,20 +119,24 @@ public sealed record MovePartitions(RequestId Id, ImmutableArray<PartitionTarget
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionTarget(TopicPartition Partition, ImmutableArray<NodeId> Replicas);
 
-/// <summary>Command: drain a node, or (<paramref name="IsDraining"/> false) return it to service. Answered by <see cref="NodeChanged"/> once the status is stored, or by <see cref="ControllerRefused"/>.</summary>
+/// <summary>Command: drain a node, or (<paramref name="IsDraining"/> false) return it to service. Answered by <see cref="NodeChanged"/>
+/// once the status is stored, or by <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DrainNode(RequestId Id, NodeId Node, bool IsDraining) : IControllerCommand;
 
-/// <summary>Command: throttle a node's reassignment traffic. Answered by <see cref="NodeChanged"/> or <see cref="ControllerRefused"/>.</summary>
+/// <summary>Command: throttle a node's reassignment traffic. Answered by <see cref="NodeChanged"/> or
+/// <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ThrottleNode(RequestId Id, NodeId Node, ImmutableArray<RateChange> Changes) : IControllerCommand;
 
 /// <summary>Command: change a client quota. Answered by <see cref="QuotaChanged"/> or <see cref="ControllerRefused"/>.</summary>
 /// <param name="Changes">New limits by <see cref="QuotaKey"/>; null removes a limit.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeQuota(RequestId Id, QuotaEntity Entity, ImmutableDictionary<string, double?> Changes, bool ValidateOnly) : IControllerCommand;
+public sealed record ChangeQuota(RequestId Id, QuotaEntity Entity, ImmutableDictionary<string, double?> Changes, bool ValidateOnly)
+    : IControllerCommand;
 
-/// <summary>Command: change SCRAM credentials atomically. Answered by <see cref="SecurityChanged"/> or <see cref="ControllerRefused"/>.</summary>
+/// <summary>Command: change SCRAM credentials atomically. Answered by <see cref="SecurityChanged"/> or
+/// <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeUsers(RequestId Id, ImmutableArray<PasswordChange> Changes) : IControllerCommand;
 
@@ -142,15 +149,18 @@ public sealed record PasswordChange(string User, ScramMechanism Mechanism, Scram
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeAccess(RequestId Id, ImmutableArray<AccessRule> Added, ImmutableArray<AccessRule> Removed) : IControllerCommand;
 
-/// <summary>Command to any node's controller: preferred leader election. Answered by <see cref="MovesPlanned"/> when every election has succeeded or failed.</summary>
+/// <summary>Command to any node's controller: preferred leader election. Answered by <see cref="MovesPlanned"/> when every election has
+/// succeeded or failed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ElectPreferred(RequestId Id, ImmutableArray<TopicPartition> Partitions);
 
-/// <summary>Command: unclean leader election, which may lose records. Answered by <see cref="MovesPlanned"/> once the decision is stored.</summary>
+/// <summary>Command: unclean leader election, which may lose records. Answered by <see cref="MovesPlanned"/> once the decision is
+/// stored.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ElectRemaining(RequestId Id, ImmutableArray<TopicPartition> Partitions) : IControllerCommand;
 
-/// <summary>Command: decommission an offline node; it is removed once its replicas are reassigned. Answered by <see cref="NodeChanged"/> once the decision is stored, or by <see cref="ControllerRefused"/>.</summary>
+/// <summary>Command: decommission an offline node; it is removed once its replicas are reassigned. Answered by <see cref="NodeChanged"/>
+/// once the decision is stored, or by <see cref="ControllerRefused"/>.</summary>
 /// <param name="MayLoseData">Partitions without a majority continue from one surviving replica, or restart empty.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemoveNode(RequestId Id, NodeId Node, bool MayLoseData) : IControllerCommand;
@@ -186,7 +196,8 @@ public sealed record SecurityChanged(RequestId Id) : IReply;
 /// <param name="Observers">Nodes that follow without a vote.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuorumDescribed(
-    RequestId Id, NodeId Leader, int Epoch, long HighWatermark, ImmutableArray<QuorumReplica> Voters, ImmutableArray<QuorumReplica> Observers) : IReply;
+    RequestId Id, NodeId Leader, int Epoch, long HighWatermark, ImmutableArray<QuorumReplica> Voters,
+    ImmutableArray<QuorumReplica> Observers) : IReply;
 
 /// <summary>A replica of the metadata log.</summary>
 /// <param name="LogEnd">Where its log ends, as far as the leader knows.</param>

@@ -14,7 +14,8 @@ using Akka.Serialization;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Serializes peer messages as JSON under a manifest, followed by any raw records. The frequent Raft messages use <see cref="RaftCoding"/>.</summary>
+/// <summary>Serializes peer messages as JSON under a manifest, followed by any raw records. The frequent Raft messages use
+/// <see cref="RaftCoding"/>.</summary>
 /// <remarks><code>jsonBytes int32, little endian | JSON | records</code>
 /// Only the manifests listed here are read: no type is ever chosen by a name that came from the network.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -98,7 +99,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["MetadataCommitted"] = typeof(MetadataCommitted),
     };
 
-    /// <summary>The discovery and registration messages. Only these are accepted over Akka.Remote, because any host that reaches the Akka port can send there.</summary>
+    /// <summary>The discovery and registration messages. Only these are accepted over Akka.Remote, because any host that reaches the Akka
+    /// port can send there.</summary>
     private static readonly HashSet<string> ByAkka = new(StringComparer.Ordinal)
     {
         "register", "accepted", "rejected", "elsewhere", "ask-ticket", "ticket", "find-cluster", "cluster-found",
@@ -178,7 +180,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
                 ?? throw new SerializationException($"Controller message [{manifest}] is null.");
             return message is IHasBytes has ? WithBytes(has, bytes[(4 + jsonBytes)..]) : message;
         }
-        catch (Exception broken) when (broken is JsonException or NotSupportedException or ArgumentException or InvariantException or InvalidOperationException)
+        catch (Exception broken)
+            when (broken is JsonException or NotSupportedException or ArgumentException or InvariantException or InvalidOperationException)
         {
             throw new SerializationException($"Controller message [{manifest}] cannot be read: {broken.Message}", broken);
         }
@@ -226,7 +229,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         }
     }
 
-    /// <summary>Requires both fields of <c>{"Topic":…,"Partition":…}</c>. By default, a struct without its topic would be accepted.</summary>
+    /// <summary>Requires both fields of <c>{"Topic":…,"Partition":…}</c>. By default, a struct without its topic would be
+    /// accepted.</summary>
     private sealed class PartitionConverter : JsonConverter<TopicPartition>
     {
         public override TopicPartition Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)

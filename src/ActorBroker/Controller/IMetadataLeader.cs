@@ -20,7 +20,8 @@ internal interface IMetadataLeader
 
     ClusterPeers Peers { get; }
 
-    /// <summary>Whether the node's metadata replica has responded within the last half second. Akka's failure detector takes seconds.</summary>
+    /// <summary>Whether the node's metadata replica has responded within the last half second. Akka's failure detector takes
+    /// seconds.</summary>
     bool IsResponsive(NodeId node);
 
     ILoggingAdapter Log { get; }
@@ -29,7 +30,8 @@ internal interface IMetadataLeader
     TimeSpan Now { get; }
 
     /// <summary>Appends events to the metadata log atomically.</summary>
-    /// <param name="done">Called once: true when they are committed and applied; false if they could not be proposed, or if leadership was lost and the outcome is unknown.</param>
+    /// <param name="done">Called once: true when they are committed and applied; false if they could not be proposed, or if leadership was
+    /// lost and the outcome is unknown.</param>
     void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null);
 
     /// <summary>Proposes the events of a command whose reply a later leader could not derive from the metadata.</summary>

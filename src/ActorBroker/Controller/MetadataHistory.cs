@@ -6,7 +6,8 @@ using ActorBroker.Topics;
 namespace ActorBroker.Controller;
 
 /// <summary>Turns metadata changes into cluster events that describe their effect and cause. Pure.</summary>
-/// <remarks>The winner records an election (<see cref="Partitions.PartitionHistory"/>). Creating the cluster or a topic explains no incident and is not recorded.</remarks>
+/// <remarks>The winner records an election (<see cref="Partitions.PartitionHistory"/>). Creating the cluster or a topic explains no
+/// incident and is not recorded.</remarks>
 /// <param name="image">The image that the changes were decided on.</param>
 /// <param name="leader">The metadata leader.</param>
 internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
@@ -40,12 +41,17 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             each => (each.What, each.Cause, each.Epoch, each.Partitions[0].Topic),    // singly, they would overflow the trail's queue
             (_, same) => same.First() with { Partitions = [.. same.Select(each => each.Partitions[0])] }),
         MovesStarted started => started.Moves.SelectMany(OfStarted),
-        MoveFinished finished when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
-            [OfReassignment($"the cluster finished {DescribeReassignment(move.From, move.To)}", move.To == NodeId.None ? "the other replicas have agreed" : $"node {move.To} has caught up", name, partition, move.From, move.To)],
+        MoveFinished finished
+            when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
+            [OfReassignment(
+                $"the cluster finished {DescribeReassignment(move.From, move.To)}", move.To == NodeId.None
+                    ? "the other replicas have agreed"
+                    : $"node {move.To} has caught up", name, partition, move.From, move.To)],
         NodeStarted { IsEmpty: true } started => OfEmptied(new NodeId(started.Node), image.Topics.Values.SelectMany(
             topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.Number), partition))),
         ReplicasEmptied emptied => emptied.Replicas.GroupBy(replica => new NodeId(replica.Node)).SelectMany(replicas =>
-            OfEmptied(replicas.Key, replicas.Select(each => Find(each.TopicId, each.Partition)).OfType<(TopicPartition, PartitionImage)>())),
+            OfEmptied(
+                replicas.Key, replicas.Select(each => Find(each.TopicId, each.Partition)).OfType<(TopicPartition, PartitionImage)>())),
         ReplicasGivenUp lost => lost.Partitions.SelectMany(OfRemaining),
         _ => [],
     };
@@ -64,7 +70,8 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
 
         if (status.IsAlive && !node.IsOnline)
         {
-            yield return OfNode(node, "is back", isRegistered ? "it was started again" : $"node {leader}, the metadata leader, reaches it again");
+            yield return OfNode(
+                node, "is back", isRegistered ? "it was started again" : $"node {leader}, the metadata leader, reaches it again");
         }
 
         if (status.IsAlive || !node.IsOnline)
@@ -72,14 +79,19 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             yield break;
         }
 
-        yield return OfNode(node, "is offline", status.IsLeaving ? "it was stopped" : $"node {leader}, the metadata leader, cannot reach it");
+        yield return OfNode(
+            node, "is offline", status.IsLeaving ? "it was stopped" : $"node {leader}, the metadata leader, cannot reach it");
         TopicPartition[] stopped = [.. image.Topics.Values.SelectMany(topic => topic.Partitions
             .Where(partition => !partition.IsLeaderless)    // reported by its former leader
-            .Where(partition => partition.HasMajority(image.IsOnline) && !partition.HasMajority(other => other != node.Id && image.IsOnline(other)))
+            .Where(
+                partition =>
+                    partition.HasMajority(image.IsOnline) && !partition.HasMajority(other => other != node.Id && image.IsOnline(other)))
             .Select(partition => new TopicPartition(topic.Name, partition.Number)))];
         if (stopped.Length > 0)
         {
-            yield return new CausalEvent(EventKinds.Election, $"no node leads {Partitions}", $"node {node.Id} is offline, and too few replicas are left to elect a leader")
+            yield return new CausalEvent(
+                EventKinds.Election, $"no node leads {Partitions}",
+                $"node {node.Id} is offline, and too few replicas are left to elect a leader")
             {
                 Partitions = stopped,
                 Nodes = [node.Id.Value],
@@ -101,25 +113,34 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
                 return [];    // reported already, with the node that went offline
             }
 
-            return [EventOf(EventKinds.Election, $"no node leads {Partitions}", $"node {partition.Leader}, the previous leader, cannot reach a majority of the replicas, or they have lost their data", partition.Leader.Value)];
+            return [EventOf(
+                EventKinds.Election, $"no node leads {Partitions}",
+                $"node {partition.Leader}, the previous leader, cannot reach a majority of the replicas, or they have lost their data",
+                partition.Leader.Value)];
         }
 
         int[] before = [.. (partition.OutOfSync ?? []).Select(node => node.Value)];
         return
         [
             .. lagging.Nodes.Except(before).Where(node => image.IsOnline(new NodeId(node))).Select(node =>
-                EventOf(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was unresponsive, or lagged behind the leader, node {partition.Leader}", node)),
+                EventOf(
+                    EventKinds.InSync, $"node {node} fell out of sync in {Partitions}",
+                    $"it was unresponsive, or lagged behind the leader, node {partition.Leader}", node)),
             .. before.Except(lagging.Nodes).Where(node => partition.Replicas.Contains(new NodeId(node))).Select(node =>
-                EventOf(EventKinds.InSync, $"node {node} is in sync again in {Partitions}", $"it has caught up with node {partition.Leader}", node)),
+                EventOf(
+                    EventKinds.InSync, $"node {node} is in sync again in {Partitions}", $"it has caught up with node {partition.Leader}",
+                    node)),
         ];
 
-        CausalEvent EventOf(string kind, string what, string cause, int node) => new(kind, what, cause) { Partitions = [name], Nodes = [node], Epoch = lagging.Epoch };
+        CausalEvent EventOf(string kind, string what, string cause, int node) =>
+            new(kind, what, cause) { Partitions = [name], Nodes = [node], Epoch = lagging.Epoch };
     }
 
     private static IEnumerable<CausalEvent> OfEmptied(NodeId node, IEnumerable<(TopicPartition Name, PartitionImage Image)> partitions)
     {
         TopicPartition[] lost = [.. partitions
-            .Where(each => each.Image.Replicas.Contains(node) && each.Image.WithEmptied(node).MayHaveLostRecords).Select(each => each.Name)];
+            .Where(each => each.Image.Replicas.Contains(node) && each.Image.WithEmptied(node).MayHaveLostRecords)
+            .Select(each => each.Name)];
         var what = $"{Partitions} may have lost committed records, and will stay offline until an operator accepts the loss";
         var cause = $"node {node} has lost its data, and no other replica is known to hold every committed record";
         return lost.Length == 0 ? [] : [new CausalEvent(EventKinds.Loss, what, cause) { Partitions = lost, Nodes = [node.Value] }];
@@ -148,11 +169,14 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         return [OfReassignment($"the cluster began {DescribeReassignment(from, to)}", cause, name, partition, from, to)];
     }
 
-    private IEnumerable<CausalEvent> OfRemaining(RemainingReplica remaining) => Find(remaining.TopicId, remaining.Partition) is not var (name, partition) ? [] :
+    private IEnumerable<CausalEvent> OfRemaining(RemainingReplica remaining) =>
+        Find(remaining.TopicId, remaining.Partition) is not var (name, partition) ? [] :
     [
         new CausalEvent(
             EventKinds.Loss,
-            partition.IsWith(new NodeId(remaining.Node)) ? $"node {remaining.Node} continues {Partitions} from its own replica" : $"node {remaining.Node} restarts {Partitions} empty",
+            partition.IsWith(new NodeId(remaining.Node))
+                ? $"node {remaining.Node} continues {Partitions} from its own replica"
+                : $"node {remaining.Node} restarts {Partitions} empty",
             !partition.HasEmptiedMajority ? "an operator dropped the unreachable replicas, accepting data loss"
             : name.Topic == TopicNames.ClusterEvents ? "its replicas have lost their data"
             : "an operator accepted the loss of its records")
@@ -164,16 +188,21 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     ];
 
     private (TopicPartition Name, PartitionImage Partition)? Find(Guid topicId, int number) =>
-        image.Topic(topicId) is { } topic && topic.Partition(number) is { } partition ? (new TopicPartition(topic.Name, number), partition) : null;
+        image.Topic(topicId) is { } topic && topic.Partition(number) is { } partition
+            ? (new TopicPartition(topic.Name, number), partition)
+            : null;
 
-    private static CausalEvent OfNode(NodeImage node, string what, string cause) => new(EventKinds.Node, $"node {node.Id} {what}", cause) { Nodes = [node.Id.Value] };
+    private static CausalEvent OfNode(NodeImage node, string what, string cause) =>
+        new(EventKinds.Node, $"node {node.Id} {what}", cause) { Nodes = [node.Id.Value] };
 
-    private static CausalEvent OfReassignment(string what, string cause, TopicPartition name, PartitionImage partition, NodeId from, NodeId to) => new(EventKinds.Move, what, cause)
-    {
-        Partitions = [name],
-        Nodes = [.. new[] { from, to }.Where(node => node != NodeId.None).Select(node => node.Value).Distinct()],
-        Epoch = partition.Epoch.Value,
-    };
+    private static CausalEvent OfReassignment(
+        string what, string cause, TopicPartition name, PartitionImage partition, NodeId from, NodeId to) =>
+            new(EventKinds.Move, what, cause)
+            {
+                Partitions = [name],
+                Nodes = [.. new[] { from, to }.Where(node => node != NodeId.None).Select(node => node.Value).Distinct()],
+                Epoch = partition.Epoch.Value,
+            };
 
     private static string DescribeReassignment(NodeId from, NodeId to) =>
         from == NodeId.None || from == to ? $"copying {Partitions} to node {to}"

@@ -109,7 +109,8 @@ internal sealed class PartitionAssignmentPublisher(IActorRef partitions, IActorR
             TopicConfigured { Name: "" } => after.TopicsById.Keys,
             TopicConfigured configured => IdOf(after, configured.Name),
             ReplicasGivenUp given => given.Partitions.Select(remaining => remaining.TopicId),
-            PartitionsPlaced placed => placed.Partitions.Select(partition => partition.TopicId),    // a new order changes the preferred leader
+            // A new order changes the preferred leader.
+            PartitionsPlaced placed => placed.Partitions.Select(partition => partition.TopicId),
             MovesStarted started => started.Moves.Select(move => move.TopicId),
             MoveFinished finished => [finished.TopicId],
             MoveCancelled cancelled => [cancelled.TopicId],

@@ -58,7 +58,8 @@ internal sealed record ReportReplicaLost(
     [property: JsonPropertyName("Partition")] int Partition,
     [property: JsonPropertyName("Node")] int Node) : IPeerMessage;
 
-/// <summary>Command to a partition's leader: transfer leadership to the preferred leader. No reply; the new leader reports its election.</summary>
+/// <summary>Command to a partition's leader: transfer leadership to the preferred leader. No reply; the new leader reports its
+/// election.</summary>
 internal sealed record PreferLeader(
     [property: JsonPropertyName("TopicId")] Guid TopicId,
     [property: JsonPropertyName("Partition")] int Partition,

@@ -3,7 +3,8 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Merges the cluster-wide defaults into topics' settings. Unchanged settings keep their object identity, so that partitions can skip them.</summary>
+/// <summary>Merges the cluster-wide defaults into topics' settings. Unchanged settings keep their object identity, so that partitions can
+/// skip them.</summary>
 /// <remarks>Owner: the controller.</remarks>
 internal sealed class SharedSettings
 {

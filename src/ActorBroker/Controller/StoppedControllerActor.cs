@@ -60,7 +60,8 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 
     /// <summary>Null while no metadata leader is known. The other nodes' images do not change then either.</summary>
     private IActorRef? MetadataLeader =>
-        _metadataLeader is var (link, lastContact) && _node.Storage.Clock.GetElapsedTime(lastContact) < _settings.Timing.MetadataLeaderSilence
+        _metadataLeader is var (link, lastContact)
+            && _node.Storage.Clock.GetElapsedTime(lastContact) < _settings.Timing.MetadataLeaderSilence
             ? link
             : null;
 

@@ -2,7 +2,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>Command to a <see cref="CoordinatorsActor"/>: find the coordinator for a key, creating the internal topic if needed. The reply is <see cref="CoordinatorReady"/> or <see cref="CoordinatorMissing"/>.</summary>
+/// <summary>Command to a <see cref="CoordinatorsActor"/>: find the coordinator for a key, creating the internal topic if needed. The reply
+/// is <see cref="CoordinatorReady"/> or <see cref="CoordinatorMissing"/>.</summary>
 /// <param name="Key">A group's id, or a transactional id.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PrepareCoordinator(RequestId Id, string Key);

@@ -7,7 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>Keeps state in one partition of an internal topic. Loads it at startup, and writes each change before acknowledging it.</summary>
+/// <summary>Keeps state in one partition of an internal topic. Loads it at startup, and writes each change before acknowledging
+/// it.</summary>
 /// <remarks>Bound to one leader epoch. When the epoch changes, <see cref="Resign"/> stops it and a new coordinator loads the log.</remarks>
 internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
@@ -160,7 +161,9 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
             if (refused.Error is not (AppendError.NotLeader or AppendError.TooFewInSync or AppendError.CoordinatorBusy
                 or AppendError.InvalidProducerEpoch or AppendError.InvalidTransaction or AppendError.UnknownTransactionalId))
             {
-                Log.Warning("{0}: a change was not stored: {1}", Partition, refused.Error == AppendError.DiskFailed ? "the disk is full or has failed" : $"{refused.Error}");
+                Log.Warning(
+                    "{0}: a change was not stored: {1}", Partition,
+                    refused.Error == AppendError.DiskFailed ? "the disk is full or has failed" : $"{refused.Error}");
             }
 
             Records.OnWritten(refused.Id.Call, new StateWritten(Offset.None, refused.Error));

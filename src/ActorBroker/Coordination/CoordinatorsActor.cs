@@ -8,8 +8,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>Creates an internal topic on demand, resolves keys to coordinators, and lazily starts a coordinator for each partition that this node leads.</summary>
-/// <remarks>A coordinator resigns when its partition loses leadership, fails or changes epoch: another node may have been the coordinator in between.</remarks>
+/// <summary>Creates an internal topic on demand, resolves keys to coordinators, and lazily starts a coordinator for each partition that
+/// this node leads.</summary>
+/// <remarks>A coordinator resigns when its partition loses leadership, fails or changes epoch: another node may have been the coordinator
+/// in between.</remarks>
 internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
 {
     /// <summary>Bounds how long clients wait on a coordinator that has lost leadership.</summary>
@@ -123,9 +125,11 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>The coordinator node of a key, or <see cref="NodeId.None"/>.</summary>
-    protected NodeId LeaderOf(TopicImage topic, string key) => LeaderOf(topic, topic.Partitions[PartitionFor(key, topic.Partitions.Length)]);
+    protected NodeId LeaderOf(TopicImage topic, string key) =>
+        LeaderOf(topic, topic.Partitions[PartitionFor(key, topic.Partitions.Length)]);
 
-    protected NodeId LeaderOf(TopicImage topic, PartitionImage partition) => _directory.LeaderOf(Metadata.Current, topic, partition, Node).Leader;
+    protected NodeId LeaderOf(TopicImage topic, PartitionImage partition) =>
+        _directory.LeaderOf(Metadata.Current, topic, partition, Node).Leader;
 
     private void OnPrepare(PrepareCoordinator command)
     {
@@ -139,7 +143,8 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         if (_waiting.Count == 1)
         {
             Metadata.Controller.Tell(new CreateTopic(
-                default, _topic, _partitions, -1, [], ImmutableDictionary<string, string>.Empty.Add("retention.ms", "-1"), ValidateOnly: false, IsInternal: true));
+                default, _topic, _partitions, -1, [], ImmutableDictionary<string, string>.Empty.Add("retention.ms", "-1"),
+                ValidateOnly: false, IsInternal: true));
         }
     }
 
@@ -167,10 +172,14 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         var leader = LeaderOf(topic, command.Key);
         client.Tell(leader != NodeId.None
             ? new CoordinatorReady(command.Id, leader)
-            : new CoordinatorMissing(command.Id, $"{topic.Name}-{PartitionFor(command.Key, topic.Partitions.Length)}, which stores the coordinator state, has no leader now"));
+            : new CoordinatorMissing(
+                command.Id,
+                $"{topic.Name}-{PartitionFor(command.Key, topic.Partitions.Length)}, which stores the coordinator state, has no "
+                    + "leader now"));
     }
 
-    private PartitionRoute? LeaderHere(TopicPartition partition) => _directory.FindLeader(partition) is { Fenced: null } leader ? leader : null;
+    private PartitionRoute? LeaderHere(TopicPartition partition) =>
+        _directory.FindLeader(partition) is { Fenced: null } leader ? leader : null;
 
     private void OnCheck()
     {

@@ -8,7 +8,8 @@ namespace ActorBroker.Coordination;
 /// <summary>Writes a coordinator's records to its partition, and runs a callback when each write completes.</summary>
 /// <remarks>Owner: the coordinator, which passes in the partition's replies. Writes only in one leader epoch.</remarks>
 /// <param name="leader">The partition's route in that epoch.</param>
-internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, PartitionDirectory directory, TimeProvider clock, IActorRef coordinator)
+internal sealed class StateLog(
+    TopicPartition partition, PartitionRoute leader, PartitionDirectory directory, TimeProvider clock, IActorRef coordinator)
 {
     private readonly Dictionary<long, Action<StateWritten>> _writes = [];
     private readonly HashSet<long> _abandoned = [];
@@ -29,7 +30,8 @@ internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, 
 
     /// <param name="records">A null value deletes the key.</param>
     /// <param name="then">Receives whether the records were committed.</param>
-    public void Write(IEnumerable<(byte[] Key, byte[]? Value)> records, Action<bool> then) => Write(records, null, written => then(written.IsStored));
+    public void Write(IEnumerable<(byte[] Key, byte[]? Value)> records, Action<bool> then) =>
+        Write(records, null, written => then(written.IsStored));
 
     /// <param name="transaction">The records' transaction, or null.</param>
     public void Write(IEnumerable<(byte[] Key, byte[]? Value)> records, BatchTransaction? transaction, Action<StateWritten> then)

@@ -13,18 +13,21 @@ namespace ActorBroker.Delays;
 /// <param name="permissions">The producer's permissions.</param>
 internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, TopicSettings defaults, ClientPermissions permissions)
 {
-    /// <summary>Delayed records are stored uncompressed. A batch may hold this much, or the topic's batch limit if that is larger.</summary>
+    /// <summary>Delayed records are stored uncompressed. A batch may hold this much, or the topic's batch limit if that is
+    /// larger.</summary>
     private const int HeldBytesMax = 16 * ByteSizes.MiB;
 
     /// <summary>A cheap check that is false for nearly all batches.</summary>
-    public static bool MayWait(TopicSettings topic, in RecordTimes times) => times.MayAskForDelay || topic.Delivery.DelayMs > 0 || topic.Delivery.IsRetry;
+    public static bool MayWait(TopicSettings topic, in RecordTimes times) =>
+        times.MayAskForDelay || topic.Delivery.DelayMs > 0 || topic.Delivery.IsRetry;
 
     /// <param name="batch">Has passed <see cref="BatchCheck"/>.</param>
     /// <param name="nowMs">Since 1970.</param>
     /// <param name="roomBytes">The available memory.</param>
     /// <param name="split">Null if no record is delayed or the batch is rejected.</param>
     /// <returns>Null if the batch may be appended.</returns>
-    public DelayRefusal? Split(TopicPartition partition, TopicSettings topic, BatchView batch, long nowMs, int roomBytes, out SplitBatch? split)
+    public DelayRefusal? Split(
+        TopicPartition partition, TopicSettings topic, BatchView batch, long nowMs, int roomBytes, out SplitBatch? split)
     {
         split = null;
         if (topic.Delivery.IsRetry && CheckRetryTopic(partition) is { } noRetry)
@@ -39,18 +42,22 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
         }
 
         var bytesMax = Math.Min(Math.Max(HeldBytesMax, topic.BatchBytesMax), roomBytes);
-        var (rules, held, rest) = (new DeliveryRules(partition.Topic, topic.Delivery, nowMs), new HeldBatchWriter(batch), BatchWriter.Like(batch));
+        var (rules, held, rest) =
+            (new DeliveryRules(partition.Topic, topic.Delivery, nowMs), new HeldBatchWriter(batch), BatchWriter.Like(batch));
         (rest.Codec, rest.DeleteHorizon) = (topic.Compression ?? batch.Codec, null);
         foreach (var record in records)
         {
             if (rules.Evaluate(record, out var hold) is { } reason)
             {
-                return new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: record {record.OffsetDelta} of the batch {reason}", record.OffsetDelta);
+                return new DelayRefusal(
+                    ErrorCode.InvalidRecord, $"{partition}: record {record.OffsetDelta} of the batch {reason}", record.OffsetDelta);
             }
 
             if ((long)held.SizeInBytes + rest.SizeInBytes + record.SizeInBytes > bytesMax)
             {
-                return new DelayRefusal(ErrorCode.MessageTooLarge, $"{partition}: a batch with delayed records holds more than {bytesMax} bytes when decompressed; send smaller ones");
+                return new DelayRefusal(
+                    ErrorCode.MessageTooLarge,
+                    $"{partition}: a batch with delayed records holds more than {bytesMax} bytes when decompressed; send smaller ones");
             }
 
             if (hold is { } waits)
@@ -92,7 +99,8 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
         {
             return new DelayRefusal(
                 ErrorCode.TopicAuthorizationFailed,
-                $"{permissions.User} is not allowed to: Write Topic {partner}, where records of {partition.Topic} go after the last attempt");
+                $"{permissions.User} is not allowed to: Write Topic {partner}, where records of {partition.Topic} go after the last "
+                    + "attempt");
         }
 
         var reason = RetryPartner.WhyNot(partition.Topic, metadata.Current, defaults);
@@ -108,12 +116,16 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
             var version = node.Id == self ? MetadataState.EventsVersion : metadata.VersionOf(node.Id);
             if (version < MetadataState.DeliverySince)
             {
-                return new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: node {node.Id} runs an older version of the broker, which does not support delays: upgrade all nodes first");
+                return new DelayRefusal(
+                    ErrorCode.InvalidRecord,
+                    $"{partition}: node {node.Id} runs an older version of the broker, which does not support delays: upgrade all nodes "
+                        + "first");
             }
 
             if (version is null && image.Partition(partition)?.Replicas.Contains(node.Id) == true)
             {
-                return new DelayRefusal(ErrorCode.NotEnoughReplicas, $"{partition}: node {node.Id} has not connected yet, and may not support delays");
+                return new DelayRefusal(
+                    ErrorCode.NotEnoughReplicas, $"{partition}: node {node.Id} has not connected yet, and may not support delays");
             }
         }
 

@@ -7,7 +7,8 @@ using static ActorBroker.Delays.RecordDeliveryOptions;
 
 namespace ActorBroker.Delays;
 
-/// <summary>Decides each record's delay, destination and headers. Uses no clock or I/O, and allocates nothing for an accepted record.</summary>
+/// <summary>Decides each record's delay, destination and headers. Uses no clock or I/O, and allocates nothing for an accepted
+/// record.</summary>
 internal sealed class DeliveryRules
 {
     private static readonly byte[] ReasonName = Utf8(DeadLetterHeaders.Reason);
@@ -78,9 +79,14 @@ internal sealed class DeliveryRules
     {
         var isTime = TryParse(options.At, DeliveryTimes.TryParseTime, out atMs);
         var isDuration = TryParse(options.After, DeliveryTimes.TryParseDuration, out afterMs);
-        return !isTime ? $"has {DeliveryHeaders.At}={Sanitize(options.At)}: it must be milliseconds since 1970, or a time with its zone, as in 2026-12-24T18:00:00Z"
-            : !isDuration ? $"has {DeliveryHeaders.After}={Sanitize(options.After)}: it must be milliseconds, or a whole number with ms, s, m, h or d, as in 30s"
-            : LooksLikeSeconds(atMs) && !LooksLikeSeconds(_nowMs) ? $"has {DeliveryHeaders.At}={Sanitize(options.At)}, which is in 1970: it must be milliseconds, and not seconds"
+        return !isTime
+            ? $"has {DeliveryHeaders.At}={Sanitize(options.At)}: it must be milliseconds since 1970, or a time with its zone, as in "
+                + "2026-12-24T18:00:00Z"
+            : !isDuration
+            ? $"has {DeliveryHeaders.After}={Sanitize(options.After)}: it must be milliseconds, or a whole number with ms, s, m, h or d, "
+                + "as in 30s"
+            : LooksLikeSeconds(atMs) && !LooksLikeSeconds(_nowMs)
+            ? $"has {DeliveryHeaders.At}={Sanitize(options.At)}, which is in 1970: it must be milliseconds, and not seconds"
             : afterMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.After, options.After)
             : atMs - _nowMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.At, options.At)
             : null;
@@ -90,20 +96,24 @@ internal sealed class DeliveryRules
     private static bool LooksLikeSeconds(long ms) => ms is >= 1_000_000_000 and < 10_000_000_000;
 
     private string TooLong(string name, NullableBytes value) =>
-        $"has {name}={Sanitize(value)}, and may wait {DeliveryTimes.Format(_settings.DelayMaxMs)} at most ({DeliverySettingNames.DelayMax}); the broker's clock says {_nowMs}";
+        $"has {name}={Sanitize(value)}, and may wait {DeliveryTimes.Format(_settings.DelayMaxMs)} at most "
+            + $"({DeliverySettingNames.DelayMax}); the broker's clock says {_nowMs}";
 
     private string? EvaluateRetry(in RecordDeliveryOptions options, Hold requested, out Hold? hold)
     {
         hold = null;
         var attempt = 0;
-        if (!options.Attempt.IsNull && (!int.TryParse(options.Attempt.Span, NumberStyles.None, CultureInfo.InvariantCulture, out attempt) || attempt == int.MaxValue))
+        if (!options.Attempt.IsNull
+            && (!int.TryParse(options.Attempt.Span, NumberStyles.None, CultureInfo.InvariantCulture, out attempt)
+                || attempt == int.MaxValue))
         {
             return $"has {RetryHeaders.Attempt}={Sanitize(options.Attempt)}: it must be the number that the broker gave it, or missing";
         }
 
         if (options.DeadLetterOf.Span.SequenceEqual(_group))
         {
-            return $"is a dead letter of this group, and would loop forever between it and {_topic}: to replay it, remove its {DeadLetterHeaders.Prefix}* headers";
+            return $"is a dead letter of this group, and would loop forever between it and {_topic}: to replay it, remove its "
+                + $"{DeadLetterHeaders.Prefix}* headers";
         }
 
         if (options.GivesUp || attempt >= _retryDelaysMs.Length)
@@ -123,7 +133,9 @@ internal sealed class DeliveryRules
     private void MakeDeadLetter(in RecordDeliveryOptions options, int tries)
     {
         _isDeadLetter = true;
-        Headers.Add(ReasonName, !options.Reason.IsNull ? options.Reason.Span : options.GivesUp ? "given up by its consumer"u8 : "no attempt is left"u8);
+        Headers.Add(
+            ReasonName, !options.Reason.IsNull ? options.Reason.Span : options.GivesUp ? "given up by its consumer"u8
+                : "no attempt is left"u8);
         Headers.Add(OriginName, options.Origin.IsNull ? _topicName : options.Origin.Span);
         AddHeader(TriesName, tries, default);
         AddHeader(TimeName, DateTimeOffset.FromUnixTimeMilliseconds(_nowMs), "O");
@@ -145,7 +157,10 @@ internal sealed class DeliveryRules
 
     /// <summary>Drops old dead-letter headers too, so that a record that is dead-lettered again carries the new reason.</summary>
     private bool IsDropped(ReadOnlySpan<byte> name) =>
-        IsOfDelay(name) || (_isDeadLetter ? IsOfRetry(name) || name.StartsWith(DeadLetterPrefix) : _settings.IsRetry && name.SequenceEqual(AttemptName));
+        IsOfDelay(name)
+            || (_isDeadLetter
+                ? IsOfRetry(name) || name.StartsWith(DeadLetterPrefix)
+                : _settings.IsRetry && name.SequenceEqual(AttemptName));
 
     /// <param name="ms">0 where the header is missing.</param>
     private static bool TryParse(NullableBytes value, Parser parse, out long ms)
@@ -159,6 +174,7 @@ internal sealed class DeliveryRules
     private static string Sanitize(NullableBytes value)
     {
         var shown = value.Span[..Math.Min(value.Span.Length, DeliveryTimes.LengthMax)].ToArray();
-        return $"'{string.Concat(shown.Select(each => each is >= 0x20 and < 0x7f ? (char)each : '?'))}{(shown.Length < value.Span.Length ? "…" : "")}'";
+        return $"'{string.Concat(shown.Select(each => each is >= 0x20 and < 0x7f ? (char)each : '?'))}"
+            + $"{(shown.Length < value.Span.Length ? "…" : "")}'";
     }
 }

@@ -72,7 +72,8 @@ internal readonly ref struct RecordDeliveryOptions
         return false;
     }
 
-    public static bool IsOfDelay(ReadOnlySpan<byte> name) => name.SequenceEqual(AtName) || name.SequenceEqual(AfterName) || name.SequenceEqual(CancelName);
+    public static bool IsOfDelay(ReadOnlySpan<byte> name) =>
+        name.SequenceEqual(AtName) || name.SequenceEqual(AfterName) || name.SequenceEqual(CancelName);
 
     public static bool IsOfRetry(ReadOnlySpan<byte> name) => name.StartsWith(RetryPrefix);
 

@@ -4,7 +4,8 @@ namespace ActorBroker.Sessions.Door;
 
 /// <summary>broker.door.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="User">The user whose permissions apply to all gateway clients.</param>
-public sealed record DoorSettings(bool IsEnabled, string User, int RequestsMax, int ReadBytesMax, TimeSpan ReadWaitMax, TimeSpan RequestTimeout)
+public sealed record DoorSettings(
+    bool IsEnabled, string User, int RequestsMax, int ReadBytesMax, TimeSpan ReadWaitMax, TimeSpan RequestTimeout)
 {
     public static DoorSettings Read(SettingsReader at)
     {

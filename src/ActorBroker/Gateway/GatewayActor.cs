@@ -18,7 +18,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerDoor"/>. A request for a partition led elsewhere is forwarded once, to the leader's gateway.</summary>
+/// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerDoor"/>. A request for a
+/// partition led elsewhere is forwarded once, to the leader's gateway.</summary>
 internal sealed class GatewayActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -44,7 +45,9 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
     public GatewayActor(NodeServices node, DoorSettings settings, bool isInternal)
     {
         (_node, _settings, _isInternal) = (node, settings, isInternal);
-        _permissions = new ClientPermissions(node.Security.Access, () => node.Metadata.Current.Access, AccessRule.Everything) { User = settings.User };
+        _permissions = new ClientPermissions(
+            node.Security.Access, () => node.Metadata.Current.Access, AccessRule.Everything)
+        { User = settings.User };
         if (isInternal)
         {
             Receive<InternalProduce>(own => Accept(WithCurrentAuditTopic(own.Command), isForwarded: false));
@@ -102,9 +105,12 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
         {
             call.Fail("it is an internal topic", isRetriable: false, Self);
         }
-        else if (!_isInternal && !_permissions.Allows(call.Message is Produce ? AccessOperation.Write : AccessOperation.Read, ResourceKind.Topic, call.Topic))
+        else if (!_isInternal
+            && !_permissions.Allows(call.Message is Produce ? AccessOperation.Write : AccessOperation.Read, ResourceKind.Topic, call.Topic))
         {
-            call.Fail($"{_settings.User}, the user of all Akka gateway clients (broker.gateway.user), is not allowed to {(call.Message is Produce ? "write to" : "read")} it", isRetriable: false, Self);
+            call.Fail(
+                $"{_settings.User}, the user of all Akka gateway clients (broker.gateway.user), is not allowed to "
+                    + $"{(call.Message is Produce ? "write to" : "read")} it", isRetriable: false, Self);
         }
         else if (call.Message is Produce && _creating.TryGetValue(call.Topic, out var waiting))
         {
@@ -116,7 +122,10 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
         }
         else if (call.Message is Produce produce)
         {
-            var partition = produce.Partition ?? (produce.Key is { } key ? Murmur2.PartitionOf(key.Span, topic.Partitions.Length) : _roundRobin++ % topic.Partitions.Length);
+            var partition = produce.Partition
+                ?? (produce.Key is { } key
+                    ? Murmur2.PartitionOf(key.Span, topic.Partitions.Length)
+                    : _roundRobin++ % topic.Partitions.Length);
             if (Find(call, partition) is { } route)
             {
                 Append(call, produce, route);
@@ -225,10 +234,12 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
         {
             case RouteGap.Elsewhere when _isInternal && !call.IsForwarded:
                 var leader = image.LeaderOf(image.Partition(call.Place)!);
-                var write = new WriteForNode(call.Topic, partition, ((Produce)call.Message).Value!.Value.ToArray(), _node.Node.Value, call.Correlation);
+                var write = new WriteForNode(
+                    call.Topic, partition, ((Produce)call.Message).Value!.Value.ToArray(), _node.Node.Value, call.Correlation);
                 _node.Peers?.Transport.Tell(new TellNode(leader, write), Self);
                 break;
-            case RouteGap.Elsewhere when !call.IsForwarded && image.Nodes[image.LeaderOf(image.Partition(call.Place)!)].AkkaAddress is { Length: > 0 } address:
+            case RouteGap.Elsewhere
+                when !call.IsForwarded && image.Nodes[image.LeaderOf(image.Partition(call.Place)!)].AkkaAddress is { Length: > 0 } address:
                 Context.ActorSelection(address + BrokerDoor.Path).Tell(new PassedOn(call.Message), call.Client);
                 break;
             case RouteGap.Unknown:
@@ -268,7 +279,9 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
         var batch = _writer.ToArray();
         if (batch.Length > route.Settings.BatchBytesMax)
         {
-            call.Fail($"the record has {batch.Length} bytes; the limit is {route.Settings.BatchBytesMax} (max.message.bytes)", isRetriable: false, Self);
+            call.Fail(
+                $"the record has {batch.Length} bytes; the limit is {route.Settings.BatchBytesMax} (max.message.bytes)", isRetriable: false,
+                Self);
             return;
         }
 
@@ -296,7 +309,9 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
         }
 
         var admission = new DelayAdmission(_node.Node, _node.Metadata, _node.TopicDefaults, _permissions);
-        if (admission.Split(call.Place, route.Settings, batch, _node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), int.MaxValue, out var split) is { } refusal)
+        if (admission.Split(
+            call.Place, route.Settings, batch, _node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), int.MaxValue,
+            out var split) is { } refusal)
         {
             call.Fail(refusal.Message, refusal.IsRetriable, Self);
             return true;
@@ -305,7 +320,8 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
         if (split is not null)
         {
             call.IsDelayed = true;
-            route.Actor.Tell(new Append(Begin(call), BatchLease.CopyOf(split.Batch), Acks.All) { Held = split.Held, RecordsSent = split.Records }, Self);
+            route.Actor.Tell(
+                new Append(Begin(call), BatchLease.CopyOf(split.Batch), Acks.All) { Held = split.Held, RecordsSent = split.Records }, Self);
         }
 
         return split is not null;
@@ -368,7 +384,9 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
                 _node.Peers?.Transport.Tell(new TellNode(node, written), Self);
                 break;
             case Appended appended:
-                call.Client.Tell(new Produced(call.Topic, call.Place.Partition, call.IsDelayed ? -1 : appended.BaseOffset.Value, call.Correlation), Self);
+                call.Client.Tell(
+                    new Produced(call.Topic, call.Place.Partition, call.IsDelayed ? -1 : appended.BaseOffset.Value, call.Correlation),
+                    Self);
                 break;
             case AppendRefused refused:
                 call.Fail($"{call.Place}: {refused.Error}", refused.Error != AppendError.TooLargeForSegment, Self);
@@ -377,14 +395,17 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
                 OnFetched(call, (Read)call.Message, fetched);
                 break;
             case OffsetFound found when call.Message is Read { Offset: Read.Latest, BytesMax: 0 }:
-                call.Client.Tell(new Records(call.Topic, call.Place.Partition, found.Offset.Value, found.Offset.Value, [], call.Correlation), Self);
+                call.Client.Tell(
+                    new Records(call.Topic, call.Place.Partition, found.Offset.Value, found.Offset.Value, [], call.Correlation), Self);
                 break;
             case OffsetFound found:
                 Fetch(call, (Read)call.Message, found.Offset);
                 break;
             case FetchRefused refused:
                 call.Fail(
-                    refused.Error == FetchError.OffsetOutOfRange ? $"{call.Place} has the offsets from {refused.LogStart} to {refused.HighWatermark}" : $"{call.Place}: {refused.Error}",
+                    refused.Error == FetchError.OffsetOutOfRange
+                        ? $"{call.Place} has the offsets from {refused.LogStart} to {refused.HighWatermark}"
+                        : $"{call.Place}: {refused.Error}",
                     refused.Error is not (FetchError.OffsetOutOfRange or FetchError.RemoteDataLost),
                     Self);
                 break;
@@ -415,11 +436,14 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
 
         if (RecordTraces.IsOn && batches is not null)
         {
-            RecordTraces.Delivered(_node.Node, call.Place, batches.Bytes.Span, call.From, clientId: null, records.Next is { } next ? new Offset(next) : null);
+            RecordTraces.Delivered(
+                _node.Node, call.Place, batches.Bytes.Span, call.From, clientId: null, records.Next is { } next ? new Offset(next) : null);
         }
 
         call.Client.Tell(
-            new Records(call.Topic, call.Place.Partition, records.Next ?? fetched.Next.Value, fetched.HighWatermark.Value, records.Items, call.Correlation), Self);
+            new Records(
+                call.Topic, call.Place.Partition, records.Next ?? fetched.Next.Value, fetched.HighWatermark.Value, records.Items,
+                call.Correlation), Self);
     }
 
     private void OnCheck()

@@ -47,13 +47,19 @@ internal sealed class GatewayRecords(Offset from, int bytesMax, int frameBytes =
                 continue;
             }
 
-            var headers = record.HeaderCount == 0 ? [] : record.Headers.ToList().ConvertAll(header => new DoorHeader(header.Key, header.Value is { } value ? new ReadOnlyMemory<byte>(value) : default(ReadOnlyMemory<byte>?)));
+            var headers = record.HeaderCount == 0
+                ? []
+                : record.Headers.ToList().ConvertAll(
+                    header => new DoorHeader(
+                        header.Key, header.Value is { } value ? new ReadOnlyMemory<byte>(value) : default(ReadOnlyMemory<byte>?)));
             var headerBytes = headers.Sum(header => RecordBytes + (3L * header.Name.Length) + (header.Value?.Length ?? 0));
             _bytes += RecordBytes + record.Key.Span.Length + record.Value.Span.Length + headerBytes;
             if (_bytes > (_items.Count == 0 ? frameBytes : Math.Min(bytesMax, frameBytes)))
             {
                 Next = record.Offset.Value;
-                return _items.Count > 0 ? null : $"the record at offset {record.Offset} has {_bytes} bytes, and {frameBytes} fit into a message ({RemoteFrame.Key})";
+                return _items.Count > 0
+                    ? null
+                    : $"the record at offset {record.Offset} has {_bytes} bytes, and {frameBytes} fit into a message ({RemoteFrame.Key})";
             }
 
             _items.Add(new DoorRecord(record.Offset.Value, record.Timestamp, Bytes(record.Key), Bytes(record.Value), headers));
@@ -62,5 +68,6 @@ internal sealed class GatewayRecords(Offset from, int bytesMax, int frameBytes =
         return records.Error == BatchError.None ? null : $"the batch at offset {batch.BaseOffset} cannot be read: {records.Error}";
     }
 
-    private static ReadOnlyMemory<byte>? Bytes(NullableBytes bytes) => bytes.IsNull ? default(ReadOnlyMemory<byte>?) : new ReadOnlyMemory<byte>(bytes.ToArray());
+    private static ReadOnlyMemory<byte>? Bytes(NullableBytes bytes) =>
+        bytes.IsNull ? default(ReadOnlyMemory<byte>?) : new ReadOnlyMemory<byte>(bytes.ToArray());
 }

@@ -12,7 +12,8 @@ internal sealed class CommittedOffsetCache
 {
     private readonly ConcurrentDictionary<TopicPartition, GroupTable> _tables = new();
 
-    public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> All => _tables.Values.SelectMany(table => table.PublishedOffsets);
+    public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> All =>
+        _tables.Values.SelectMany(table => table.PublishedOffsets);
 
     /// <summary>The counters of the share partitions that this node leads.</summary>
     public ConcurrentDictionary<(string Group, TopicPartition Partition), ShareCounters> ShareCounters { get; } = new();

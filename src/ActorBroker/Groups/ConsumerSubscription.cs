@@ -35,7 +35,8 @@ internal static class ConsumerSubscription
         ];
     }
 
-    /// <summary>Whether two subscriptions have the same topics. Ignores owned partitions and generation, which change with each restart.</summary>
+    /// <summary>Whether two subscriptions have the same topics. Ignores owned partitions and generation, which change with each
+    /// restart.</summary>
     public static bool IsSame(string protocolType, byte[] before, byte[] after) =>
         TopicsOf(protocolType, before) is { } topics && TopicsOf(protocolType, after) is { } others
             ? topics.SetEquals(others)

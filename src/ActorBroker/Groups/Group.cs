@@ -93,7 +93,8 @@ internal sealed class Group(string id, GroupSettings settings)
     {
         var error = MemberError(sync.MemberId, sync.InstanceId, sync.Generation);
         if (error == GroupError.None
-            && ((sync.ProtocolType is not null && sync.ProtocolType != ProtocolType) || (sync.ProtocolName is not null && sync.ProtocolName != ProtocolName)))
+            && ((sync.ProtocolType is not null && sync.ProtocolType != ProtocolType)
+                || (sync.ProtocolName is not null && sync.ProtocolName != ProtocolName)))
         {
             error = GroupError.InconsistentProtocol;
         }
@@ -123,7 +124,8 @@ internal sealed class Group(string id, GroupSettings settings)
             foreach (var other in _members)
             {
                 var assignment = sync.Assignments.GetValueOrDefault(other.Id) ?? [];
-                History?.Reassigned(other.Name, PartitionsOf(other), ConsumerSubscription.PartitionsOf(ProtocolType, assignment), History.Cause);
+                History?.Reassigned(
+                    other.Name, PartitionsOf(other), ConsumerSubscription.PartitionsOf(ProtocolType, assignment), History.Cause);
                 other.Assignment = assignment;
             }
 
@@ -243,7 +245,8 @@ internal sealed class Group(string id, GroupSettings settings)
         return State == GroupState.CompletingRebalance && commit.Transaction is null ? GroupError.RebalanceInProgress : GroupError.None;
     }
 
-    /// <summary>Expires sessions. After the rebalance timeout, completes the rebalance without the missing members; static members stay until their sessions expire (KIP-345).</summary>
+    /// <summary>Expires sessions. After the rebalance timeout, completes the rebalance without the missing members; static members stay
+    /// until their sessions expire (KIP-345).</summary>
     public void Tick(long now)
     {
         MustStore |= HasFailedWrite;
@@ -255,7 +258,8 @@ internal sealed class Group(string id, GroupSettings settings)
         var dead = _members.Where(member => member.ExpiresAt <= now && member.WaitingJoin is null && member.WaitingSync is null).ToArray();
         foreach (var member in dead)
         {
-            History?.SessionExpired(member.Name, member.SessionTimeout + TimeSpan.FromMilliseconds(now - member.ExpiresAt), PartitionsOf(member));
+            History?.SessionExpired(
+                member.Name, member.SessionTimeout + TimeSpan.FromMilliseconds(now - member.ExpiresAt), PartitionsOf(member));
             Remove(member);
         }
 
@@ -276,7 +280,8 @@ internal sealed class Group(string id, GroupSettings settings)
         }
         else if (State == GroupState.CompletingRebalance)
         {
-            RemoveLate(member => member.WaitingSync is null && (member.InstanceId is null || member.Id == LeaderId), "ask for its partitions");
+            RemoveLate(
+                member => member.WaitingSync is null && (member.InstanceId is null || member.Id == LeaderId), "ask for its partitions");
             AfterRemoval(now);
         }
     }
@@ -292,7 +297,8 @@ internal sealed class Group(string id, GroupSettings settings)
 
     /// <summary>Restores the stored state. Sessions start with <see cref="Resume"/>.</summary>
     public void Restore(
-        int generation, string protocolType, string? protocolName, string? leaderId, IEnumerable<(JoinGroup Join, byte[] Assignment)> members, long? emptySince = null)
+        int generation, string protocolType, string? protocolName, string? leaderId,
+        IEnumerable<(JoinGroup Join, byte[] Assignment)> members, long? emptySince = null)
     {
         Generation = generation;
         ProtocolType = protocolType;
@@ -338,7 +344,8 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>A static member rejoined with a new member ID (KIP-345). It keeps its assignment if its subscription is unchanged.</summary>
+    /// <summary>A static member rejoined with a new member ID (KIP-345). It keeps its assignment if its subscription is
+    /// unchanged.</summary>
     private void ReplaceStatic(GroupMember old, string memberId, JoinGroup join, IActorRef client, long now)
     {
         FailPending(old, GroupError.FencedInstance);
@@ -366,7 +373,8 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>Responds to rejoined static members only once their new IDs are stored: a coordinator that loaded the old IDs would fence them.</summary>
+    /// <summary>Responds to rejoined static members only once their new IDs are stored: a coordinator that loaded the old IDs would fence
+    /// them.</summary>
     private void CompleteStaticRejoins(bool isStored, long now)
     {
         foreach (var member in _members)
@@ -384,7 +392,8 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>A rejoined leader stays leader, so that it notices new partitions, but skips the assignment (KIP-814). An older client cannot skip it, so it gets its former ID as the leader ID and acts as a follower.</summary>
+    /// <summary>A rejoined leader stays leader, so that it notices new partitions, but skips the assignment (KIP-814). An older client
+    /// cannot skip it, so it gets its former ID as the leader ID and acts as a follower.</summary>
     private JoinedGroup StaticRejoinResponse(RequestId id, GroupMember member) =>
         member.Id != LeaderId ? Joined(id, member)
         : member.CanSkipAssignment ? Joined(id, member) with { SkipAssignment = true }
@@ -416,7 +425,10 @@ internal sealed class Group(string id, GroupSettings settings)
         };
         if (!mayKeep && State != GroupState.PreparingRebalance)
         {
-            History?.AddCause($"{member.Name} {(member.HasSameSubscription(join) ? "asked for a rebalance" : "changed its subscription")}{GroupHistory.FormatReason(join.Reason)}");
+            History?.AddCause(
+                $"{member.Name} "
+                    + $"{(member.HasSameSubscription(join) ? "asked for a rebalance" : "changed its subscription")}"
+                    + $"{GroupHistory.FormatReason(join.Reason)}");
         }
 
         member.Update(join);
@@ -525,7 +537,10 @@ internal sealed class Group(string id, GroupSettings settings)
     {
         foreach (var member in _members.Where(isLate).ToArray())
         {
-            History?.Left(member.Name, $"did not {duty} within {EventRecorder.Seconds(_members.RebalanceTimeout)} of a rebalance (max.poll.interval.ms)", PartitionsOf(member));
+            History?.Left(
+                member.Name,
+                $"did not {duty} within {EventRecorder.Seconds(_members.RebalanceTimeout)} of a rebalance (max.poll.interval.ms)",
+                PartitionsOf(member));
             Remove(member);
         }
     }

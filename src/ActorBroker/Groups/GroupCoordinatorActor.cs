@@ -29,7 +29,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     /// <param name="leader">The partition's route in the coordinator's leader epoch.</param>
     public GroupCoordinatorActor(
-        TopicPartition partition, PartitionRoute leader, GroupSettings settings, IClusterMetadata metadata, PartitionDirectory directory, TimeProvider clock)
+        TopicPartition partition, PartitionRoute leader, GroupSettings settings, IClusterMetadata metadata, PartitionDirectory directory,
+        TimeProvider clock)
         : base(partition, leader, directory, clock)
     {
         (_settings, _metadata) = (settings with { Metadata = metadata }, metadata);
@@ -86,7 +87,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         Receive<IGroupCommand>(m => _transitions.TryHold(m, Sender) || ServeShareGroup(m) || _consumers.ServeClassic(m, Sender));
         Receive<StoreShareState>(m => _shares.Store(m, Sender));
         Receive<JoinGroup>(OnJoin);
-        Receive<SyncGroup>(m => WithKnownGroup(m.GroupId, group => group.Sync(m, Sender, Now), () => SyncedGroup.Refused(m.Id, GroupError.UnknownMember)));
+        Receive<SyncGroup>(
+            m => WithKnownGroup(m.GroupId, group => group.Sync(m, Sender, Now), () => SyncedGroup.Refused(m.Id, GroupError.UnknownMember)));
         Receive<GroupHeartbeat>(OnHeartbeat);
         Receive<ConsumerHeartbeat>(OnConsumerHeartbeat);
         Receive<DescribeConsumerGroup>(m => _consumers.Describe(m, Sender));
@@ -214,7 +216,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             : GroupError.IllegalGeneration;
         var image = _metadata.Current;
         var outcomes = command.Offsets
-            .Select(offset => image.Partition(offset.Partition) is null ? GroupError.UnknownPartition : error != GroupError.None ? error : CheckMetadata(offset.Offset))
+            .Select(
+                offset => image.Partition(offset.Partition) is null ? GroupError.UnknownPartition : error != GroupError.None ? error
+                    : CheckMetadata(offset.Offset))
             .ToImmutableArray();
         var accepted = command.Offsets.Where((_, i) => outcomes[i] == GroupError.None)
             .Select(offset => (
@@ -228,7 +232,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             return;
         }
 
-        var records = accepted.Select(each => (GroupRecords.OffsetKey(command.GroupId, each.Partition), (byte[]?)GroupRecords.OffsetValue(each.Offset)));
+        var records = accepted.Select(
+            each => (GroupRecords.OffsetKey(command.GroupId, each.Partition), (byte[]?)GroupRecords.OffsetValue(each.Offset)));
         _store.BeginCommit(command.GroupId);
         Records.Write(records, command.Transaction, written =>
         {
@@ -262,7 +267,10 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
                 _store.EndTransaction(command.ProducerId, command.IsCommitted);
             }
 
-            coordinator.Tell(written.IsStored ? new Appended(command.Id, written.At, -1, Offset.Zero) : command.Refusal with { Error = written.Error ?? AppendError.NotLeader });
+            coordinator.Tell(
+                written.IsStored
+                    ? new Appended(command.Id, written.At, -1, Offset.Zero)
+                    : command.Refusal with { Error = written.Error ?? AppendError.NotLeader });
         });
     }
 
@@ -285,7 +293,10 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         var offsets = command.Partitions is { } wanted
             ? wanted.Select(partition => (partition, known.GetValueOrDefault(partition)))
             : known.Select(offset => (offset.Key, (CommittedOffset?)offset.Value));
-        Sender.Tell(new OffsetsFetched(command.Id, GroupError.None, [.. offsets]) { Unstable = command.IsStable ? _store.PendingOf(command.GroupId) : [] });
+        Sender.Tell(
+            new OffsetsFetched(
+                command.Id, GroupError.None, [.. offsets])
+            { Unstable = command.IsStable ? _store.PendingOf(command.GroupId) : [] });
     }
 
     private void OnDeleteOffsets(DeleteOffsets command)
@@ -389,7 +400,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnList(ListGroups command) => Sender.Tell(new GroupsListed(command.Id, GroupError.None,
         [.. _store.Ids.Select(id => _store.FindGroup(id) is { } group
             ? new ListedGroup(id, group.ProtocolType, group.State.ToString())
-            : _store.Consumers.Find(id) is { } consumers ? new ListedGroup(id, ConsumerSubscription.ProtocolType, consumers.State, IsClassic: false)
+            : _store.Consumers.Find(id) is { } consumers
+            ? new ListedGroup(id, ConsumerSubscription.ProtocolType, consumers.State, IsClassic: false)
             : new ListedGroup(id, "", nameof(GroupState.Empty))), .. _shares.Listed]));
 
     private void OnJoin(JoinGroup command)

@@ -72,12 +72,15 @@ internal sealed class GroupHistory(string group, EventRecorder trail, Func<int> 
 
     /// <summary>A static member left temporarily, and keeps its partitions until its session expires.</summary>
     public void Paused(MemberName member, string how, IReadOnlyList<TopicPartition> kept) => Add(
-        EventKinds.MemberLeft, kept.Count > 0 ? $"{_name} keeps {Partitions} for {member}" : $"{_name} waits for {member}", $"it {how}, and is a static member", member, kept);
+        EventKinds.MemberLeft, kept.Count > 0 ? $"{_name} keeps {Partitions} for {member}" : $"{_name} waits for {member}",
+        $"it {how}, and is a static member", member, kept);
 
     /// <summary>A client joined with a static member's instance ID, and took over its partitions.</summary>
     public void Replaced(MemberName former, MemberName member, IReadOnlyList<TopicPartition> had) => Add(
         EventKinds.Fence,
-        had.Count > 0 ? $"{_name} fenced {former} at {former.Address}, which had {Partitions}" : $"{_name} fenced {former} at {former.Address}",
+        had.Count > 0
+            ? $"{_name} fenced {former} at {former.Address}, which had {Partitions}"
+            : $"{_name} fenced {former} at {former.Address}",
         $"a client with the same group.instance.id joined from {member.Address}",
         former,
         had);
@@ -108,7 +111,9 @@ internal sealed class GroupHistory(string group, EventRecorder trail, Func<int> 
 
     /// <param name="partition">The partition that stores the group.</param>
     public void TakenOver(TopicPartition partition) => trail.Add(
-        new CausalEvent(EventKinds.Coordinator, $"node {trail.Node} coordinates {_name} from now on", $"it became the leader of {partition}, which stores the group")
+        new CausalEvent(
+            EventKinds.Coordinator, $"node {trail.Node} coordinates {_name} from now on",
+            $"it became the leader of {partition}, which stores the group")
         {
             Group = group,
             Epoch = epoch(),

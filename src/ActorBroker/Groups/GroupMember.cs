@@ -60,7 +60,8 @@ internal sealed class GroupMember(string id, JoinGroup join)
 
     public bool HasSameProtocols(ImmutableArray<GroupProtocol> other) =>
         Protocols.Length == other.Length
-        && Protocols.Zip(other).All(pair => pair.First.Name == pair.Second.Name && pair.First.Metadata.AsSpan().SequenceEqual(pair.Second.Metadata));
+        && Protocols.Zip(other)
+            .All(pair => pair.First.Name == pair.Second.Name && pair.First.Metadata.AsSpan().SequenceEqual(pair.Second.Metadata));
 
     /// <summary>Whether the member rejoins with the same subscription.</summary>
     public bool HasSameSubscription(JoinGroup again) =>

@@ -52,7 +52,8 @@ internal sealed class GroupMembers : IReadOnlyCollection<GroupMember>
     /// <summary>Each member votes for the first of its protocols that all members support.</summary>
     public string ChooseProtocol()
     {
-        var common = _members.Values.First().Protocols.Select(protocol => protocol.Name).Where(name => _members.Values.All(member => member.Supports(name))).ToHashSet();
+        var common = _members.Values.First().Protocols.Select(protocol => protocol.Name)
+            .Where(name => _members.Values.All(member => member.Supports(name))).ToHashSet();
         return _members.Values
             .Select(member => member.Protocols.First(protocol => common.Contains(protocol.Name)).Name)
             .GroupBy(name => name, StringComparer.Ordinal)

@@ -71,7 +71,8 @@ internal sealed record CoordinateAll;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupProtocol(string Name, byte[] Metadata);
 
-/// <summary>Command: become, or stay, a member. Answered by <see cref="JoinedGroup"/>, perhaps only when the others have rejoined.</summary>
+/// <summary>Command: become, or stay, a member. Answered by <see cref="JoinedGroup"/>, perhaps only when the others have
+/// rejoined.</summary>
 /// <param name="MemberId">Empty for a new member.</param>
 /// <param name="MustKnowMemberId">A new member first gets an id and joins again with it (KIP-394).</param>
 /// <param name="CanSkipAssignment">It understands <see cref="JoinedGroup.SkipAssignment"/>.</param>
@@ -215,13 +216,15 @@ public sealed record FetchOffsets(
 
 /// <summary>Reply to <see cref="FetchOffsets"/>. The offset is null for a partition without a committed offset.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OffsetsFetched(RequestId Id, GroupError Error, ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : IReply
+public sealed record OffsetsFetched(
+    RequestId Id, GroupError Error, ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : IReply
 {
     /// <summary>The partitions with a pending transactional commit.</summary>
     public ImmutableHashSet<TopicPartition> Unstable { get; init; } = [];
 }
 
-/// <summary>Command: delete the committed offsets of partitions that no member is subscribed to. Answered by <see cref="OffsetsCommitted"/>.</summary>
+/// <summary>Command: delete the committed offsets of partitions that no member is subscribed to. Answered by
+/// <see cref="OffsetsCommitted"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteOffsets(RequestId Id, string GroupId, ImmutableArray<TopicPartition> Partitions) : IGroupCommand;
 
@@ -235,12 +238,14 @@ public sealed record DescribeGroup(RequestId Id, string GroupId) : IGroupCommand
 
 /// <summary>A member as tools see it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DescribedMember(string MemberId, string? InstanceId, string ClientId, string ClientHost, byte[] Metadata, byte[] Assignment);
+public sealed record DescribedMember(
+    string MemberId, string? InstanceId, string ClientId, string ClientHost, byte[] Metadata, byte[] Assignment);
 
 /// <summary>Reply to <see cref="DescribeGroup"/>; an unknown group is described as dead.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupDescribed(
-    RequestId Id, GroupError Error, string State, string ProtocolType, string ProtocolName, ImmutableArray<DescribedMember> Members) : IReply;
+    RequestId Id, GroupError Error, string State, string ProtocolType, string ProtocolName, ImmutableArray<DescribedMember> Members)
+        : IReply;
 
 /// <summary>Command to <see cref="GroupsActor"/>: list the groups on this node. Answered by <see cref="GroupsListed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -9,7 +9,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Groups;
 
 /// <summary>The records of <c>__consumer_offsets</c>, in Kafka's formats: int16 version, then the body; a null value deletes the key.
-/// Key version 1 is a committed offset, 2 a classic group; for 3 to 8 see <see cref="ConsumerGroupRecords"/>. An offset's expiry time is a custom tagged field, because the Kafka version that has this field lacks the topic ID.</summary>
+/// Key version 1 is a committed offset, 2 a classic group; for 3 to 8 see <see cref="ConsumerGroupRecords"/>. An offset's expiry time is a
+/// custom tagged field, because the Kafka version that has this field lacks the topic ID.</summary>
 internal static class GroupRecords
 {
     private const short OffsetKeyVersion = 1;
@@ -19,7 +20,8 @@ internal static class GroupRecords
     private const short NewestValueVersion = 4;
 
     public static byte[] OffsetKey(string group, TopicPartition partition) => Encode(
-        OffsetKeyVersion, writer => new OffsetCommitKey { Group = group, Topic = partition.Topic, Partition = partition.Partition }.Write(writer, OffsetKeyVersion));
+        OffsetKeyVersion, writer => new OffsetCommitKey { Group = group, Topic = partition.Topic, Partition = partition.Partition }.Write(
+            writer, OffsetKeyVersion));
 
     public static byte[] OffsetValue(CommittedOffset offset) => Encode(OffsetValueVersion, writer => new OffsetCommitValue
     {

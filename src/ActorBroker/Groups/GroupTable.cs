@@ -59,7 +59,8 @@ internal sealed class GroupTable(GroupSettings settings)
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> OffsetsOf(string group) =>
         _offsets.TryGetValue(group, out var offsets) ? offsets : new Dictionary<TopicPartition, CommittedOffset>();
 
-    /// <summary>Suspends the group's expiry until <see cref="EndCommit"/>, because a tombstone could follow the new offsets in the log and delete them.</summary>
+    /// <summary>Suspends the group's expiry until <see cref="EndCommit"/>, because a tombstone could follow the new offsets in the log and
+    /// delete them.</summary>
     public void BeginCommit(string group) => _commits[group] = _commits.GetValueOrDefault(group) + 1;
 
     public void EndCommit(string group)
@@ -125,7 +126,8 @@ internal sealed class GroupTable(GroupSettings settings)
         return orphans.Length > 0;
     }
 
-    /// <summary>Finds offsets of deleted topics, expired offsets, and empty groups without offsets. A consumer that never commits leaves such a group behind on each run.</summary>
+    /// <summary>Finds offsets of deleted topics, expired offsets, and empty groups without offsets. A consumer that never commits leaves
+    /// such a group behind on each run.</summary>
     /// <param name="now">Milliseconds since 1970, UTC.</param>
     public IEnumerable<(string Group, ImmutableArray<TopicPartition> Positions, bool AlsoGroup)> Expired(ClusterImage image, long now)
     {
@@ -136,7 +138,8 @@ internal sealed class GroupTable(GroupSettings settings)
             var offsets = OffsetsOf(id);
             var old = offsets.Where(offset => !offset.Value.BelongsTo(image.Topic(offset.Key.Topic)) && !offset.Value.IsAheadOf(image))
                 .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now)).ToImmutableArray();
-            var isUnused = old.Length == offsets.Count && group is null or { State: GroupState.Empty, NeedsTicks: false } && Consumers.FindAlive(id) is null;
+            var isUnused = old.Length == offsets.Count && group is null or { State: GroupState.Empty, NeedsTicks: false }
+                && Consumers.FindAlive(id) is null;
             if (old.Length > 0 || isUnused)
             {
                 yield return (id, old, AlsoGroup: isUnused);
@@ -144,8 +147,10 @@ internal sealed class GroupTable(GroupSettings settings)
         }
     }
 
-    /// <summary>KIP-211: offsets of subscribed topics never expire. Retention counts from when the group became empty, or from the commit for standalone consumers and unsubscribed topics.</summary>
-    private IEnumerable<TopicPartition> ExpiredOf(string id, Group? group, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, long now)
+    /// <summary>KIP-211: offsets of subscribed topics never expire. Retention counts from when the group became empty, or from the commit
+    /// for standalone consumers and unsubscribed topics.</summary>
+    private IEnumerable<TopicPartition> ExpiredOf(
+        string id, Group? group, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, long now)
     {
         var idleSince = 0L;
         IReadOnlySet<string>? subscribed = ImmutableHashSet<string>.Empty;
@@ -166,7 +171,9 @@ internal sealed class GroupTable(GroupSettings settings)
         var retention = (long)settings.OffsetsRetention.TotalMilliseconds;
         return subscribed is null ? [] : offsets
             .Where(offset => !subscribed.Contains(offset.Key.Topic)
-                && now >= (offset.Value.ExpiresAt >= 0 ? offset.Value.ExpiresAt : Math.Max(idleSince, offset.Value.CommittedAt) + retention))
+                && now >= (offset.Value.ExpiresAt >= 0
+                    ? offset.Value.ExpiresAt
+                    : Math.Max(idleSince, offset.Value.CommittedAt) + retention))
             .Select(offset => offset.Key);
     }
 }

@@ -28,7 +28,8 @@ internal sealed class GroupsActor : CoordinatorsActor
 
     protected override Props PropsOf(TopicPartition partition, PartitionRoute leader)
     {
-        var (settings, metadata, directory, clock) = (_settings, Metadata, _directory, _clock);    // locals are cheap to read out of the expression
+        // Locals are cheap to read out of the expression.
+        var (settings, metadata, directory, clock) = (_settings, Metadata, _directory, _clock);
         return Props.Create(() => new GroupCoordinatorActor(partition, leader, settings, metadata, directory, clock));
     }
 
@@ -74,7 +75,8 @@ internal sealed class GroupsActor : CoordinatorsActor
 
     private void OnList(ListGroups command) => AskAll<GroupsListed>(command, (listed, isComplete) => new GroupsListed(
         command.Id,
-        listed.Select(each => each.Error).FirstOrDefault(error => error != GroupError.None, isComplete ? GroupError.None : GroupError.CoordinatorNotAvailable),
+        listed.Select(each => each.Error)
+            .FirstOrDefault(error => error != GroupError.None, isComplete ? GroupError.None : GroupError.CoordinatorNotAvailable),
         [.. listed.SelectMany(each => each.Groups).OrderBy(each => each.GroupId, StringComparer.Ordinal)]));
 
     private void OnExpire(ExpireOffsets command)

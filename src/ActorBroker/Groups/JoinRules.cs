@@ -6,7 +6,8 @@ internal static class JoinRules
     /// <param name="pending">Member IDs that were issued to clients that have not yet rejoined with them.</param>
     /// <param name="protocolType">The group's protocol type.</param>
     /// <returns>Null if the member may join.</returns>
-    public static GroupError? Refusal(JoinGroup join, GroupMembers members, ICollection<string> pending, string protocolType, GroupSettings settings)
+    public static GroupError? Refusal(
+        JoinGroup join, GroupMembers members, ICollection<string> pending, string protocolType, GroupSettings settings)
     {
         if (join.SessionTimeout < settings.SessionTimeoutMin || join.SessionTimeout > settings.SessionTimeoutMax)
         {
@@ -28,8 +29,10 @@ internal static class JoinRules
             return GroupError.InconsistentProtocol;
         }
 
-        var others = members.Where(member => member.Id != join.MemberId && (join.InstanceId is null || member.InstanceId != join.InstanceId)).ToArray();
-        if (others.Length > 0 && (join.ProtocolType != protocolType || !join.Protocols.Any(protocol => others.All(member => member.Supports(protocol.Name)))))
+        var others = members.Where(
+            member => member.Id != join.MemberId && (join.InstanceId is null || member.InstanceId != join.InstanceId)).ToArray();
+        if (others.Length > 0
+            && (join.ProtocolType != protocolType || !join.Protocols.Any(protocol => others.All(member => member.Supports(protocol.Name)))))
         {
             return GroupError.InconsistentProtocol;
         }

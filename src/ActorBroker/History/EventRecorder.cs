@@ -24,7 +24,8 @@ internal sealed class EventRecorder(IActorRef writer, NodeId node, TimeProvider 
 
     public NodeId Node => node;
 
-    /// <summary>The current loss of the majority, or null. It cannot be written until the node has restarted: see <see cref="AddPreviousOutage"/>.</summary>
+    /// <summary>The current loss of the majority, or null. It cannot be written until the node has restarted: see
+    /// <see cref="AddPreviousOutage"/>.</summary>
     public CausalEvent? Outage => _outage;
 
     public TimeProvider Clock => clock;
@@ -41,7 +42,8 @@ internal sealed class EventRecorder(IActorRef writer, NodeId node, TimeProvider 
     };
 
     /// <summary><c>10.0.0.7</c> of <c>10.0.0.7:51234</c>, <c>::1</c> of <c>[::1]:51234</c>.</summary>
-    public static string AddressOf(string endPoint) => endPoint.LastIndexOf(':') is > 0 and var colon ? endPoint[..colon].Trim('[', ']') : endPoint;
+    public static string AddressOf(string endPoint) =>
+        endPoint.LastIndexOf(':') is > 0 and var colon ? endPoint[..colon].Trim('[', ']') : endPoint;
 
     /// <summary>Truncates and sanitizes a client-supplied name.</summary>
     [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(name))]
@@ -83,7 +85,8 @@ internal sealed class EventRecorder(IActorRef writer, NodeId node, TimeProvider 
     /// <summary>Records a connection event. Clients retry, so events that differ only in digits are recorded once a minute.</summary>
     public void AddOfClient(CausalEvent entry)
     {
-        var subject = string.Concat($"{entry.Kind} {Short(entry.Client)} {Short(entry.Cause)}".Where(character => !char.IsAsciiDigit(character)));
+        var subject = string.Concat(
+            $"{entry.Kind} {Short(entry.Client)} {Short(entry.Cause)}".Where(character => !char.IsAsciiDigit(character)));
         if (_clients.TryPass(out _, entry.Address, subject: (entry.Address, Short(entry.Client), subject)))
         {
             Add(entry);

@@ -6,7 +6,8 @@ using Akka.Event;
 
 namespace ActorBroker.History;
 
-/// <summary>Writes a node's events to <see cref="CausalEvent.Topic"/> one at a time, and retries until each is committed. Most events follow a node failure, and that node may have led the topic.</summary>
+/// <summary>Writes a node's events to <see cref="CausalEvent.Topic"/> one at a time, and retries until each is committed. Most events
+/// follow a node failure, and that node may have led the topic.</summary>
 /// <remarks>Identical events of many partitions are merged. Readers detect duplicates by the sequence number.</remarks>
 internal sealed class EventWriterActor : ReceiveActor, IWithTimers
 {
@@ -35,7 +36,8 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
     private int _unwrittenBytes;
     private long _sequence;
 
-    /// <param name="write">Produces a record. The actor receives <see cref="Produced"/> or <see cref="ProduceFailed"/>, or nothing if the request is lost.</param>
+    /// <param name="write">Produces a record. The actor receives <see cref="Produced"/> or <see cref="ProduceFailed"/>, or nothing if the
+    /// request is lost.</param>
     public EventWriterActor(EventRecorder trail, Action<Produce, IActorRef> write)
     {
         (_trail, _write) = (trail, write);
@@ -63,7 +65,9 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
     private void OnGathered()
     {
         var alike = _gathered.Select(each => each.Event).Index().GroupBy(
-            each => each.Item.Partitions.Count == 0 || SubjectOf(each.Item) is not null ? (object)each.Index : (each.Item.What, each.Item.Cause, each.Item.Epoch),
+            each => each.Item.Partitions.Count == 0 || SubjectOf(each.Item) is not null
+                ? (object)each.Index
+                : (each.Item.What, each.Item.Cause, each.Item.Epoch),
             each => each.Item);
         foreach (var same in alike)
         {
@@ -99,7 +103,8 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var gap = new CausalEvent(EventKinds.Gap, $"node {_trail.Node} left {Words.Count(missing, "event")} out", "there were more events than it can record");
+        var gap = new CausalEvent(
+            EventKinds.Gap, $"node {_trail.Node} left {Words.Count(missing, "event")} out", "there were more events than it can record");
         if (!TryEnqueue(_trail.Dated(gap)))
         {
             _trail.Waiting.Miss(missing);

@@ -22,7 +22,8 @@ internal sealed class ConcurrencyLimiter(string what, int max, int userMax)
         return ImmutableInterlocked.Update(ref _taken, taken => HasRoom(taken, user) ? taken.Add(turn) : taken) ? turn : null;
     }
 
-    private bool HasRoom(ImmutableList<Permit> taken, string? user) => taken.Count < max && (user is null || taken.Count(each => each.User == user) < userMax);
+    private bool HasRoom(ImmutableList<Permit> taken, string? user) =>
+        taken.Count < max && (user is null || taken.Count(each => each.User == user) < userMax);
 
     private sealed class Permit(ConcurrencyLimiter of, string? user) : IDisposable
     {

@@ -1,6 +1,7 @@
 namespace ActorBroker.Limits;
 
-/// <summary>One client's share of a <see cref="SharedLimit"/>. Other actors may acquire on its behalf, and closing it releases everything.</summary>
+/// <summary>One client's share of a <see cref="SharedLimit"/>. Other actors may acquire on its behalf, and closing it releases
+/// everything.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class LimitShare(SharedLimit limit)
 {

@@ -2,8 +2,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Limits;
 
-/// <summary>An actor's place in the wait queue of a <see cref="SharedLimit"/>. The actor receives <see cref="MemoryAvailable"/> on its turn.</summary>
-/// <remarks>Used only by that actor. It must call <see cref="End"/> when it is done or stops, because its turn blocks all other waiters.</remarks>
+/// <summary>An actor's place in the wait queue of a <see cref="SharedLimit"/>. The actor receives <see cref="MemoryAvailable"/> on its
+/// turn.</summary>
+/// <remarks>Used only by that actor. It must call <see cref="End"/> when it is done or stops, because its turn blocks all other
+/// waiters.</remarks>
 internal sealed class LimitTurn(SharedLimit limit, IActorRef owner)
 {
     public IActorRef Owner { get; } = owner;

@@ -7,7 +7,8 @@ namespace ActorBroker.Limits;
 /// <param name="linesMax">The limit per period.</param>
 /// <param name="sourceLinesMax">The limit per source, such as an address or a user.</param>
 /// <param name="clientLinesMax">The limit per client ID of a source.</param>
-internal sealed class LogRateLimiter(TimeProvider clock, TimeSpan period, int linesMax = 1, int sourceLinesMax = int.MaxValue, int clientLinesMax = int.MaxValue)
+internal sealed class LogRateLimiter(
+    TimeProvider clock, TimeSpan period, int linesMax = 1, int sourceLinesMax = int.MaxValue, int clientLinesMax = int.MaxValue)
 {
     private readonly Lock _lock = new();
     private readonly HashSet<object> _subjects = [];
@@ -35,7 +36,9 @@ internal sealed class LogRateLimiter(TimeProvider clock, TimeSpan period, int li
             }
 
             var isFull = _lines == linesMax
-                || (source is not null && (_linesOf.GetValueOrDefault((source, null)) == sourceLinesMax || _linesOf.GetValueOrDefault((source, client)) == clientLinesMax));
+                || (source is not null
+                    && (_linesOf.GetValueOrDefault((source, null)) == sourceLinesMax
+                        || _linesOf.GetValueOrDefault((source, client)) == clientLinesMax));
             if (isFull || (subject is not null && !_subjects.Add(subject)))
             {
                 held = ++_held;
@@ -55,5 +58,6 @@ internal sealed class LogRateLimiter(TimeProvider clock, TimeSpan period, int li
     }
 
     /// <summary>" (and N more)", or nothing.</summary>
-    public static string More(long held) => held == 0 ? "" : string.Create(System.Globalization.CultureInfo.InvariantCulture, $" (and {held} more since the last such line)");
+    public static string More(long held) =>
+        held == 0 ? "" : string.Create(System.Globalization.CultureInfo.InvariantCulture, $" (and {held} more since the last such line)");
 }

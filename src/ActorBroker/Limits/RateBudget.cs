@@ -1,7 +1,8 @@
 namespace ActorBroker.Limits;
 
 /// <summary>A shared rate limit. Overspending creates a debt that is repaid over time.</summary>
-/// <remarks>Thread-safe and lock-free. The generic cell rate algorithm (ITU-T I.371) stores only the time at which the debt is repaid.</remarks>
+/// <remarks>Thread-safe and lock-free. The generic cell rate algorithm (ITU-T I.371) stores only the time at which the debt is
+/// repaid.</remarks>
 /// <param name="perSecond">Above 0.</param>
 internal sealed class RateBudget(double perSecond)
 {

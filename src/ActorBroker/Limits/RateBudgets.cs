@@ -29,7 +29,8 @@ internal sealed class RateBudgets(int max)
             }
         }
 
-        return _all.GetOrAdd(Count < max ? name : name with { Client = null, ClientId = null }, static added => new RateBudget(added.PerSecond));
+        return _all.GetOrAdd(
+            Count < max ? name : name with { Client = null, ClientId = null }, static added => new RateBudget(added.PerSecond));
     }
 }
 

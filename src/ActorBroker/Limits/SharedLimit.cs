@@ -12,7 +12,8 @@ internal sealed record MemoryAvailable
 /// <remarks>Thread-safe. Costs one atomic addition while the queue is empty.</remarks>
 /// <param name="max">Bytes.</param>
 /// <param name="room">So many bytes must be free before a turn is given; not above <paramref name="max"/>.</param>
-/// <param name="mayExceed">Grants turns at once, one at a time, and lets the holder exceed the limit. This prevents deadlock among actors that hold part of their memory while they wait for the rest.</param>
+/// <param name="mayExceed">Grants turns at once, one at a time, and lets the holder exceed the limit. This prevents deadlock among actors
+/// that hold part of their memory while they wait for the rest.</param>
 /// <param name="reserve">Bytes beyond <paramref name="max"/> for clients that hold none; see <see cref="TryTakeReserved"/>.</param>
 internal sealed class SharedLimit(long max, long room, bool mayExceed = false, long reserve = 0)
 {
@@ -49,7 +50,8 @@ internal sealed class SharedLimit(long max, long room, bool mayExceed = false, l
 
     /// <summary>Takes as much as there is room for.</summary>
     /// <param name="least">Fewer are not taken.</param>
-    /// <returns>Bytes that were taken: 0, or <paramref name="least"/> to <paramref name="wanted"/>. All that is wanted when nothing else is taken.</returns>
+    /// <returns>Bytes that were taken: 0, or <paramref name="least"/> to <paramref name="wanted"/>. All that is wanted when nothing else is
+    /// taken.</returns>
     public long TakeUpTo(long wanted, long least, LimitTurn turn)
     {
         Check.That(least <= wanted);
@@ -77,7 +79,8 @@ internal sealed class SharedLimit(long max, long room, bool mayExceed = false, l
         }
     }
 
-    /// <summary>Bypasses the queue, and uses the reserve if needed. For the first small allocation of a client that holds nothing.</summary>
+    /// <summary>Bypasses the queue, and uses the reserve if needed. For the first small allocation of a client that holds
+    /// nothing.</summary>
     public bool TryTakeReserved(long bytes)
     {
         var used = Interlocked.Read(ref _used);

@@ -13,7 +13,8 @@ internal interface IClockRpc : ICoordinatorRpc
 /// <param name="SentMs">The sender's monotonic time, which identifies the round.</param>
 internal sealed record ClockRequest([property: JsonPropertyName("SentMs")] long SentMs) : IClockRpc;
 
-/// <summary>Reply to <see cref="ClockRequest"/>, with the times of a <see cref="Storage.ClockSample"/> in milliseconds since 1970.</summary>
+/// <summary>Reply to <see cref="ClockRequest"/>, with the times of a <see cref="Storage.ClockSample"/> in milliseconds since
+/// 1970.</summary>
 internal sealed record ClockResponse(
     [property: JsonPropertyName("Node")] int Node,
     [property: JsonPropertyName("SentMs")] long SentMs,

@@ -6,8 +6,10 @@ using Akka.Cluster;
 namespace ActorBroker.Membership;
 
 /// <summary>Sends Akka.Cluster's view of the members to its parent.</summary>
-/// <remarks>Events arrive one by one, and a partial view can show a cluster that never existed, such as this node alone. So each event only requests the whole state; <see cref="Akka.Cluster.Cluster.State"/> may still predate the event.
-/// <para>Akka marks a member unreachable as soon as any other member reports it, and the report outlives its reporter. This node's own failure detector takes precedence, so that a dead node's report does not keep a live one unreachable.</para></remarks>
+/// <remarks>Events arrive one by one, and a partial view can show a cluster that never existed, such as this node alone. So each event only
+/// requests the whole state; <see cref="Akka.Cluster.Cluster.State"/> may still predate the event.
+/// <para>Akka marks a member unreachable as soon as any other member reports it, and the report outlives its reporter. This node's own
+/// failure detector takes precedence, so that a dead node's report does not keep a live one unreachable.</para></remarks>
 internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
 {
     /// <summary>A node advertises its ID as a role, such as <c>node-3</c>.</summary>
@@ -39,7 +41,8 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => _cluster.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
+    protected override void PreStart() =>
+        _cluster.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
@@ -54,7 +57,8 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
         Context.Parent.Tell(new MembershipView(
             [.. state.Members.Order(Comparer<Member>.Create((one, other) => one.IsOlderThan(other) ? -1 : other.IsOlderThan(one) ? 1 : 0))
                 .Select(member => new ClusterMember(
-                    member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || IsReachableFromHere(member.Address),
+                    member.Address, NodeOf(member), member.Status,
+                    !state.Unreachable.Contains(member) || IsReachableFromHere(member.Address),
                     FolderOf(member)))],
             _awaitsSeeds));
         if (state.Unreachable.Count > 0)
@@ -63,7 +67,8 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
         }
     }
 
-    private bool IsReachableFromHere(Address member) => _cluster.FailureDetector.IsMonitoring(member) && _cluster.FailureDetector.IsAvailable(member);
+    private bool IsReachableFromHere(Address member) =>
+        _cluster.FailureDetector.IsMonitoring(member) && _cluster.FailureDetector.IsAvailable(member);
 
     private static NodeId NodeOf(Member member)
     {

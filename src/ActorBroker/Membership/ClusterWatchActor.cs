@@ -5,8 +5,11 @@ using Akka.Remote;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Logs which nodes this one waits for, loses or reaches again. If no Akka cluster is running, it forms one for the other nodes to join.</summary>
-/// <remarks>Akka lets only the first seed form a cluster, so without that node a full restart would never finish. Former members therefore take turns. If two form a cluster at the same time, or cannot reach each other yet, the controller's isolation detector reunites them. Raft majorities decide what is committed in any case.</remarks>
+/// <summary>Logs which nodes this one waits for, loses or reaches again. If no Akka cluster is running, it forms one for the other nodes to
+/// join.</summary>
+/// <remarks>Akka lets only the first seed form a cluster, so without that node a full restart would never finish. Former members therefore
+/// take turns. If two form a cluster at the same time, or cannot reach each other yet, the controller's isolation detector reunites them.
+/// Raft majorities decide what is committed in any case.</remarks>
 internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan FirstReminder = TimeSpan.FromSeconds(2);
@@ -31,11 +34,15 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     {
         (_hadOthers, _report) = (hadOthers, report);
         _seeds = string.Join(", ", _cluster.Settings.SeedNodes.Where(seed => !seed.Equals(_cluster.SelfAddress)).Select(HostAndPort));
-        Receive<ClusterEvent.UnreachableMember>(OnUnreachable, lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
+        Receive<ClusterEvent.UnreachableMember>(
+            OnUnreachable, lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
         Receive<ClusterEvent.ReachableMember>(OnReachable);
         Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<ClusterEvent.IMemberEvent>(OnMember);
-        Receive<QuarantinedEvent>(lost => _log.Error("Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", HostAndPort(lost.Address)), lost => _members.Contains(lost.Address));
+        Receive<QuarantinedEvent>(
+            lost => _log.Error(
+                "Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", HostAndPort(lost.Address)),
+                    lost => _members.Contains(lost.Address));
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<PeerDiscovered>(OnDiscovered);
         Receive<SeedsTick>(OnSeedsTick);
@@ -47,7 +54,9 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        _cluster.Subscribe(Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
+        _cluster.Subscribe(
+            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent),
+            typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(PeerDiscovered));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
@@ -70,7 +79,8 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private static string Name(Member member) => $"Node {NumberOf(member)} at {HostAndPort(member.Address)}";
 
     private static string? NumberOf(Member member) =>
-        member.Roles.FirstOrDefault(role => role.StartsWith(ClusterMembersActor.RolePrefix, StringComparison.Ordinal))?[ClusterMembersActor.RolePrefix.Length..];
+        member.Roles.FirstOrDefault(
+            role => role.StartsWith(ClusterMembersActor.RolePrefix, StringComparison.Ordinal))?[ClusterMembersActor.RolePrefix.Length..];
 
     private void OnUnreachable(ClusterEvent.UnreachableMember lost)
     {
@@ -79,7 +89,10 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         if (!_isInMinority && 2 * _unreachable.Count >= _members.Count)
         {
             _isInMinority = true;
-            _report(new MajorityReach([.. _unreachable.Values.Select(member => int.TryParse(NumberOf(member), out var node) ? node : -1).Where(node => node >= 0).Order()]));
+            _report(
+                new MajorityReach(
+                    [.. _unreachable.Values.Select(member => int.TryParse(NumberOf(member), out var node) ? node : -1)
+                        .Where(node => node >= 0).Order()]));
         }
     }
 
@@ -136,7 +149,9 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         }
 
         _isOut = true;
-        _log.Warning("The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin", HostAndPort(refused.RemoteAddress));
+        _log.Warning(
+            "The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin",
+            HostAndPort(refused.RemoteAddress));
         _cluster.Down(_cluster.SelfAddress);
     }
 
@@ -180,7 +195,9 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         }
         else
         {
-            _log.Warning("No node of the cluster has answered yet: {0}. Are they running, and can they be reached from here? (--seed, akka.cluster.seed-nodes)", _seeds);
+            _log.Warning(
+                "No node of the cluster has answered yet: {0}. Are they running, and can they be reached from here? (--seed, "
+                    + "akka.cluster.seed-nodes)", _seeds);
         }
 
         Timers.StartSingleTimer(SeedsTick.Next, SeedsTick.Next, Reminder);

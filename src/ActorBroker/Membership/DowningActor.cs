@@ -16,14 +16,16 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
     public DowningActor(TimeSpan timeout)
     {
         _timeout = timeout;
-        Receive<ClusterEvent.UnreachableMember>(_ => Timers.StartSingleTimer(nameof(CheckTick), new CheckTick(), CheckInterval), _ => !Timers.IsTimerActive(nameof(CheckTick)));
+        Receive<ClusterEvent.UnreachableMember>(
+            _ => Timers.StartSingleTimer(nameof(CheckTick), new CheckTick(), CheckInterval), _ => !Timers.IsTimerActive(nameof(CheckTick)));
         Receive<CheckTick>(_ => CheckMembers());
         ReceiveAny(_ => { });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => _cluster.Subscribe(Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.UnreachableMember));
+    protected override void PreStart() =>
+        _cluster.Subscribe(Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.UnreachableMember));
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
@@ -38,8 +40,10 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
 
         ObservedMember[] members =
         [
-            .. state.Members.Where(member => member.Status is not (MemberStatus.Down or MemberStatus.Exiting)).Order(Member.AgeOrdering).Select(member => new ObservedMember(
-                member.UniqueAddress, IsJoining: member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp, IsLost: state.Unreachable.Contains(member) && !IsReachableFromHere(member.Address))),
+            .. state.Members.Where(member => member.Status is not (MemberStatus.Down or MemberStatus.Exiting)).Order(Member.AgeOrdering)
+                .Select(member => new ObservedMember(
+                member.UniqueAddress, IsJoining: member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp,
+                IsLost: state.Unreachable.Contains(member) && !IsReachableFromHere(member.Address))),
         ];
         foreach (var downed in (_policy ??= new DowningPolicy(_cluster.SelfUniqueAddress, _timeout)).Check(members, CheckInterval))
         {
@@ -49,8 +53,10 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(nameof(CheckTick), new CheckTick(), CheckInterval);
     }
 
-    /// <summary>Akka marks a member unreachable on any other member's report, even a dead one's. For members that this node monitors, its own failure detector takes precedence.</summary>
-    private bool IsReachableFromHere(Address member) => _cluster.FailureDetector.IsMonitoring(member) && _cluster.FailureDetector.IsAvailable(member);
+    /// <summary>Akka marks a member unreachable on any other member's report, even a dead one's. For members that this node monitors, its
+    /// own failure detector takes precedence.</summary>
+    private bool IsReachableFromHere(Address member) =>
+        _cluster.FailureDetector.IsMonitoring(member) && _cluster.FailureDetector.IsAvailable(member);
 
     private sealed record CheckTick;
 }

@@ -2,8 +2,10 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Decides which Akka members to down, from this node's own view: the unreachable ones if it reaches a majority, otherwise itself.</summary>
-/// <remarks>Akka removes no member while another is unreachable, so a dead member would block a restarted node from joining. Safety does not depend on this, because Raft decides what is committed. Owner: <see cref="DowningActor"/>.</remarks>
+/// <summary>Decides which Akka members to down, from this node's own view: the unreachable ones if it reaches a majority, otherwise
+/// itself.</summary>
+/// <remarks>Akka removes no member while another is unreachable, so a dead member would block a restarted node from joining. Safety does
+/// not depend on this, because Raft decides what is committed. Owner: <see cref="DowningActor"/>.</remarks>
 /// <param name="timeout">How long a member may be unreachable, or this node in the minority.</param>
 internal sealed class DowningPolicy(UniqueAddress self, TimeSpan timeout)
 {
@@ -11,11 +13,13 @@ internal sealed class DowningPolicy(UniqueAddress self, TimeSpan timeout)
     private TimeSpan _inMinorityFor;
 
     /// <param name="members">The oldest first.</param>
-    /// <param name="passed">The time since the last check, excluding pauses of this node, during which it could receive no heartbeats.</param>
+    /// <param name="passed">The time since the last check, excluding pauses of this node, during which it could receive no
+    /// heartbeats.</param>
     /// <returns>The members to down.</returns>
     public IReadOnlyList<UniqueAddress> Check(IReadOnlyList<ObservedMember> members, TimeSpan passed)
     {
-        _lostFor = members.Where(member => member.IsLost).ToDictionary(member => member.Id, member => _lostFor.GetValueOrDefault(member.Id) + passed);
+        _lostFor = members.Where(member => member.IsLost)
+            .ToDictionary(member => member.Id, member => _lostFor.GetValueOrDefault(member.Id) + passed);
         if (!ReachesMajority(members))
         {
             _inMinorityFor += passed;
@@ -28,7 +32,8 @@ internal sealed class DowningPolicy(UniqueAddress self, TimeSpan timeout)
         return [.. _lostFor.Where(lost => lost.Value >= (older.Contains(lost.Key) ? timeout * 4 / 3 : timeout)).Select(lost => lost.Key)];
     }
 
-    /// <summary>The half with the oldest member wins a tie. A joining member counts while it is reachable, because Akka admits it only after the lost members are downed.</summary>
+    /// <summary>The half with the oldest member wins a tie. A joining member counts while it is reachable, because Akka admits it only
+    /// after the lost members are downed.</summary>
     private static bool ReachesMajority(IReadOnlyList<ObservedMember> members)
     {
         var counted = members.Where(member => !(member.IsJoining && member.IsLost)).ToArray();

@@ -5,7 +5,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Command: register a new or restarted node. Answered by <see cref="NodeAccepted"/>, <see cref="NodeRejected"/> or <see cref="RegistrationRedirected"/>, or not at all.</summary>
+/// <summary>Command: register a new or restarted node. Answered by <see cref="NodeAccepted"/>, <see cref="NodeRejected"/> or
+/// <see cref="RegistrationRedirected"/>, or not at all.</summary>
 /// <param name="ClusterId">The cluster that the node's data folder belongs to; empty: none yet.</param>
 /// <param name="Incarnation">Of the metadata in that folder.</param>
 /// <param name="EventsVersion">The node's <see cref="MetadataState.EventsVersion"/>; 0 before version 9.</param>
@@ -66,7 +67,8 @@ internal sealed record LeaveProgress(
     [property: JsonPropertyName("PartitionsAlone")] int PartitionsAlone,
     [property: JsonPropertyName("MayGo")] bool MayGo) : IPeerMessage;
 
-/// <summary>Probe from a node without a metadata leader to a node outside its Akka cluster. Answered by <see cref="ClusterFound"/>, or not at all.</summary>
+/// <summary>Probe from a node without a metadata leader to a node outside its Akka cluster. Answered by <see cref="ClusterFound"/>, or not
+/// at all.</summary>
 internal sealed record FindCluster([property: JsonPropertyName("ClusterId")] Guid ClusterId) : IPeerMessage;
 
 /// <summary>Event: a node of this cluster has probed this one, which has not joined an Akka cluster yet.</summary>

@@ -4,7 +4,8 @@ using Akka.Actor;
 namespace ActorBroker.Membership;
 
 /// <summary>Tracks what a starting node must learn before it serves: whether a cluster exists, and whether it accepts the node.</summary>
-/// <remarks>The node asks every member, because with another cluster's data directory it could elect and accept itself. Only the oldest member bootstraps a new cluster, after all other members have responded that they know of none.</remarks>
+/// <remarks>The node asks every member, because with another cluster's data directory it could elect and accept itself. Only the oldest
+/// member bootstraps a new cluster, after all other members have responded that they know of none.</remarks>
 internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
 {
     private static readonly TimeSpan RequestInterval = TimeSpan.FromMilliseconds(300);

@@ -16,8 +16,8 @@ namespace ActorBroker.Membership;
 internal sealed record PeerTransportSettings(
     PeerIdentity Identity, Address Address, Props Members, SerializerWithStringManifest Serializer, TimeProvider Clock);
 
-/// <summary>Owns the links to other nodes, exchanges their tickets, and routes inbound RPCs: an <see cref="ICoordinatorRpc"/> to its parent,
-/// and the others to the controller.</summary>
+/// <summary>Owns the links to other nodes, exchanges their tickets, and routes inbound RPCs: an <see cref="ICoordinatorRpc"/>
+/// to its parent, and the others to the controller.</summary>
 /// <remarks>It uses no disk and outlives the controller. Partitions send to the links directly (<see cref="ReplicaPeers"/>).</remarks>
 internal sealed class PeerTransportActor : ReceiveActor
 {

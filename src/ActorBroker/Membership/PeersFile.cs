@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Membership;
 
-/// <summary>The last known addresses of the other nodes. A restarted node uses them as seeds, so that it never forms a second cluster because its configuration names no other node.</summary>
+/// <summary>The last known addresses of the other nodes. A restarted node uses them as seeds, so that it never forms a second cluster
+/// because its configuration names no other node.</summary>
 /// <remarks><code>cluster.peers   one line per node: ID, space, Akka address</code>
 /// The node lists itself only if it is the cluster's sole node, and can then start alone.</remarks>
 internal static class PeersFile
@@ -21,7 +22,8 @@ internal static class PeersFile
             return peers;
         }
 
-        foreach (var line in Encoding.UTF8.GetString(bytes).Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        foreach (var line in Encoding.UTF8.GetString(bytes)
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             var space = line.IndexOf(' ', StringComparison.Ordinal);
             if (space > 0 && int.TryParse(line.AsSpan(0, space), NumberStyles.None, CultureInfo.InvariantCulture, out var node)
@@ -35,12 +37,14 @@ internal static class PeersFile
     }
 
     public static void Write(ILogFiles files, string dataFolder, IEnumerable<(NodeId Node, string Address)> peers) =>
-        files.Replace(Path.Combine(dataFolder, Name), Encoding.UTF8.GetBytes(string.Concat(peers.Select(peer => $"{peer.Node} {peer.Address}\n"))));
+        files.Replace(
+            Path.Combine(dataFolder, Name), Encoding.UTF8.GetBytes(string.Concat(peers.Select(peer => $"{peer.Node} {peer.Address}\n"))));
 
     /// <summary>The seed nodes to join.</summary>
     /// <param name="configured">These come first. The first seed forms the cluster if none exists.</param>
     /// <param name="self">The node's own address; null when it is not known before it listens.</param>
-    public static IReadOnlyList<string> Seeds(IReadOnlyList<string> configured, IReadOnlyList<(NodeId Node, string Address)> peers, NodeId node, string? self)
+    public static IReadOnlyList<string> Seeds(
+        IReadOnlyList<string> configured, IReadOnlyList<(NodeId Node, string Address)> peers, NodeId node, string? self)
     {
         if (peers.Count == 0)
         {

@@ -6,7 +6,8 @@ namespace ActorBroker.Membership;
 
 /// <summary>Lets a terminated actor system be collected.</summary>
 /// <remarks>Akka.Remote keeps resolved references in a <see cref="ThreadLocal{T}"/> that it never disposes, and whose values refer to the
-/// system. Pool threads would therefore keep every system of a node that restarts in place. Akka offers no public way to the cache.</remarks>
+/// system. Pool threads would therefore keep every system of a node that restarts in place. Akka offers no public way to the
+/// cache.</remarks>
 internal static class RemoteCaches
 {
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;

@@ -37,88 +37,162 @@ internal sealed class BrokerMeter : IDisposable
 
     private void ShowTopics(INodeMetricsSource node)
     {
-        Count("actorbroker.produce.records", "{record}", "Records written to a topic's partitions that this node leads.", () => Of(node.Traffic, static traffic => traffic.RecordsIn));
-        Count("actorbroker.produce.io", "By", "Bytes of record batches written to a topic's partitions that this node leads, with the producer's compression.", () => Of(node.Traffic, static traffic => traffic.BytesIn));
-        Count("actorbroker.fetch.records", "{record}", "Records read from a topic's partitions that this node leads.", () => Of(node.Traffic, static traffic => traffic.RecordsOut));
-        Count("actorbroker.fetch.io", "By", "Bytes of record batches read from a topic's partitions that this node leads.", () => Of(node.Traffic, static traffic => traffic.BytesOut));
-        Gauge("actorbroker.topic.size", "By", "Size of the log segments that this node holds of a topic, as leader and as follower.", () => node.Sizes.Select(static each => Of(each.Bytes, each.Topic)));
+        Count(
+            "actorbroker.produce.records", "{record}", "Records written to a topic's partitions that this node leads.",
+            () => Of(node.Traffic, static traffic => traffic.RecordsIn));
+        Count(
+            "actorbroker.produce.io", "By",
+            "Bytes of record batches written to a topic's partitions that this node leads, with the producer's compression.",
+            () => Of(node.Traffic, static traffic => traffic.BytesIn));
+        Count(
+            "actorbroker.fetch.records", "{record}", "Records read from a topic's partitions that this node leads.",
+            () => Of(node.Traffic, static traffic => traffic.RecordsOut));
+        Count(
+            "actorbroker.fetch.io", "By", "Bytes of record batches read from a topic's partitions that this node leads.",
+            () => Of(node.Traffic, static traffic => traffic.BytesOut));
+        Gauge(
+            "actorbroker.topic.size", "By", "Size of the log segments that this node holds of a topic, as leader and as follower.",
+            () => node.Sizes.Select(static each => Of(each.Bytes, each.Topic)));
     }
 
     private void ShowPartitions(INodeMetricsSource node)
     {
-        Gauge("actorbroker.partition.log_end", "{record}", "Offset that the next record of a partition gets. Reported by its leader.", () => Of(node.Led, static metrics => metrics.End));
-        Gauge("actorbroker.partition.high_watermark", "{record}", "Offset before which a partition's records are committed and can be read. Reported by its leader.", () => Of(node.Led, static metrics => metrics.HighWatermark));
-        Gauge("actorbroker.partition.replica_lag", "{record}", "Records that a partition's slowest follower lacks. Reported by its leader.", () => Of(node.Led.Where(static each => each.Figures.ReplicaLag >= 0), static metrics => metrics.ReplicaLag));
+        Gauge(
+            "actorbroker.partition.log_end", "{record}", "Offset that the next record of a partition gets. Reported by its leader.",
+            () => Of(node.Led, static metrics => metrics.End));
+        Gauge(
+            "actorbroker.partition.high_watermark", "{record}",
+            "Offset before which a partition's records are committed and can be read. Reported by its leader.",
+            () => Of(node.Led, static metrics => metrics.HighWatermark));
+        Gauge(
+            "actorbroker.partition.replica_lag", "{record}", "Records that a partition's slowest follower lacks. Reported by its leader.",
+            () => Of(node.Led.Where(static each => each.Figures.ReplicaLag >= 0), static metrics => metrics.ReplicaLag));
         Gauge("actorbroker.partition.count", "{partition}", "Partitions that this node holds, by its role.", () =>
         {
             var counts = node.Partitions;
-            return [new(counts.Led, new KeyValuePair<string, object?>("role", "leader")), new(counts.Followed, new KeyValuePair<string, object?>("role", "follower"))];
+            return [new(counts.Led, new KeyValuePair<string, object?>("role", "leader")),
+                new(counts.Followed, new KeyValuePair<string, object?>("role", "follower"))];
         });
         Gauge("actorbroker.partition.passivated", "{partition}", "Idle replicas on this node, which have no actor and no open file.",
             () => One(node.PassivatedPartitions));
-        Gauge("actorbroker.partition.fenced", "{partition}", "Partitions of this node that refuse producers, or all clients, after a storage error.", () => One(node.Partitions.Fenced));
-        Gauge("actorbroker.partition.under_replicated", "{partition}", "Partitions that this node leads with replicas that are offline or lagging.", () => One(node.Partitions.UnderReplicated));
-        Gauge("actorbroker.partition.under_min_in_sync", "{partition}", "Partitions that this node leads with too few replicas in sync for producers with acks=all (min.insync.replicas).", () => One(node.Partitions.UnderMinInSync));
-        Count("actorbroker.partition.elections", "{election}", "Elections that made this node the leader of a partition.", () => One(node.Partitions.Elections));
+        Gauge(
+            "actorbroker.partition.fenced", "{partition}",
+            "Partitions of this node that refuse producers, or all clients, after a storage error.", () => One(node.Partitions.Fenced));
+        Gauge(
+            "actorbroker.partition.under_replicated", "{partition}",
+            "Partitions that this node leads with replicas that are offline or lagging.", () => One(node.Partitions.UnderReplicated));
+        Gauge(
+            "actorbroker.partition.under_min_in_sync", "{partition}",
+            "Partitions that this node leads with too few replicas in sync for producers with acks=all (min.insync.replicas).",
+            () => One(node.Partitions.UnderMinInSync));
+        Count(
+            "actorbroker.partition.elections", "{election}", "Elections that made this node the leader of a partition.",
+            () => One(node.Partitions.Elections));
     }
 
     /// <summary>Most topics have no delays, and no series for them.</summary>
     private void ShowDelivery(INodeMetricsSource node)
     {
-        Gauge("actorbroker.delivery.waiting", "{record}", "Delayed records of a partition that are not yet due, where there are any. Reported by its leader.",
+        Gauge(
+            "actorbroker.delivery.waiting", "{record}",
+            "Delayed records of a partition that are not yet due, where there are any. Reported by its leader.",
             () => Of(node.Led.Where(static each => each.Figures.Waiting > 0), static metrics => metrics.Waiting));
-        Count("actorbroker.delivery.released", "{record}", "Records of a topic that became visible after a delay.", () => Some(static traffic => traffic.Released));
-        Count("actorbroker.delivery.cancelled", "{record}", "Records of a topic that were due, and had been cancelled.", () => Some(static traffic => traffic.Cancelled));
-        Count("actorbroker.delivery.dead_letters", "{record}", "Records that went from a retry topic to its dead letters.", () => Some(static traffic => traffic.DeadLetters));
+        Count(
+            "actorbroker.delivery.released", "{record}", "Records of a topic that became visible after a delay.",
+            () => Some(static traffic => traffic.Released));
+        Count(
+            "actorbroker.delivery.cancelled", "{record}", "Records of a topic that were due, and had been cancelled.",
+            () => Some(static traffic => traffic.Cancelled));
+        Count(
+            "actorbroker.delivery.dead_letters", "{record}", "Records that went from a retry topic to its dead letters.",
+            () => Some(static traffic => traffic.DeadLetters));
 
-        IEnumerable<Measurement<long>> Some(Func<TopicTraffic, long> read) => Of(node.Traffic, read).Where(static measured => measured.Value > 0);
+        IEnumerable<Measurement<long>> Some(Func<TopicTraffic, long> read) =>
+            Of(node.Traffic, read).Where(static measured => measured.Value > 0);
     }
 
     private void ShowGroups(INodeMetricsSource node)
     {
-        Gauge("actorbroker.consumer_group.offset", "{record}", "Offset that a consumer group has committed for a partition. Reported by the group's coordinator.", () => node.Positions.Select(Of));
-        Gauge("actorbroker.consumer_group.lag", "{record}", "Records of a partition that a consumer group has not committed yet. Reported by the group's coordinator.", () => node.Lags.Select(Of));
+        Gauge(
+            "actorbroker.consumer_group.offset", "{record}",
+            "Offset that a consumer group has committed for a partition. Reported by the group's coordinator.",
+            () => node.Positions.Select(Of));
+        Gauge(
+            "actorbroker.consumer_group.lag", "{record}",
+            "Records of a partition that a consumer group has not committed yet. Reported by the group's coordinator.",
+            () => node.Lags.Select(Of));
     }
 
     private void ShowCluster(INodeMetricsSource node)
     {
-        Gauge("actorbroker.metadata.leader", "{node}", "1 at the node that leads the cluster's metadata, 0 at all others.", () => One(node.Cluster is null ? 0 : 1));
-        Gauge("actorbroker.partition.offline", "{partition}", "Partitions of the cluster that no node leads. Reported by the node that leads the metadata.", () => node.Cluster is { } cluster ? One(cluster.Offline) : []);
-        Gauge("actorbroker.node.count", "{node}", "Nodes of the cluster, by state. Reported by the node that leads the metadata.", () => node.Cluster is { } cluster
-            ? [new(cluster.NodesOnline, new KeyValuePair<string, object?>("state", "online")), new(cluster.NodesOffline, new KeyValuePair<string, object?>("state", "offline"))]
+        Gauge(
+            "actorbroker.metadata.leader", "{node}", "1 at the node that leads the cluster's metadata, 0 at all others.",
+            () => One(node.Cluster is null ? 0 : 1));
+        Gauge(
+            "actorbroker.partition.offline", "{partition}",
+            "Partitions of the cluster that no node leads. Reported by the node that leads the metadata.",
+            () => node.Cluster is { } cluster ? One(cluster.Offline) : []);
+        Gauge(
+            "actorbroker.node.count", "{node}", "Nodes of the cluster, by state. Reported by the node that leads the metadata.",
+            () => node.Cluster is { } cluster
+            ? [new(cluster.NodesOnline, new KeyValuePair<string, object?>("state", "online")),
+                new(cluster.NodesOffline, new KeyValuePair<string, object?>("state", "offline"))]
             : []);
     }
 
     private void ShowResources(INodeMetricsSource node)
     {
-        Gauge("actorbroker.connection.count", "{connection}", "Open connections of Kafka clients and of other nodes.", () => One(node.Connections));
-        _meter.CreateObservableCounter("actorbroker.connection.throttled", () => node.Paused.TotalSeconds, "s", "Time for which clients' connections had to wait because of quotas, all together.");
-        Gauge("actorbroker.memory.usage", "By", "Memory that connections share and have taken: for requests, for replies, for the records of other nodes.", () => node.Memory.Select(static each => InPool(each.Limit.Used, each.Pool)));
-        Gauge("actorbroker.memory.limit", "By", "Memory that connections may take together.", () => node.Memory.Select(static each => InPool(each.Max, each.Pool)));
-        Gauge("actorbroker.memory.waiting", "{connection}", "Connections, or partitions on their behalf, that wait for memory.", () => node.Memory.Select(static each => InPool(each.Limit.Waiting, each.Pool)));
+        Gauge(
+            "actorbroker.connection.count", "{connection}", "Open connections of Kafka clients and of other nodes.",
+            () => One(node.Connections));
+        _meter.CreateObservableCounter(
+            "actorbroker.connection.throttled", () => node.Paused.TotalSeconds, "s",
+            "Time for which clients' connections had to wait because of quotas, all together.");
+        Gauge(
+            "actorbroker.memory.usage", "By",
+            "Memory that connections share and have taken: for requests, for replies, for the records of other nodes.",
+            () => node.Memory.Select(static each => InPool(each.Limit.Used, each.Pool)));
+        Gauge(
+            "actorbroker.memory.limit", "By", "Memory that connections may take together.",
+            () => node.Memory.Select(static each => InPool(each.Max, each.Pool)));
+        Gauge(
+            "actorbroker.memory.waiting", "{connection}", "Connections, or partitions on their behalf, that wait for memory.",
+            () => node.Memory.Select(static each => InPool(each.Limit.Waiting, each.Pool)));
         Gauge("actorbroker.disk.limit", "By", "Size of the disk with the data folder.", () => node.Disk is { } disk ? One(disk.Total) : []);
-        Gauge("actorbroker.disk.free", "By", "Bytes that the node can still write to the disk with the data folder.", () => node.Disk is { } disk ? One(disk.Usable) : []);
-        Gauge("actorbroker.disk.full", "{disk}", "1 while producers are refused because the disk with the data folder is nearly full, else 0.", () => One(node.IsDiskFull ? 1 : 0));
+        Gauge(
+            "actorbroker.disk.free", "By", "Bytes that the node can still write to the disk with the data folder.",
+            () => node.Disk is { } disk ? One(disk.Usable) : []);
+        Gauge(
+            "actorbroker.disk.full", "{disk}",
+            "1 while producers are refused because the disk with the data folder is nearly full, else 0.",
+            () => One(node.IsDiskFull ? 1 : 0));
         Gauge("actorbroker.disk.open_files", "{file}", "Open data files. At broker.storage.open-files-max, idle ones are closed.",
             () => node.OpenFiles is { } files ? One(files) : []);
     }
 
-    private void Count(string name, string unit, string help, Func<IEnumerable<Measurement<long>>> read) => _meter.CreateObservableCounter(name, read, unit, help);
+    private void Count(string name, string unit, string help, Func<IEnumerable<Measurement<long>>> read) =>
+        _meter.CreateObservableCounter(name, read, unit, help);
 
-    private void Gauge(string name, string unit, string help, Func<IEnumerable<Measurement<long>>> read) => _meter.CreateObservableGauge(name, read, unit, help);
+    private void Gauge(string name, string unit, string help, Func<IEnumerable<Measurement<long>>> read) =>
+        _meter.CreateObservableGauge(name, read, unit, help);
 
     private static IEnumerable<Measurement<long>> One(long value) => [new(value)];
 
-    private static IEnumerable<Measurement<long>> Of(IEnumerable<(string Topic, TopicTraffic Traffic)> topics, Func<TopicTraffic, long> read) =>
+    private static IEnumerable<Measurement<long>> Of(
+        IEnumerable<(string Topic, TopicTraffic Traffic)> topics, Func<TopicTraffic, long> read) =>
         topics.Select(each => Of(read(each.Traffic), each.Topic));
 
-    private static IEnumerable<Measurement<long>> Of(IEnumerable<(TopicPartition Partition, PartitionMetrics Figures)> partitions, Func<PartitionMetrics, long> read) =>
-        partitions.Select(each => new Measurement<long>(read(each.Figures), new("topic", each.Partition.Topic), new("partition", each.Partition.Partition)));
+    private static IEnumerable<Measurement<long>> Of(
+        IEnumerable<(TopicPartition Partition, PartitionMetrics Figures)> partitions, Func<PartitionMetrics, long> read) =>
+        partitions.Select(
+            each => new Measurement<long>(
+                read(each.Figures), new("topic", each.Partition.Topic), new("partition", each.Partition.Partition)));
 
     private static Measurement<long> Of(long value, string topic) => new(value, new KeyValuePair<string, object?>("topic", topic));
 
     private static Measurement<long> Of(GroupOffsetReading position) => new(
-        position.Records, new("group", position.Group), new("topic", position.Partition.Topic), new("partition", position.Partition.Partition));
+        position.Records, new("group", position.Group), new("topic", position.Partition.Topic),
+        new("partition", position.Partition.Partition));
 
     private static Measurement<long> InPool(long value, string pool) => new(value, new KeyValuePair<string, object?>("pool", pool));
 }

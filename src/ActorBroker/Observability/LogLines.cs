@@ -25,7 +25,8 @@ public class LogLines : MinimalLogger
         if (logEvent.Cause is { } cause)
         {
             // For I/O and TLS errors the message is enough: a stack trace does not help an operator.
-            var detail = cause is IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException ? cause.Message
+            var detail = cause is IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException
+                ? cause.Message
                 : cause.GetBaseException() is System.Security.Authentication.AuthenticationException refused ? refused.Message
                 : cause.ToString();
             text += text.Contains(detail, StringComparison.Ordinal) ? "" : $"\n{detail}";
@@ -33,7 +34,8 @@ public class LogLines : MinimalLogger
 
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{logEvent.Timestamp:yyyy-MM-ddTHH:mm:ss.fffZ} {Level(logEvent.LogLevel()),-5} {Source(logEvent.LogSource),-10}  {text.ReplaceLineEndings("\n    ")}");
+            $"{logEvent.Timestamp:yyyy-MM-ddTHH:mm:ss.fffZ} {Level(logEvent.LogLevel()),-5} {Source(logEvent.LogSource),-10}  "
+                + $"{text.ReplaceLineEndings("\n    ")}");
     }
 
     protected static string Text(object message)
@@ -56,7 +58,8 @@ public class LogLines : MinimalLogger
         _ => "ERROR",
     };
 
-    /// <summary>The component name: <c>akka.tcp://ActorBroker@host:port/user/broker/controller/flush</c> becomes <c>controller</c>.</summary>
+    /// <summary>The component name: <c>akka.tcp://ActorBroker@host:port/user/broker/controller/flush</c> becomes
+    /// <c>controller</c>.</summary>
     private static string Source(string source) => source.Split('/') switch
     {
         [_, "", _, "user", "broker", var part, ..] => part,

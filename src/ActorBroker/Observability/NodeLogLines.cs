@@ -4,7 +4,9 @@ using Akka.Event;
 
 namespace ActorBroker.Observability;
 
-/// <summary>A node's log for operators. It omits Akka's info messages, and its warnings about unreachable nodes (<c>ClusterWatchActor</c> reports them once), connections closed at shutdown, and a port in use (the start fails with a clearer error). With <c>akka.loglevel = DEBUG</c> nothing is omitted.</summary>
+/// <summary>A node's log for operators. It omits Akka's info messages, and its warnings about unreachable nodes (<c>ClusterWatchActor</c>
+/// reports them once), connections closed at shutdown, and a port in use (the start fails with a clearer error). With <c>akka.loglevel =
+/// DEBUG</c> nothing is omitted.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeLogLines : LogLines
 {
@@ -19,14 +21,16 @@ public sealed partial class NodeLogLines : LogLines
     {
         // Debug events arrive only if the log level is DEBUG.
         _isDebugging |= message is Debug;
-        if (_isDebugging || message is not LogEvent logEvent || (IsForOperators(logEvent) && (!IsTransportError(logEvent) || _transportErrors.TryPass(out _))))
+        if (_isDebugging || message is not LogEvent logEvent
+            || (IsForOperators(logEvent) && (!IsTransportError(logEvent) || _transportErrors.TryPass(out _))))
         {
             base.Log(message);
         }
     }
 
     private static bool IsTransportError(LogEvent logEvent) =>
-        logEvent.LogClass.Namespace?.StartsWith(logEvent.Cause is null ? "Akka.Remote.Transport" : "Akka.Remote", StringComparison.Ordinal) == true;
+        logEvent.LogClass.Namespace?.StartsWith(
+            logEvent.Cause is null ? "Akka.Remote.Transport" : "Akka.Remote", StringComparison.Ordinal) == true;
 
     internal static bool IsForOperators(LogEvent logEvent) =>
         logEvent.LogClass.Namespace is not { } name || !name.StartsWith("Akka", StringComparison.Ordinal)

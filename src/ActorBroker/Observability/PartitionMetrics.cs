@@ -3,7 +3,8 @@ using ActorBroker.Log;
 namespace ActorBroker.Observability;
 
 /// <summary>A partition's metrics, readable without messaging its actor, which may be passivated.</summary>
-/// <remarks>Written by the partition's actor, or by its host while it is passivated. Read from any thread; the values are not an atomic snapshot.</remarks>
+/// <remarks>Written by the partition's actor, or by its host while it is passivated. Read from any thread; the values are not an atomic
+/// snapshot.</remarks>
 internal sealed class PartitionMetrics(TopicTraffic traffic)
 {
     private long _end;

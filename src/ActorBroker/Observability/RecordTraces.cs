@@ -21,7 +21,8 @@ internal static class RecordTraces
     /// <summary>Begins a span for each traced record of a batch that the listener's sampler wants.</summary>
     /// <param name="from">Records before this offset, and from <paramref name="end"/> on, are skipped.</param>
     /// <returns>Null: none.</returns>
-    public static List<Activity>? Begin(string operation, NodeId node, TopicPartition partition, BatchView batch, Offset from, Offset? end = null)
+    public static List<Activity>? Begin(
+        string operation, NodeId node, TopicPartition partition, BatchView batch, Offset from, Offset? end = null)
     {
         if (batch.IsControl || (batch.Codec == CompressionCodec.None && batch.Payload.IndexOf(TraceParent.NameUtf8) < 0))
         {
@@ -32,7 +33,8 @@ internal static class RecordTraces
         using var records = new RecordReader(batch);
         while ((spans?.Count ?? 0) < SpansOfBatchMax && records.MoveNext() && !(records.Current.Offset >= end))
         {
-            if (records.Current.Offset >= from && TryFindParent(records.Current, out var parent) && Begin(operation, ActivityKind.Server, node, partition, parent) is { } span)
+            if (records.Current.Offset >= from && TryFindParent(records.Current, out var parent)
+                && Begin(operation, ActivityKind.Server, node, partition, parent) is { } span)
             {
                 (spans ??= []).Add(span.SetTag("messaging.kafka.offset", records.Current.Offset.Value));
             }
@@ -67,7 +69,8 @@ internal static class RecordTraces
     /// <param name="from">The fetch offset. The consumer skips earlier records.</param>
     /// <param name="clientId">The consumer's client ID, if any.</param>
     /// <param name="end">The exclusive end of the delivered records, or null for all.</param>
-    public static void Delivered(NodeId node, TopicPartition partition, ReadOnlySpan<byte> batches, Offset from, string? clientId, Offset? end = null)
+    public static void Delivered(
+        NodeId node, TopicPartition partition, ReadOnlySpan<byte> batches, Offset from, string? clientId, Offset? end = null)
     {
         while (BatchView.Read(batches, int.MaxValue, out var batch) == BatchError.None)
         {

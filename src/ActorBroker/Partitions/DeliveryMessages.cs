@@ -15,7 +15,8 @@ internal sealed record DeliveryTick(bool IsOfTimer)
 /// <summary>Message to the node's dead-letter actor.</summary>
 internal interface IDeadLetterMessage;
 
-/// <summary>Command from a partition: write this batch to the dead-letter topic. Answered by <see cref="DeadLettersWritten"/>, unless a message is lost.</summary>
+/// <summary>Command from a partition: write this batch to the dead-letter topic. Answered by <see cref="DeadLettersWritten"/>, unless a
+/// message is lost.</summary>
 /// <param name="Batch">Must not be modified.</param>
 internal sealed record WriteDeadLetters(TopicPartition From, byte[] Batch) : IDeadLetterMessage
 {
@@ -28,7 +29,8 @@ internal sealed record WriteDeadLetters(TopicPartition From, byte[] Batch) : IDe
 /// <param name="Problem">Null if the batch is committed; otherwise it may not be.</param>
 internal sealed record DeadLettersWritten(byte[] Batch, string? Problem);
 
-/// <summary>Command to the node that leads a partition of a dead-letter topic: append this batch. Answered by <see cref="DeadLettersPassed"/>.</summary>
+/// <summary>Command to the node that leads a partition of a dead-letter topic: append this batch. Answered by
+/// <see cref="DeadLettersPassed"/>.</summary>
 /// <param name="Call">The sender's request ID, unique across restarts too.</param>
 internal sealed record PassDeadLetters(
     [property: JsonPropertyName("Call")] Guid Call,

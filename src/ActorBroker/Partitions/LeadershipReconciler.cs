@@ -6,7 +6,8 @@ namespace ActorBroker.Partitions;
 
 /// <summary>Compares the metadata with the Raft groups that this node leads, and reports every difference again. Replicas report a
 /// change only once, and that report can be lost in a controller restart or overtaken by a stale one.</summary>
-/// <remarks>Owner: <see cref="LeadershipChecks"/>. <see cref="LostLeaderships"/> covers the groups that this node no longer leads.</remarks>
+/// <remarks>Owner: <see cref="LeadershipChecks"/>. <see cref="LostLeaderships"/> covers the groups that this node no longer
+/// leads.</remarks>
 internal sealed class LeadershipReconciler(NodeId node, PartitionDirectory directory)
 {
     private readonly Dictionary<TopicPartition, FollowersLag> _lags = [];

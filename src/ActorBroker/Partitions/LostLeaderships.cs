@@ -37,5 +37,6 @@ internal sealed class LostLeaderships(NodeId node, PartitionDirectory directory)
     }
 
     /// <summary>Whether the replica is not open, or knows no leader.</summary>
-    public static bool IsLost(PartitionRoute? route) => route is null || (route.Role == PartitionRole.Follower && route.Followed == NodeId.None);
+    public static bool IsLost(PartitionRoute? route) =>
+        route is null || (route.Role == PartitionRole.Follower && route.Followed == NodeId.None);
 }

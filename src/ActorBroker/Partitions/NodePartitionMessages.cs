@@ -9,7 +9,8 @@ namespace ActorBroker.Partitions;
 /// <param name="Nodes">All drained nodes.</param>
 internal sealed record NodesDrained(IReadOnlySet<NodeId> Nodes);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: host this node's partitions of the topic, with these settings. Running partitions keep running.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: host this node's partitions of the topic, with these settings. Running partitions
+/// keep running.</summary>
 /// <param name="WhenDone">An optional reply to send once the settings are in force here.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HostPartitions(TopicImage Topic, ReplyToClient? WhenDone = null);
@@ -18,21 +19,24 @@ public sealed record HostPartitions(TopicImage Topic, ReplyToClient? WhenDone = 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplyToClient(IActorRef Client, IReply Reply);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>, once, before the first <see cref="HostPartitions"/>: delete data of partitions that went to other nodes, or
-/// were deleted, while this one was down.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>, once, before the first <see cref="HostPartitions"/>: delete data of partitions
+/// that went to other nodes, or were deleted, while this one was down.</summary>
 /// <param name="Image">Must be up to date.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SweepFolders(ClusterImage Image);
 
-/// <summary>Event for <see cref="PartitionHostActor"/>, once: the initial <see cref="HostPartitions"/> of every topic has been sent.</summary>
+/// <summary>Event for <see cref="PartitionHostActor"/>, once: the initial <see cref="HostPartitions"/> of every topic has been
+/// sent.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HostedAtStart;
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: stop the topic's partitions and delete their data. Answered by <see cref="TopicDropped"/>.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: stop the topic's partitions and delete their data. Answered by
+/// <see cref="TopicDropped"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DropTopic(TopicImage Topic);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: close all partitions cleanly. Answered by <see cref="PartitionsClosed"/>.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: close all partitions cleanly. Answered by
+/// <see cref="PartitionsClosed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClosePartitions;
 
@@ -40,7 +44,8 @@ public sealed record ClosePartitions;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionsClosed;
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: measure the data directory's disk. Answered by <see cref="DiskMeasured"/>.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: measure the data directory's disk. Answered by
+/// <see cref="DiskMeasured"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeasureDisk(RequestId Id) : IPartitionMessage;
 

@@ -217,8 +217,10 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
     /// <summary>Messages that need no response, and may arrive after the state that they were meant for.</summary>
     private static bool IsIgnorable(object message) =>
-        message is TransactionChecked or CompleteFetch or AbandonFetch or MemoryAvailable or DrainTick or FlushTick or Flushed or FlushFailed
-            or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or ReplicaAssignment or ReplicaTick or TransferLeadership
+        message is TransactionChecked or CompleteFetch or AbandonFetch or MemoryAvailable or DrainTick or FlushTick or Flushed
+            or FlushFailed
+            or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or ReplicaAssignment or ReplicaTick
+            or TransferLeadership
             or CleaningCancelled or TierTick or SpaceTick or LeaveFullDisk;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
@@ -266,7 +268,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
     }
 
     /// <summary>A single replica may have failed before it learned of the peers that are dropped now.</summary>
-    private bool DropsPeers(ReplicaAssignment assignment) => HasPeers ? State is not StoppedState : State is FailedState && assignment.IsLeftAlone;
+    private bool DropsPeers(ReplicaAssignment assignment) =>
+        HasPeers ? State is not StoppedState : State is FailedState && assignment.IsLeftAlone;
 
     /// <summary>The operator has dropped the other replicas: this one leads with whatever its log holds.</summary>
     private void OnUncleanElection(ReplicaAssignment assignment)

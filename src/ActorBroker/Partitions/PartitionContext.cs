@@ -19,7 +19,8 @@ namespace ActorBroker.Partitions;
 /// <param name="Peers">The links to the partition's other replicas.</param>
 /// <param name="Coordinators">Gets <see cref="CheckTransaction"/> and <see cref="WriteDeadLetters"/>.</param>
 internal sealed record PartitionContext(
-    TopicPartition Name, Guid TopicId, NodeId Node, TopicSettings Topic, PartitionSettings Settings, NodeStorage Storage, IActorRef Flusher, IActorRef Cleaner,
+    TopicPartition Name, Guid TopicId, NodeId Node, TopicSettings Topic, PartitionSettings Settings, NodeStorage Storage, IActorRef Flusher,
+    IActorRef Cleaner,
     ReplicationThrottle Pace, UnreadableBatches Unreadable, IReplicaPeers Peers, IActorRef Coordinators)
 {
     public string Folder => Storage.FolderOf(Name);

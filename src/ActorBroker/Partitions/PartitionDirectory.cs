@@ -74,10 +74,12 @@ internal class PartitionDirectory
     public PartitionRoute? Find(TopicPartition partition) => Routes.GetValueOrDefault(partition);
 
     /// <summary>This node's replica if it is the leader, even a failed one; otherwise null.</summary>
-    public virtual PartitionRoute? FindLeader(TopicPartition partition) => Find(partition) is { Role: PartitionRole.Leader } leader ? leader : null;
+    public virtual PartitionRoute? FindLeader(TopicPartition partition) =>
+        Find(partition) is { Role: PartitionRole.Leader } leader ? leader : null;
 
     /// <summary>The partition's leader as far as this node knows; <see cref="NodeId.None"/> if it has no online leader.</summary>
-    /// <remarks>The local replica learns of an election before the metadata does, which may itself have no leader or be unwritable on this node.</remarks>
+    /// <remarks>The local replica learns of an election before the metadata does, which may itself have no leader or be unwritable on this
+    /// node.</remarks>
     /// <param name="self">This node.</param>
     public virtual (NodeId Leader, LeaderEpoch Epoch) LeaderOf(ClusterImage image, TopicImage topic, PartitionImage partition, NodeId self)
     {

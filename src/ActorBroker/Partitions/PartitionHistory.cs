@@ -12,7 +12,8 @@ namespace ActorBroker.Partitions;
 /// <param name="Peers">Its peer sessions.</param>
 internal sealed record Succession(NodeId Former, bool IsTransferred, PeerLiveness Peers);
 
-/// <summary>Records the elections and failures of this node's partitions as cluster events. The replica knows how it was elected, and the image shows why.</summary>
+/// <summary>Records the elections and failures of this node's partitions as cluster events. The replica knows how it was elected, and the
+/// image shows why.</summary>
 internal static class PartitionHistory
 {
     private const string Partitions = CausalEvent.PartitionsMark;
@@ -22,7 +23,8 @@ internal static class PartitionHistory
     public static void AddElection(this EventRecorder trail, LeaderElected elected, ClusterImage image)
     {
         if (elected.Succession is not { } succession || elected.Partition.Topic == TopicNames.ClusterEvents
-            || image.Topic(elected.TopicId)?.Partition(elected.Partition.Partition) is not { } partition || partition.Epoch >= elected.Epoch)
+            || image.Topic(elected.TopicId)?.Partition(elected.Partition.Partition) is not { } partition
+            || partition.Epoch >= elected.Epoch)
         {
             return;
         }
@@ -31,7 +33,8 @@ internal static class PartitionHistory
         var isAnother = former != leader && former != NodeId.None;
         var cause = !isAnother ? WhyElectedAgain(succession, partition, leader)
             : succession.IsTransferred ? $"node {former} transferred leadership, {WhyTransferred(image, partition, former, leader)}"
-            : succession.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None ? $"the connection to node {former}, the previous leader, was lost"
+            : succession.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None
+            ? $"the connection to node {former}, the previous leader, was lost"
             : $"node {former}, the previous leader, was silent for an election timeout";
         trail.Add(new CausalEvent(EventKinds.Election, $"node {leader} took the lead of {Partitions}", cause)
         {
@@ -42,7 +45,9 @@ internal static class PartitionHistory
     }
 
     public static void AddFailure(this EventRecorder trail, PartitionFenced fenced) => trail.Add(
-        new CausalEvent(EventKinds.Fence, $"node {trail.Node} fenced {Partitions} against {(fenced.IsReadable ? "producers" : "all clients")}", fenced.Reason)
+        new CausalEvent(
+            EventKinds.Fence, $"node {trail.Node} fenced {Partitions} against {(fenced.IsReadable ? "producers" : "all clients")}",
+            fenced.Reason)
         {
             Partitions = [fenced.Partition],
             Nodes = [trail.Node.Value],
@@ -53,12 +58,13 @@ internal static class PartitionHistory
         : partition is { Replicas.Length: 1, Move: not null } ? "a reassignment of a single replica starts with a new epoch"
         : "its replica was restarted, and was elected";
 
-    private static string WhyTransferred(ClusterImage image, PartitionImage partition, NodeId former, NodeId leader) => image.Nodes.GetValueOrDefault(former) switch
-    {
-        { IsLeaving: true } => "as it is being stopped",
-        { IsDrained: true } => "as it is drained",
-        _ when partition.Move?.From == former => "as its replica moves away",
-        _ when image.PreferredLeaderOf(partition) == leader => $"as node {leader} is the preferred leader, and in sync",
-        _ => "probably because it is stopping or low on disk space",
-    };
+    private static string WhyTransferred(ClusterImage image, PartitionImage partition, NodeId former, NodeId leader) =>
+        image.Nodes.GetValueOrDefault(former) switch
+        {
+            { IsLeaving: true } => "as it is being stopped",
+            { IsDrained: true } => "as it is drained",
+            _ when partition.Move?.From == former => "as its replica moves away",
+            _ when image.PreferredLeaderOf(partition) == leader => $"as node {leader} is the preferred leader, and in sync",
+            _ => "probably because it is stopping or low on disk space",
+        };
 }

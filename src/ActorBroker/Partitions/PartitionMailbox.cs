@@ -8,7 +8,8 @@ using Akka.Dispatch.MessageQueues;
 namespace ActorBroker.Partitions;
 
 /// <summary>The mailbox of a partition's actor. It is small, because a node has thousands and most are empty.</summary>
-internal sealed class PartitionMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<SmallMessageQueue>
+internal sealed class PartitionMailbox(Settings settings, Config config) : MailboxType(settings, config),
+    IProducesMessageQueue<SmallMessageQueue>
 {
     private static readonly Deploy Deployment =
         Deploy.None.WithMailbox("broker.partition-mailbox").WithDispatcher("broker.partition-dispatcher");

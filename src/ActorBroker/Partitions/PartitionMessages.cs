@@ -62,7 +62,8 @@ public enum FetchError
     RemoteDataLost,
 }
 
-/// <summary>Command: append one validated batch to the log. Answered by <see cref="Appended"/> or <see cref="AppendRefused"/>, also for <see cref="Acks.None"/>.</summary>
+/// <summary>Command: append one validated batch to the log. Answered by <see cref="Appended"/> or <see cref="AppendRefused"/>, also for
+/// <see cref="Acks.None"/>.</summary>
 /// <param name="Batch">Ownership passes to the receiver, which disposes it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartitionMessage
@@ -70,7 +71,8 @@ public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartit
     /// <summary>The only epoch in which it may be written; <see cref="LeaderEpoch.None"/>: in any.</summary>
     public LeaderEpoch CurrentEpoch { get; init; } = LeaderEpoch.None;
 
-    /// <summary>An earlier batch of its producer is not known to be written, so it is refused if the partition does not know the producer.</summary>
+    /// <summary>An earlier batch of its producer is not known to be written, so it is refused if the partition does not know the
+    /// producer.</summary>
     public bool IsAfterUnwritten { get; init; }
 
     /// <summary>Null if the batch is not transactional, or is a transaction marker.</summary>
@@ -103,9 +105,12 @@ public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogSt
     internal bool IsUnderReplicated { get; init; }
 }
 
-/// <summary>Command: read whole batches from <paramref name="From"/> on. Answered by exactly one <see cref="Fetched"/> or <see cref="FetchRefused"/>, preceded by one or more <see cref="FetchParked"/> while fewer than <paramref name="BytesMin"/> bytes are available.</summary>
+/// <summary>Command: read whole batches from <paramref name="From"/> on. Answered by exactly one <see cref="Fetched"/> or
+/// <see cref="FetchRefused"/>, preceded by one or more <see cref="FetchParked"/> while fewer than <paramref name="BytesMin"/> bytes are
+/// available.</summary>
 /// <param name="BytesMax">Soft limit: a larger first batch is returned whole. 0 reads nothing and returns only the offsets.</param>
-/// <param name="BytesMin">0: reply at once. Otherwise the fetch is parked until this many bytes are available, or <see cref="CompleteFetch"/> arrives.</param>
+/// <param name="BytesMin">0: reply at once. Otherwise the fetch is parked until this many bytes are available, or
+/// <see cref="CompleteFetch"/> arrives.</param>
 /// <param name="CurrentEpoch">The client's current leader epoch; <see cref="LeaderEpoch.None"/>: not checked.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin, LeaderEpoch CurrentEpoch) : IPartitionMessage
@@ -113,7 +118,8 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
     /// <summary>Its consumer got <see cref="FetchParked"/> while the partition was passivated.</summary>
     internal bool WasParked { get; init; }
 
-    /// <summary>Stays parked until <see cref="CompleteFetch"/> even with enough data, which <see cref="FetchParked"/> reports. Used when the response could not hold the data of all requested partitions. Errors and empty reads are returned as usual.</summary>
+    /// <summary>Stays parked until <see cref="CompleteFetch"/> even with enough data, which <see cref="FetchParked"/> reports. Used when
+    /// the response could not hold the data of all requested partitions. Errors and empty reads are returned as usual.</summary>
     public bool WaitsForCompletion { get; init; }
 
     /// <summary>The client cannot handle a response with only empty batches, so they are skipped and do not complete the fetch.</summary>
@@ -131,17 +137,21 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
     /// <summary>0, <see cref="LinkNames.WithDelayed"/> or <see cref="LinkNames.FromPending"/>.</summary>
     internal sbyte DelayedRecords { get; init; }
 
-    /// <summary>The preferred read replica (KIP-392). If it has caught up, the leader reads nothing and returns it in <see cref="Fetched.ReadAt"/>. Other followers refuse the fetch.</summary>
+    /// <summary>The preferred read replica (KIP-392). If it has caught up, the leader reads nothing and returns it in
+    /// <see cref="Fetched.ReadAt"/>. Other followers refuse the fetch.</summary>
     public NodeId Near { get; init; } = NodeId.None;
 
-    /// <summary>The memory budget, charged with the reply's bytes before the read. The receiver releases them. A fetch is parked while the budget is exhausted. Null: no limit.</summary>
+    /// <summary>The memory budget, charged with the reply's bytes before the read. The receiver releases them. A fetch is parked while the
+    /// budget is exhausted. Null: no limit.</summary>
     internal LimitShare? Memory { get; init; }
 }
 
-/// <summary>Interim reply: the fetch is parked, with <paramref name="Available"/> bytes available. Repeated as that grows to the minimum, and when the offsets change while nothing is available.</summary>
+/// <summary>Interim reply: the fetch is parked, with <paramref name="Available"/> bytes available. Repeated as that grows to the minimum,
+/// and when the offsets change while nothing is available.</summary>
 /// <param name="IsShortOfMemory">Enough data is available, but no memory to read it (<see cref="Fetch.Memory"/>).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FetchParked(RequestId Id, long Available, Offset HighWatermark, Offset LogStart, bool IsShortOfMemory = false) : IPartitionMessage, IReply
+public sealed record FetchParked(RequestId Id, long Available, Offset HighWatermark, Offset LogStart, bool IsShortOfMemory = false)
+    : IPartitionMessage, IReply
 {
     /// <summary>The last stable offset.</summary>
     public Offset LastStable { get; init; } = HighWatermark;
@@ -164,7 +174,8 @@ public sealed record AbandonFetch(RequestId Id) : IPartitionMessage;
 /// <param name="Batches">Ownership passes to the receiver, which disposes it; null if nothing was read.</param>
 /// <param name="Next">The next fetch offset.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Offset HighWatermark, Offset LogStart) : IPartitionMessage, IReply
+public sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Offset HighWatermark, Offset LogStart) : IPartitionMessage,
+    IReply
 {
     /// <summary>The preferred read replica; <see cref="NodeId.None"/>: keep fetching from this node.</summary>
     public NodeId ReadAt { get; init; } = NodeId.None;
@@ -226,7 +237,8 @@ public sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Time
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetFound(RequestId Id, Offset Offset, long Timestamp, LeaderEpoch Epoch) : IPartitionMessage, IReply;
 
-/// <summary>Command: get the log's size, without activating a passivated partition. Answered by <see cref="LogMeasured"/> or <see cref="FetchRefused"/>.</summary>
+/// <summary>Command: get the log's size, without activating a passivated partition. Answered by <see cref="LogMeasured"/> or
+/// <see cref="FetchRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeasureLog(RequestId Id) : IPartitionMessage;
 
@@ -234,7 +246,8 @@ public sealed record MeasureLog(RequestId Id) : IPartitionMessage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogMeasured(RequestId Id, long Bytes) : IPartitionMessage, IReply;
 
-/// <summary>Command: find the end offset of a leader epoch (KIP-101, KIP-320). Answered by <see cref="EpochEndFound"/> or <see cref="FetchRefused"/>.</summary>
+/// <summary>Command: find the end offset of a leader epoch (KIP-101, KIP-320). Answered by <see cref="EpochEndFound"/> or
+/// <see cref="FetchRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FindEpochEnd(RequestId Id, LeaderEpoch Epoch, LeaderEpoch CurrentEpoch) : IPartitionMessage;
 

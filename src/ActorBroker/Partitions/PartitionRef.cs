@@ -8,7 +8,8 @@ using Akka.Dispatch.SysMsg;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>A stable reference to a partition on this node, whether its <see cref="PartitionActor"/> is running or it is passivated.</summary>
+/// <summary>A stable reference to a partition on this node, whether its <see cref="PartitionActor"/> is running or it is
+/// passivated.</summary>
 /// <remarks>
 /// Any thread may send to it; only <see cref="PartitionHostActor"/> opens, closes and ends it. While open, it forwards messages.
 /// Otherwise it buffers them, requests activation, and delivers them before any later message. No message is lost, and each sender's
@@ -89,7 +90,8 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         }
     }
 
-    /// <summary>Starts buffering; all earlier messages are then in the actor's mailbox. Returns false, and stays open, if a message is being forwarded.</summary>
+    /// <summary>Starts buffering; all earlier messages are then in the actor's mailbox. Returns false, and stays open, if a message is
+    /// being forwarded.</summary>
     public bool TryClose()
     {
         var active = Volatile.Read(ref _state) as Active;

@@ -29,7 +29,9 @@ public sealed record PartitionSettings(
             WriteBytesMax: (int)at.Bytes("write-bytes-max", min: 4 * ByteSizes.KiB, max: 256 * ByteSizes.MiB),
             ParkedFetchesMax: at.Count("parked-fetches-max", min: 1, max: 1_000_000),
             OpeningMax: at.Count("opening-max", min: 1, max: 100_000),
-            IdleTimeout: at.Text("idle-timeout") is "off" or "false" or "infinite" ? null : at.Duration("idle-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
+            IdleTimeout: at.Text("idle-timeout") is "off" or "false" or "infinite"
+                ? null
+                : at.Duration("idle-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
             AwakeMax: at.Count("awake-max", min: 1, max: 1_000_000))
         {
             UploadsMax = at.Count("uploads-max", min: 1, max: 256),

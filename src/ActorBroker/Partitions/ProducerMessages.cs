@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Command: list the known idempotent and transactional producers. Answered by <see cref="ProducersListed"/> or <see cref="FetchRefused"/>.</summary>
+/// <summary>Command: list the known idempotent and transactional producers. Answered by <see cref="ProducersListed"/> or
+/// <see cref="FetchRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListProducers(RequestId Id) : IPartitionMessage;
 

@@ -36,10 +36,12 @@ internal sealed record FollowerBegun(LeaderEpoch Epoch, NodeId Leader);
 /// <param name="Leader"><see cref="NodeId.None"/> if no leader has contacted this node, which may be isolated.</param>
 internal sealed record ClientsRedirected(LeaderEpoch Epoch, NodeId Leader);
 
-/// <summary>Event from a partition's leader: its Raft group has the members that the reassignment requires. Repeated until the metadata shows it.</summary>
+/// <summary>Event from a partition's leader: its Raft group has the members that the reassignment requires. Repeated until the metadata
+/// shows it.</summary>
 internal sealed record GroupChanged(long Move, Guid TopicId, int Partition, int Epoch);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: transfer the leadership of all replicated partitions. Answered by <see cref="LeadershipTransferred"/>.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: transfer the leadership of all replicated partitions. Answered by
+/// <see cref="LeadershipTransferred"/>.</summary>
 internal sealed record TransferAllLeaderships;
 
 /// <summary>Reply: the leadership transfers have completed or timed out.</summary>

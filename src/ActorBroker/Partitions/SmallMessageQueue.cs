@@ -6,8 +6,10 @@ using Akka.Dispatch.MessageQueues;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>A mailbox queue that allocates nothing before the first message, and little after it. Akka's starts with 32 slots, a kilobyte.</summary>
-/// <remarks>Thread-safe; the lock covers only an array operation. It also orders enqueueing and dequeueing, so a sender that finds the actor running can rely on it seeing the message.</remarks>
+/// <summary>A mailbox queue that allocates nothing before the first message, and little after it. Akka's starts with 32 slots, a
+/// kilobyte.</summary>
+/// <remarks>Thread-safe; the lock covers only an array operation. It also orders enqueueing and dequeueing, so a sender that finds the
+/// actor running can rely on it seeing the message.</remarks>
 internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
     /// <summary>Larger buffers, left by a burst, are trimmed when the queue is empty.</summary>

@@ -5,7 +5,8 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Forwards a <see cref="CheckTransaction"/> to the transaction coordinator's node. Answered by <see cref="TransactionCheckResponded"/>.</summary>
+/// <summary>Forwards a <see cref="CheckTransaction"/> to the transaction coordinator's node. Answered by
+/// <see cref="TransactionCheckResponded"/>.</summary>
 internal sealed record AskTransactionCheck(
     [property: JsonPropertyName("Call")] long Call,
     [property: JsonPropertyName("Partition")] TopicPartition Partition,
@@ -20,7 +21,8 @@ internal sealed record TransactionCheckResponded(
     [property: JsonPropertyName("Call")] long Call,
     [property: JsonPropertyName("Error")] int Error) : ICoordinatorRpc;
 
-/// <summary>Command to the leader of these partitions: write a transaction marker. Answered by <see cref="MarkersWritten"/> as markers are committed, and repeated until all are.</summary>
+/// <summary>Command to the leader of these partitions: write a transaction marker. Answered by <see cref="MarkersWritten"/> as markers are
+/// committed, and repeated until all are.</summary>
 /// <param name="Number">Increases with each transaction of the transactional id.</param>
 /// <param name="Marker">The commit or abort control batch.</param>
 internal sealed record WriteMarkers(

@@ -9,12 +9,15 @@ namespace ActorBroker.Partitions;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BatchTransaction(string TransactionalId, long ProducerId, short ProducerEpoch, bool MayJoin);
 
-/// <summary>Command from a coordinator: write a transaction marker. Answered by <see cref="Appended"/>, also for a duplicate, or by <see cref="AppendRefused"/>.</summary>
+/// <summary>Command from a coordinator: write a transaction marker. Answered by <see cref="Appended"/>, also for a duplicate, or by
+/// <see cref="AppendRefused"/>.</summary>
 /// <param name="Marker">The commit or abort control batch. It is not modified.</param>
 /// <param name="CurrentEpoch">The only epoch in which it may be written; <see cref="LeaderEpoch.None"/>: in any.</param>
-internal sealed record EndTransaction(RequestId Id, long ProducerId, ReadOnlyMemory<byte> Marker, LeaderEpoch CurrentEpoch) : IPartitionMessage;
+internal sealed record EndTransaction(RequestId Id, long ProducerId, ReadOnlyMemory<byte> Marker, LeaderEpoch CurrentEpoch)
+    : IPartitionMessage;
 
-/// <summary>Request from a partition: verify that the producer's transaction is open and includes the partition. Answered by <see cref="TransactionChecked"/> within a few seconds.</summary>
+/// <summary>Request from a partition: verify that the producer's transaction is open and includes the partition. Answered by
+/// <see cref="TransactionChecked"/> within a few seconds.</summary>
 internal sealed record CheckTransaction(TopicPartition Partition, BatchTransaction Transaction, LeaderEpoch Epoch);
 
 /// <summary>Reply: the result of the verification.</summary>

@@ -12,7 +12,8 @@ namespace ActorBroker.Replication;
 /// frame  length int32 (of what follows crc) | crc32c uint32 (of what follows) | sequenceNr int64 | serializerId int32
 ///        | manifestBytes uint16 | manifest UTF-8 | payload
 /// </code>
-/// All numbers are little endian. A truncated last frame was never acknowledged. A complete frame with a wrong checksum is corruption, and stops the actor.
+/// All numbers are little endian. A truncated last frame was never acknowledged. A complete frame with a wrong checksum is corruption, and
+/// stops the actor.
 /// </summary>
 internal static class FormerStateFile
 {

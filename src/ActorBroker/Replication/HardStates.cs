@@ -4,11 +4,14 @@ using ActorBroker.Storage;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The Raft hard states (terms and votes) of all of a node's replicas, in one append-only file, so that thousands of changes share one flush. The states are small, and are also kept in memory.</summary>
+/// <summary>The Raft hard states (terms and votes) of all of a node's replicas, in one append-only file, so that thousands of changes share
+/// one flush. The states are small, and are also kept in memory.</summary>
 /// <remarks>
 /// <para>Owner: the <see cref="StateJournal"/>. Every method blocks, and throws <see cref="LogIOException"/> on a disk error.</para>
-/// <para>The file is in the metadata folder, without which a node's partitions are unusable anyway. It is compacted at the first write, when it has doubled in size, and after a failure, which leaves its content unknown.</para>
-/// <para>A corrupt file is renamed to <c>hard.states.damaged</c>. While that exists, only the actors whose state may have been in the corrupt part fail to recover.</para>
+/// <para>The file is in the metadata folder, without which a node's partitions are unusable anyway. It is compacted at the first write,
+/// when it has doubled in size, and after a failure, which leaves its content unknown.</para>
+/// <para>A corrupt file is renamed to <c>hard.states.damaged</c>. While that exists, only the actors whose state may have been in the
+/// corrupt part fail to recover.</para>
 /// </remarks>
 internal sealed class HardStates : IDisposable
 {
@@ -40,7 +43,8 @@ internal sealed class HardStates : IDisposable
         {
             Damage = HardStatesFile.Read(damaged);
             content ??= Damage;
-            _doubtful = [.. StatesOf(Damage.Events).Values.Select(state => state[^1]).Where(last => last.Position < Damage.DoubtfulBefore).Select(last => last.Id)];
+            _doubtful = [.. StatesOf(Damage.Events).Values.Select(state => state[^1]).Where(last => last.Position < Damage.DoubtfulBefore)
+                .Select(last => last.Id)];
         }
 
         _states = StatesOf(content?.Events ?? []);
@@ -59,7 +63,8 @@ internal sealed class HardStates : IDisposable
 
     public static string PathIn(NodeStorage storage) => Path.Combine(storage.MetadataFolder, FileName);
 
-    /// <summary>The topic that each partition folder last belonged to, according to the stored states. Read-only, and safe while the file is in use.</summary>
+    /// <summary>The topic that each partition folder last belonged to, according to the stored states. Read-only, and safe while the file
+    /// is in use.</summary>
     public static Dictionary<string, Guid> TopicsOfFolders(NodeStorage storage) =>
         TopicsOfFolders(HardStatesFile.Read(storage.Files.ReadAll(PathIn(storage))).Events.Select(each => each.Id));
 
@@ -117,7 +122,8 @@ internal sealed class HardStates : IDisposable
         if (Damage is not null && (_doubtful.Contains(id) || (!isKnown && _storage.Files.FolderExists(_storage.LogFolderOf(id)))))
         {
             throw new LogCorruptException(
-                DamagedPath, Damage.DamagedAt, $"the hard state of {id} may have been there. To continue with the remaining state, delete this file");
+                DamagedPath, Damage.DamagedAt,
+                $"the hard state of {id} may have been there. To continue with the remaining state, delete this file");
         }
 
         return !isKnown ? FormerStateFile.Read(_storage, id) : state![0].Id == id ? [.. state] : [];
@@ -131,7 +137,8 @@ internal sealed class HardStates : IDisposable
             Compact();
         }
 
-        var taken = events.Where(each => !each.IsWhole && !_states.ContainsKey(KeyOf(each.Id))).SelectMany(each => FormerStateFile.Read(_storage, each.Id));
+        var taken = events.Where(each => !each.IsWhole && !_states.ContainsKey(KeyOf(each.Id)))
+            .SelectMany(each => FormerStateFile.Read(_storage, each.Id));
         using var buffer = new MemoryStream();
         var placed = HardStatesFile.Append(buffer, [.. taken, .. events], _end, write: _end);
         try

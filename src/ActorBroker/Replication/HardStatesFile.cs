@@ -11,7 +11,8 @@ namespace ActorBroker.Replication;
 /// event  length int32 (of the body) | crc32c uint32 (of what follows) | write int64 | body
 /// body   is whole byte | sequence number int64 | serializer int32 | id bytes uint16 | manifest bytes uint16 | id, manifest UTF-8 | payload
 /// </code>
-/// All numbers are little endian. The part up to the base end was written atomically, with one complete state per actor. The rest was appended; <c>write</c> is the start position of the write that included the event.
+/// All numbers are little endian. The part up to the base end was written atomically, with one complete state per actor. The rest was
+/// appended; <c>write</c> is the start position of the write that included the event.
 /// </summary>
 /// <remarks>That distinguishes a torn last write, which was never acknowledged, from corruption of durable data.</remarks>
 internal sealed class HardStatesFile
@@ -23,7 +24,8 @@ internal sealed class HardStatesFile
     private const int BodyBytesMax = 16 * ByteSizes.MiB;
     private static ReadOnlySpan<byte> Magic => "ABSTATE2"u8;
 
-    private HardStatesFile(List<StateEvent> events, long damagedAt, long doubtfulBefore) => (Events, DamagedAt, DoubtfulBefore) = (events, damagedAt, doubtfulBefore);
+    private HardStatesFile(List<StateEvent> events, long damagedAt, long doubtfulBefore) =>
+        (Events, DamagedAt, DoubtfulBefore) = (events, damagedAt, doubtfulBefore);
 
     /// <summary>The readable events, in order.</summary>
     public List<StateEvent> Events { get; }
@@ -39,7 +41,8 @@ internal sealed class HardStatesFile
     {
         var events = new List<StateEvent>();
         var gaps = new List<long>();
-        var hasHeader = bytes.Length >= HeaderBytes && bytes.StartsWith(Magic) && Crc32C.Of(bytes[..16]) == BinaryPrimitives.ReadUInt32LittleEndian(bytes[16..]);
+        var hasHeader = bytes.Length >= HeaderBytes && bytes.StartsWith(Magic)
+            && Crc32C.Of(bytes[..16]) == BinaryPrimitives.ReadUInt32LittleEndian(bytes[16..]);
         var baseEnd = hasHeader ? BinaryPrimitives.ReadInt64LittleEndian(bytes[Magic.Length..]) : HeaderBytes;
         long lastWrite = 0;
         var isInGap = false;

@@ -9,7 +9,8 @@ internal interface IReplicaPeers
     /// <summary>The metadata version that every node understands; 0 while a node is older than version 9. It never decreases.</summary>
     int ClusterVersion => ControlEntriesSince;
 
-    /// <summary>Sends to the node of <c>Message.To</c>, and takes ownership of the records. Drops the message if the node is unreachable or the queue is full; Raft retries.</summary>
+    /// <summary>Sends to the node of <c>Message.To</c>, and takes ownership of the records. Drops the message if the node is unreachable or
+    /// the queue is full; Raft retries.</summary>
     void Send(ReplicaEnvelope envelope);
 
     /// <summary>Sends to the heartbeat's node, or drops it: another one follows.</summary>

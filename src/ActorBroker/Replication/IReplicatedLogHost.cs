@@ -9,13 +9,15 @@ internal interface IReplicatedLogHost
     /// <summary>Whether elections and membership changes take no offsets. Every replica of the group must support that.</summary>
     bool StoresControlInHardState => false;
 
-    /// <summary>Makes the state durable, then calls <see cref="ReplicatedLog.Persisted"/>. The log must get no other input until then.</summary>
+    /// <summary>Makes the state durable, then calls <see cref="ReplicatedLog.Persisted"/>. The log must get no other input until
+    /// then.</summary>
     void Persist(HardState state);
 
     /// <param name="records">The batches of an <see cref="AppendRequest"/>, otherwise null. The host disposes them.</param>
     void Send(RaftMessage message, BatchLease? records);
 
-    /// <summary>How many bytes of records a follower may get now, a single larger batch excepted. 0: none, until the next heartbeat.</summary>
+    /// <summary>How many bytes of records a follower may get now, a single larger batch excepted. 0: none, until the next
+    /// heartbeat.</summary>
     int LimitRecords(ReplicaId to, int bytes) => bytes;
 
     /// <summary>Runs the flush off the actor's thread, then calls <see cref="ReplicatedLog.Flushed"/>.</summary>
@@ -26,7 +28,9 @@ internal interface IReplicatedLogHost
 
     void RoleChanged(RaftRole role, int epoch, ReplicaId? leader);
 
-    /// <summary>Fetches the snapshot, if the log has one, resets the <see cref="PartitionLog"/> to the offset, and calls <see cref="ReplicatedLog.StartedOver"/>. On failure it keeps the old log and calls <see cref="ReplicatedLog.StartOverFailed"/>.</summary>
+    /// <summary>Fetches the snapshot, if the log has one, resets the <see cref="PartitionLog"/> to the offset, and calls
+    /// <see cref="ReplicatedLog.StartedOver"/>. On failure it keeps the old log and calls
+    /// <see cref="ReplicatedLog.StartOverFailed"/>.</summary>
     /// <param name="epochBefore">The epoch of the record before the offset.</param>
     void StartOver(ReplicaId leader, long startOffset, int epochBefore);
 

@@ -4,10 +4,12 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The epochs of a <see cref="PartitionLog"/> for its <see cref="RaftCore"/>, including that of the record before the log start.</summary>
+/// <summary>The epochs of a <see cref="PartitionLog"/> for its <see cref="RaftCore"/>, including that of the record before the log
+/// start.</summary>
 internal static class LogEpochs
 {
-    /// <remarks>A log whose epochs were rebuilt from its batches lacks that epoch, so its first batch's epoch is used. A wrong value cannot match another log by mistake; at worst, a log is reset needlessly.</remarks>
+    /// <remarks>A log whose epochs were rebuilt from its batches lacks that epoch, so its first batch's epoch is used. A wrong value cannot
+    /// match another log by mistake; at worst, a log is reset needlessly.</remarks>
     public static ImmutableArray<EpochStart> Of(PartitionLog log)
     {
         var first = log.FirstBatch.Value;

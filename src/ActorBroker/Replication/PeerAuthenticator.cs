@@ -2,7 +2,8 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The accepting end of a peer link's handshake: authenticates the connecting node. The other end is <see cref="PeerHandshake"/>.</summary>
+/// <summary>The accepting end of a peer link's handshake: authenticates the connecting node. The other end is
+/// <see cref="PeerHandshake"/>.</summary>
 /// <remarks>Owner: the connection's session.</remarks>
 /// <param name="self">This node's ID.</param>
 internal sealed class PeerAuthenticator(int self, PeerKey key)
@@ -30,7 +31,12 @@ internal sealed class PeerAuthenticator(int self, PeerKey key)
         var nonce = key.NewNonce();
         _claimed = hello.From;
         _expected = PeerKey.ProofOfOpener(ticket, hello.Nonce.Span, nonce);
-        return new PeerHelloResponse { Nonce = nonce, Proof = PeerKey.ProofOfListener(ticket, hello.Nonce.Span, nonce), MessagesVersionMax = PeerHandshake.MessagesVersion };
+        return new PeerHelloResponse
+        {
+            Nonce = nonce,
+            Proof = PeerKey.ProofOfListener(ticket, hello.Nonce.Span, nonce),
+            MessagesVersionMax = PeerHandshake.MessagesVersion,
+        };
     }
 
     /// <summary>Verifies the peer's proof. Only one attempt is allowed.</summary>

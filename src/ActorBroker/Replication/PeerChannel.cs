@@ -7,7 +7,9 @@ using Akka.Actor;
 namespace ActorBroker.Replication;
 
 /// <summary>One connection of a peer link, with its send queues and its requests in flight.</summary>
-/// <remarks>Owner: the link's actor, which receives <see cref="Opened"/>, <see cref="Sent"/>, <see cref="Responded"/> and <see cref="Lost"/> and passes them back. Requests are pipelined up to a limit; further messages are batched into the next request. Only some small Raft requests ask for a response, which saves wake-ups on this node.</remarks>
+/// <remarks>Owner: the link's actor, which receives <see cref="Opened"/>, <see cref="Sent"/>, <see cref="Responded"/> and
+/// <see cref="Lost"/> and passes them back. Requests are pipelined up to a limit; further messages are batched into the next request. Only
+/// some small Raft requests ask for a response, which saves wake-ups on this node.</remarks>
 internal sealed class PeerChannel
 {
     /// <summary>One request holds at most this (a single larger message excepted).</summary>
@@ -87,7 +89,8 @@ internal sealed class PeerChannel
 
     /// <summary>The next <see cref="Send"/> has Raft messages, and none of them waits behind a large transfer.</summary>
     public bool SendsPromptly =>
-        IsOpen && !_isSending && !_envelopes.IsEmpty && _inFlight.Count < RequestsInFlightMax && _bytesInFlight + _envelopes.Bytes <= PromptBytesMax;
+        IsOpen && !_isSending && !_envelopes.IsEmpty && _inFlight.Count < RequestsInFlightMax
+            && _bytesInFlight + _envelopes.Bytes <= PromptBytesMax;
 
     /// <summary>A response is outstanding.</summary>
     public bool IsWaiting => _responsesPending > 0;
@@ -124,7 +127,8 @@ internal sealed class PeerChannel
     /// <summary>Sends the queued messages, up to the pipelining limits.</summary>
     public void Send()
     {
-        while (_connection is { } connection && !_isSending && _inFlight.Count < RequestsInFlightMax && _bytesInFlight < BytesInFlightMax && TakeWaiting() is { } request)
+        while (_connection is { } connection && !_isSending && _inFlight.Count < RequestsInFlightMax && _bytesInFlight < BytesInFlightMax
+            && TakeWaiting() is { } request)
         {
             if (request.HasResponse && _responsesPending++ == 0)
             {
@@ -137,7 +141,8 @@ internal sealed class PeerChannel
             if (!sending.IsCompletedSuccessfully)
             {
                 _isSending = true;
-                sending.PipeTo(_link, _link, success: () => new Sent(this, connection), failure: cause => new Lost(this, connection, cause));
+                sending.PipeTo(
+                    _link, _link, success: () => new Sent(this, connection), failure: cause => new Lost(this, connection, cause));
             }
         }
     }
@@ -318,7 +323,8 @@ internal sealed class PeerChannel
     private bool NeedsResponse(long bytes)
     {
         _bytesUnacknowledged += bytes;
-        if (++_requestsUnacknowledged <= RequestsUnacknowledgedMax && _bytesUnacknowledged <= BytesUnacknowledgedMax && _clock.GetElapsedTime(_responseRequestedAt) <= UnacknowledgedMax)
+        if (++_requestsUnacknowledged <= RequestsUnacknowledgedMax && _bytesUnacknowledged <= BytesUnacknowledgedMax
+            && _clock.GetElapsedTime(_responseRequestedAt) <= UnacknowledgedMax)
         {
             return false;
         }

@@ -10,7 +10,8 @@ namespace ActorBroker.Replication;
 /// <remarks><code>hello(from, to, nonce) → nonce, proof; proof → ok; messages → ok; messages → ok …</code></remarks>
 internal static class PeerHandshake
 {
-    /// <summary>The highest supported version of <see cref="PeerMessagesRequest"/>. A link uses the lower of its two ends' versions.</summary>
+    /// <summary>The highest supported version of <see cref="PeerMessagesRequest"/>. A link uses the lower of its two ends'
+    /// versions.</summary>
     public const short MessagesVersion = 3;
 
     /// <summary>The first version that carries partitions' Raft messages with peer sessions.</summary>
@@ -22,7 +23,8 @@ internal static class PeerHandshake
     private const short HandshakeVersion = 0;
 
     /// <param name="ticket">Issued to this node by <paramref name="node"/>.</param>
-    /// <returns>The negotiated message version; null if the listener did not issue the ticket, because it is another node or has restarted.</returns>
+    /// <returns>The negotiated message version; null if the listener did not issue the ticket, because it is another node or has
+    /// restarted.</returns>
     /// <exception cref="IOException">The link is lost, or refused.</exception>
     public static async Task<short?> RunAsync(IPeerConnection connection, int self, int node, byte[] ticket, byte[] nonce)
     {

@@ -3,7 +3,8 @@ using System.Security.Cryptography;
 
 namespace ActorBroker.Replication;
 
-/// <summary>A node's per-process secret. It derives a ticket for each other cluster member, with which that node authenticates its links. Secret and tickets are never stored or logged, and a ticket is sent only to its node.</summary>
+/// <summary>A node's per-process secret. It derives a ticket for each other cluster member, with which that node authenticates its links.
+/// Secret and tickets are never stored or logged, and a ticket is sent only to its node.</summary>
 /// <remarks>Thread-safe. A proof is an HMAC over both sides' nonces, so it cannot be replayed.</remarks>
 /// <param name="secret">32 cryptographically random bytes.</param>
 internal sealed class PeerKey(byte[] secret)
@@ -27,7 +28,8 @@ internal sealed class PeerKey(byte[] secret)
         Prove(ticket, Purpose.Opener, openersNonce, listenersNonce);
 
     /// <summary>Compares in constant time.</summary>
-    public static bool AreEqual(ReadOnlySpan<byte> proof, ReadOnlySpan<byte> expected) => CryptographicOperations.FixedTimeEquals(proof, expected);
+    public static bool AreEqual(ReadOnlySpan<byte> proof, ReadOnlySpan<byte> expected) =>
+        CryptographicOperations.FixedTimeEquals(proof, expected);
 
     private static byte[] Prove(byte[] ticket, Purpose purpose, ReadOnlySpan<byte> openersNonce, ReadOnlySpan<byte> listenersNonce)
     {

@@ -5,8 +5,11 @@ using Akka.Serialization;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The outbound link to one node. It sends each <see cref="IPeerMessage"/> to that node, and each <see cref="ReplicaEnvelope"/> to a partition there. Delivery is at most once. Messages of one kind keep their order, except acknowledgements of appends; votes and responses may overtake records.</summary>
-/// <remarks>It has two connections to the node's Kafka listener, opened on demand, so that small messages never wait behind records. It sends <see cref="TicketWanted"/> to its parent, which replies with <see cref="PeerTicket"/>.</remarks>
+/// <summary>The outbound link to one node. It sends each <see cref="IPeerMessage"/> to that node, and each <see cref="ReplicaEnvelope"/> to
+/// a partition there. Delivery is at most once. Messages of one kind keep their order, except acknowledgements of appends; votes and
+/// responses may overtake records.</summary>
+/// <remarks>It has two connections to the node's Kafka listener, opened on demand, so that small messages never wait behind records. It
+/// sends <see cref="TicketWanted"/> to its parent, which replies with <see cref="PeerTicket"/>.</remarks>
 internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 {
     /// <summary>Consecutive failures after which the parent is notified.</summary>
@@ -21,7 +24,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private readonly PeerChannel _short;
     private readonly PeerChannel _records;
 
-    /// <summary>Acknowledgements that may take either connection, because a late one only repeats what the leader knows. That does not hold for a promise to quiesce, nor for a compaction offset, which can decrease.</summary>
+    /// <summary>Acknowledgements that may take either connection, because a late one only repeats what the leader knows. That does not hold
+    /// for a promise to quiesce, nor for a compaction offset, which can decrease.</summary>
     private readonly List<ReplicaEnvelope> _acknowledgements = [];
     private PeerTicket? _ticket;
     private bool _isCollecting;
@@ -111,7 +115,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         }
         else
         {
-            var followsRecords = envelope.Message is AppendRequest { MayOvertake: false } && _records.HasEnvelopeOf(envelope.TopicId, envelope.Partition);
+            var followsRecords = envelope.Message is AppendRequest { MayOvertake: false }
+                && _records.HasEnvelopeOf(envelope.TopicId, envelope.Partition);
             (envelope.Records is not null || followsRecords ? _records : _short).Add(envelope);
         }
 

@@ -4,10 +4,12 @@ using Akka.Event;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Command to <see cref="PeerLivenessActor"/>: monitor these nodes, which share partitions with this one. The sender receives <see cref="PeerLiveness"/>.</summary>
+/// <summary>Command to <see cref="PeerLivenessActor"/>: monitor these nodes, which share partitions with this one. The sender receives
+/// <see cref="PeerLiveness"/>.</summary>
 internal sealed record WatchPeers(ImmutableHashSet<int> Nodes);
 
-/// <summary>Command to <see cref="PeerLivenessActor"/>: end every session, because a local replica has failed. All quiesced groups with a replica here then check their leader.</summary>
+/// <summary>Command to <see cref="PeerLivenessActor"/>: end every session, because a local replica has failed. All quiesced groups with a
+/// replica here then check their leader.</summary>
 internal sealed record EndSessions;
 
 /// <summary>Event to <see cref="PeerLivenessActor"/>: a node has closed its connection to this one, and may have stopped.</summary>

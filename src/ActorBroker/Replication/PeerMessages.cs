@@ -3,7 +3,8 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Request to an Akka cluster member for a link ticket. The member sends <see cref="PeerTicket"/> to the address that it knows for the requester, or nothing.</summary>
+/// <summary>Request to an Akka cluster member for a link ticket. The member sends <see cref="PeerTicket"/> to the address that it knows for
+/// the requester, or nothing.</summary>
 internal sealed record AskPeerTicket([property: JsonPropertyName("Node")] int Node) : IPeerMessage;
 
 /// <summary>Reply: the sender's addresses, and the ticket that authenticates a link to it.</summary>

@@ -1,6 +1,7 @@
 namespace ActorBroker.Replication;
 
-/// <summary>A send queue that is bounded in size and age. Expired items are dropped first; a new item that still does not fit is dropped.</summary>
+/// <summary>A send queue that is bounded in size and age. Expired items are dropped first; a new item that still does not fit is
+/// dropped.</summary>
 /// <remarks>Owner: the link's actor.</remarks>
 /// <param name="onDropped">Called for each dropped item.</param>
 internal sealed class PeerQueue<T>(TimeProvider clock, Action<T> onDropped)

@@ -1,14 +1,17 @@
 namespace ActorBroker.Replication;
 
 /// <summary>Tracks whether this node and one peer receive each other's heartbeats. Both ends have one.</summary>
-/// <remarks>Each end picks a session number, and every heartbeat carries it with the last number received from the peer. A node that sees its current number echoed knows that the peer has seen all earlier changes. After silence, or numbers other than the agreed ones, a node declares the peer lost and picks a new number. That reports the loss to the peer, even if only one direction had failed.</remarks>
+/// <remarks>Each end picks a session number, and every heartbeat carries it with the last number received from the peer. A node that sees
+/// its current number echoed knows that the peer has seen all earlier changes. After silence, or numbers other than the agreed ones, a node
+/// declares the peer lost and picks a new number. That reports the loss to the peer, even if only one direction had failed.</remarks>
 /// <param name="draw">Returns a nonzero number that no node has used.</param>
 /// <param name="missingMax">See <see cref="RaftTiming.MissedNodeHeartbeatsMax"/>.</param>
 internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.MissingMax)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Consecutive heartbeats that may be missed: two seconds. A false alarm about a busy node would unquiesce thousands of groups.</summary>
+    /// <summary>Consecutive heartbeats that may be missed: two seconds. A false alarm about a busy node would unquiesce thousands of
+    /// groups.</summary>
     public const int MissingMax = 10;
 
     /// <summary>The same limit after the peer has closed a connection, as a stopped process does.</summary>
@@ -43,7 +46,8 @@ internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.Miss
     /// <summary>The other node has closed a connection to this one.</summary>
     public void OnDisconnected() => _isInDoubt = true;
 
-    /// <summary>Counts a missed heartbeat. Called once per <see cref="Interval"/>, so this node's own pauses do not count against the peer.</summary>
+    /// <summary>Counts a missed heartbeat. Called once per <see cref="Interval"/>, so this node's own pauses do not count against the
+    /// peer.</summary>
     public void OnTick()
     {
         if (++_missing > (_isInDoubt ? MissingMaxInDoubt : missingMax))

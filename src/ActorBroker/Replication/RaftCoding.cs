@@ -46,7 +46,14 @@ internal static class RaftCoding
         switch (message)
         {
             case VoteRequest m:
-                wire.VoteRequest = new() { ForEpoch = m.ForEpoch, LastEpoch = m.LastEpoch, EndOffset = m.EndOffset, IsPreVote = m.IsPreVote, IsTransfer = m.IsTransfer };
+                wire.VoteRequest = new()
+                {
+                    ForEpoch = m.ForEpoch,
+                    LastEpoch = m.LastEpoch,
+                    EndOffset = m.EndOffset,
+                    IsPreVote = m.IsPreVote,
+                    IsTransfer = m.IsTransfer,
+                };
                 break;
             case VoteResponse m:
                 wire.VoteResponse = new()
@@ -110,7 +117,8 @@ internal static class RaftCoding
             throw new SerializationException($"A Raft message cannot be read: {reader.Error}.");
         }
 
-        var (from, to, epoch) = (new ReplicaId(wire.FromNode, wire.FromIncarnation), new ReplicaId(wire.ToNode, wire.ToIncarnation), wire.Epoch);
+        var (from, to, epoch) =
+            (new ReplicaId(wire.FromNode, wire.FromIncarnation), new ReplicaId(wire.ToNode, wire.ToIncarnation), wire.Epoch);
         RaftMessage message = wire switch
         {
             { VoteRequest: { } m } => new VoteRequest(from, to, epoch, m.ForEpoch, m.LastEpoch, m.EndOffset, m.IsPreVote, m.IsTransfer),
@@ -124,12 +132,14 @@ internal static class RaftCoding
                 Controls = wire.Controls.Count == 0 ? [] : [.. wire.Controls],
             },
             { InstallRequest: { } m, Memberships: [var membership] } => new InstallRequest(
-                from, to, epoch, m.StartOffset, [.. m.Epochs.Select(each => new EpochStart(each.Epoch, each.StartOffset))], FromWire(membership), m.SentAt, m.LossEpoch)
+                from, to, epoch, m.StartOffset, [.. m.Epochs.Select(each => new EpochStart(each.Epoch, each.StartOffset))],
+                FromWire(membership), m.SentAt, m.LossEpoch)
             {
                 ControlsBefore = wire.ControlsBefore,
             },
             { AppendResponse: { } m } when Enum.IsDefined((AppendOutcome)m.Outcome) =>
-                new AppendResponse(from, to, epoch, (AppendOutcome)m.Outcome, m.RequestOffset, m.EndOffset, m.HintEpoch, m.SentAt, m.PowerCuts, m.IsQuiet),
+                new AppendResponse(
+                    from, to, epoch, (AppendOutcome)m.Outcome, m.RequestOffset, m.EndOffset, m.HintEpoch, m.SentAt, m.PowerCuts, m.IsQuiet),
             { TimeoutNow: { } m } => new TimeoutNow(from, to, epoch, m.Commit),
             _ => throw new SerializationException("A Raft message is of a kind that this version of the broker does not know."),
         };
@@ -185,7 +195,8 @@ internal static class RaftCoding
         Offset = at.Offset,
         Epoch = at.Epoch,
         Voters = [.. at.Membership.Voters.Select(replica => new Wire.Replica { Node = replica.Node, Incarnation = replica.Incarnation })],
-        Learners = [.. at.Membership.Learners.Select(replica => new Wire.Learner { Node = replica.Node, Incarnation = replica.Incarnation })],
+        Learners =
+            [.. at.Membership.Learners.Select(replica => new Wire.Learner { Node = replica.Node, Incarnation = replica.Incarnation })],
     };
 
     private static MembershipAt FromWire(Wire.MembershipAt at)

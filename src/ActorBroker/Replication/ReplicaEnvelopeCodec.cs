@@ -16,7 +16,8 @@ internal static class ReplicaEnvelopeCodec
     private static WireWriter? _writer;
 
     /// <summary>The size that counts against queue and request limits.</summary>
-    public static int BytesOf(ReplicaEnvelope envelope) => MessageBytes + (envelope.Records?.Length ?? 0) + (envelope.Producers?.Length ?? 0);
+    public static int BytesOf(ReplicaEnvelope envelope) =>
+        MessageBytes + (envelope.Records?.Length ?? 0) + (envelope.Producers?.Length ?? 0);
 
     /// <returns>It references the records without copying, so their lease must outlive it.</returns>
     public static Wire Write(ReplicaEnvelope envelope)
@@ -40,16 +41,19 @@ internal static class ReplicaEnvelopeCodec
     /// <summary>Reads all but the records, which stay in <paramref name="envelope"/>.</summary>
     /// <param name="from">The authenticated sender, which may send only for its own replicas.</param>
     /// <param name="to">This node.</param>
-    public static bool TryRead(Wire envelope, int from, int to, out Guid topicId, [NotNullWhen(true)] out RaftMessage? message, out string refusal)
+    public static bool TryRead(
+        Wire envelope, int from, int to, out Guid topicId, [NotNullWhen(true)] out RaftMessage? message, out string refusal)
     {
         try
         {
             var reader = new WireReader(envelope.Message);
             (topicId, message) = RaftCoding.Read(ref reader);
-            refusal = message.From.Node != from || message.To.Node != to ? $"a message from {message.From} to {message.To}, sent by node {from} to node {to}"
+            refusal = message.From.Node != from || message.To.Node != to
+                ? $"a message from {message.From} to {message.To}, sent by node {from} to node {to}"
                 : envelope.Partition < 0 ? $"a message for partition {envelope.Partition}"
                 : envelope.CleanedTo < 0 ? $"a log that is compacted up to offset {envelope.CleanedTo}"
-                : envelope.Records is not null != message is AppendRequest { HasRecords: true } ? $"{message.GetType().Name} and its records do not belong together"
+                : envelope.Records is not null != message is AppendRequest { HasRecords: true }
+                ? $"{message.GetType().Name} and its records do not belong together"
                 : "";
         }
         catch (SerializationException cause)

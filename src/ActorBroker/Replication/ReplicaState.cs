@@ -6,11 +6,13 @@ namespace ActorBroker.Replication;
 /// <summary>The stored Raft hard state of this node's replica of the metadata log or of a partition. The latest one wins.</summary>
 /// <param name="GroupId">The cluster's id, or the topic's.</param>
 /// <param name="Incarnation">This replica's incarnation.</param>
-/// <param name="Boot">The machine's boot id at the time of writing; see <see cref="Log.Files.ILogFiles.Boot"/>. Null if unknown or not needed.</param>
+/// <param name="Boot">The machine's boot id at the time of writing; see <see cref="Log.Files.ILogFiles.Boot"/>. Null if unknown or not
+/// needed.</param>
 /// <param name="Power">Null if the replica has had no power loss.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaState(
-    [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint, StoredMembership[] Memberships,
+    [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint,
+    StoredMembership[] Memberships,
     StoredStartOver? StartingOver, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
 {
     [JsonPropertyName("Controls")]

@@ -5,8 +5,10 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
-/// <summary>One replica of a log: executes the effects of its <see cref="RaftCore"/> on a <see cref="PartitionLog"/> and the network. The Raft term is the batches' leader epoch, and the commit offset is the high watermark.</summary>
-/// <remarks>Owner: an actor, which also owns the <see cref="PartitionLog"/> and may read it freely; not thread-safe. A disk error throws and leaves this instance unusable; the owner then recovers a new one from the durable state.</remarks>
+/// <summary>One replica of a log: executes the effects of its <see cref="RaftCore"/> on a <see cref="PartitionLog"/> and the network. The
+/// Raft term is the batches' leader epoch, and the commit offset is the high watermark.</summary>
+/// <remarks>Owner: an actor, which also owns the <see cref="PartitionLog"/> and may read it freely; not thread-safe. A disk error throws
+/// and leaves this instance unusable; the owner then recovers a new one from the durable state.</remarks>
 internal sealed class ReplicatedLog
 {
     /// <summary>Up to this size, copying proposed batches is cheaper than the system call that would read them back.</summary>
@@ -76,7 +78,8 @@ internal sealed class ReplicatedLog
     /// <summary>It leads and is not transferring leadership, so staged batches will be written.</summary>
     public bool TakesProposals => _core.TakesProposals;
 
-    /// <summary>If true, a local record counts toward the majority only once it is flushed. Otherwise it counts once written, and the owner calls <see cref="Flush"/> according to the flush policy.</summary>
+    /// <summary>If true, a local record counts toward the majority only once it is flushed. Otherwise it counts once written, and the owner
+    /// calls <see cref="Flush"/> according to the flush policy.</summary>
     public bool CountsOnlyFlushed { get; set; } = true;
 
     /// <summary>On the leader, the end of the committed records that this many replicas hold.</summary>
@@ -109,7 +112,8 @@ internal sealed class ReplicatedLog
     public void Tick() => Act(core => core.Tick());
 
     /// <summary>Processes a message from another replica. A message with corrupt records is dropped, and its sender retries.</summary>
-    /// <param name="records">The batches of an <see cref="AppendRequest"/>. They must stay unchanged while this replica <see cref="IsBusy"/>.</param>
+    /// <param name="records">The batches of an <see cref="AppendRequest"/>. They must stay unchanged while this replica
+    /// <see cref="IsBusy"/>.</param>
     public void Step(RaftMessage message, ReadOnlyMemory<byte> records)
     {
         if (message is AppendRequest { HasRecords: true } append
@@ -275,7 +279,8 @@ internal sealed class ReplicatedLog
         ExecuteEffects();
     }
 
-    /// <summary>Deletes the records before an offset. It flushes first, because a power failure could otherwise leave the log start inside a lost batch, from where no leader could replicate.</summary>
+    /// <summary>Deletes the records before an offset. It flushes first, because a power failure could otherwise leave the log start inside
+    /// a lost batch, from where no leader could replicate.</summary>
     /// <param name="start">At most the commit offset.</param>
     public void DeleteBefore(Offset start)
     {
@@ -322,7 +327,8 @@ internal sealed class ReplicatedLog
         ExecuteEffects();
     }
 
-    /// <summary>Executes the core's effects in order. Pauses at a hard state that must be durable first; <see cref="Persisted"/> resumes.</summary>
+    /// <summary>Executes the core's effects in order. Pauses at a hard state that must be durable first; <see cref="Persisted"/>
+    /// resumes.</summary>
     private void ExecuteEffects()
     {
         if (_isPersisting || _isActing)
@@ -369,7 +375,8 @@ internal sealed class ReplicatedLog
         return true;
     }
 
-    /// <summary>A membership change must survive a power failure under any flush policy. It is rare enough to flush synchronously.</summary>
+    /// <summary>A membership change must survive a power failure under any flush policy. It is rare enough to flush
+    /// synchronously.</summary>
     private void FlushMembership(bool isMembershipChange)
     {
         if (isMembershipChange && !CountsOnlyFlushed)

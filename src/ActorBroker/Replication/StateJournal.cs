@@ -10,8 +10,10 @@ using Akka.Persistence.Journal;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The Akka.Persistence journal for the node's hard states, backed by <see cref="HardStates"/>. An event is durable before it is acknowledged, and queued events share one write and flush.</summary>
-/// <remarks>It does its I/O inline, on a dedicated dispatcher. The base class calls from any thread, so calls become messages to this actor. A failure affects only the waiting callers: the circuit breaker never opens, see reference.conf.</remarks>
+/// <summary>The Akka.Persistence journal for the node's hard states, backed by <see cref="HardStates"/>. An event is durable before it is
+/// acknowledged, and queued events share one write and flush.</summary>
+/// <remarks>It does its I/O inline, on a dedicated dispatcher. The base class calls from any thread, so calls become messages to this
+/// actor. A failure affects only the waiting callers: the circuit breaker never opens, see reference.conf.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateJournal : AsyncWriteJournal
 {
@@ -23,22 +25,26 @@ public sealed class StateJournal : AsyncWriteJournal
     private HardStates? _states;
 
     public override async Task ReplayMessagesAsync(
-        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max, Action<IPersistentRepresentation> recoveryCallback)
+        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
+        Action<IPersistentRepresentation> recoveryCallback)
     {
         var events = await FindAsync(persistenceId).ConfigureAwait(false);
-        foreach (var each in events.Where(each => fromSequenceNr <= each.SequenceNr && each.SequenceNr <= toSequenceNr).Take((int)Math.Min(max, int.MaxValue)))
+        foreach (var each in events.Where(each => fromSequenceNr <= each.SequenceNr && each.SequenceNr <= toSequenceNr)
+            .Take((int)Math.Min(max, int.MaxValue)))
         {
             recoveryCallback(new Persistent(Read(each), each.SequenceNr, persistenceId, each.Manifest, false, ActorRefs.NoSender, ""));
         }
     }
 
-    public override async Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    public override async Task<long> ReadHighestSequenceNrAsync(
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         var events = await FindAsync(persistenceId).ConfigureAwait(false);
         return events.Count > 0 ? events[^1].SequenceNr : 0;
     }
 
-    protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+    protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(
+        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
         var writes = messages.ToArray();
         var events = writes.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload).Select(EventOf).ToArray();
@@ -57,7 +63,8 @@ public sealed class StateJournal : AsyncWriteJournal
     }
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
-        throw new NotSupportedException($"{persistenceId}: hard state events cannot be deleted; a newer {nameof(IWholeState)} supersedes them");
+        throw new NotSupportedException(
+            $"{persistenceId}: hard state events cannot be deleted; a newer {nameof(IWholeState)} supersedes them");
 
     protected override bool ReceivePluginInternal(object message)
     {
@@ -184,7 +191,9 @@ public sealed class StateJournal : AsyncWriteJournal
         states.CompactionFailed = OnCompactionFailed;
         if (states.Damage is { } damage)
         {
-            _log.Error("{0}: damaged at byte {1}. Partitions whose hard state may have been there do not start, all others do", states.DamagedPath, damage.DamagedAt);
+            _log.Error(
+                "{0}: damaged at byte {1}. Partitions whose hard state may have been there do not start, all others do", states.DamagedPath,
+                damage.DamagedAt);
         }
 
         return states;
@@ -221,7 +230,8 @@ public sealed class StateJournal : AsyncWriteJournal
         catch (Exception cause) when (cause is JsonException or SerializationException or ArgumentException or NotSupportedException)
         {
             throw new LogCorruptException(
-                HardStates.PathIn(_storage), read.Position, $"'{read.Manifest}' number {read.SequenceNr} of {read.Id} cannot be read: {cause.Message}");
+                HardStates.PathIn(_storage), read.Position,
+                $"'{read.Manifest}' number {read.SequenceNr} of {read.Id} cannot be read: {cause.Message}");
         }
     }
 

@@ -53,7 +53,8 @@ internal sealed class SchemaSnapshots(BucketContext node, CancellationToken ct)
         var (existing, _) = await ReadAsync(leader);
         if (!existing.TrueForAll(record => keys.Contains(KeyOf(record))))
         {
-            throw new StepFailedException($"this cluster has schemas of its own, whose IDs would clash: delete topic {InternalNames.Schemas}");
+            throw new StepFailedException(
+                $"this cluster has schemas of its own, whose IDs would clash: delete topic {InternalNames.Schemas}");
         }
 
         foreach (var batch in records.Skip(existing.Count).Chunk(RecordsPerBatch))

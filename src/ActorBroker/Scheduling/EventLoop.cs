@@ -6,7 +6,8 @@ namespace ActorBroker.Scheduling;
 
 #pragma warning disable RS0030 // implements dispatchers, which the simulation replaces
 
-/// <summary>A thread that waits for sockets, and then runs the mailboxes that their requests reach, without waking another thread.</summary>
+/// <summary>A thread that waits for sockets, and then runs the mailboxes that their requests reach, without waking another
+/// thread.</summary>
 /// <remarks>A round runs them in FIFO order: all sessions, then their partitions, then the responses, and the peer links last. Each stage
 /// thus finds its code in the cache, and a link sends once per round. A mailbox may block: see <see cref="RelieveIfStalled"/>.</remarks>
 /// <param name="tryBeginRound">Whether the watchdog runs. Otherwise the thread pool gets all mailboxes.</param>

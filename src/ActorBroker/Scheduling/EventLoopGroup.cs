@@ -24,7 +24,8 @@ internal sealed class EventLoopGroup
 
     private EventLoopGroup(IEnumerable<Epoll> polls) => _loops = [.. polls.Select(epoll => new EventLoop(epoll, TryBeginRound))];
 
-    /// <summary>Set by the node's program. Null, as in an embedded node: sockets wait through .NET, and actors use the thread pool.</summary>
+    /// <summary>Set by the node's program. Null, as in an embedded node: sockets wait through .NET, and actors use the thread
+    /// pool.</summary>
     public static EventLoopGroup? Shared { get; set; }
 
     /// <returns>Null on systems other than 64-bit Linux.</returns>

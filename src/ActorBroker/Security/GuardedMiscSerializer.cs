@@ -5,7 +5,8 @@ using Akka.Serialization;
 
 namespace ActorBroker.Security;
 
-/// <summary>Akka.NET's serializer for miscellaneous messages, restricted to actor identification and heartbeats. The other messages can instantiate exceptions by name or stop actors.</summary>
+/// <summary>Akka.NET's serializer for miscellaneous messages, restricted to actor identification and heartbeats. The other messages can
+/// instantiate exceptions by name or stop actors.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {

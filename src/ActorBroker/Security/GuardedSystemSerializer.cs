@@ -18,7 +18,8 @@ public sealed class GuardedSystemSerializer(ExtendedActorSystem system) : Serial
 
     public override byte[] ToBinary(object obj) => _akka.ToBinary(obj);
 
-    public override object FromBinary(byte[] bytes, Type type) => type == typeof(Watch) || type == typeof(Unwatch) || type == typeof(DeathWatchNotification)
+    public override object FromBinary(byte[] bytes, Type type) =>
+        type == typeof(Watch) || type == typeof(Unwatch) || type == typeof(DeathWatchNotification)
         ? _akka.FromBinary(bytes, type)
         : throw new SerializationException($"a system message [{type}] was refused: from other systems nodes take only those for watching");
 }

@@ -10,7 +10,8 @@ namespace ActorBroker.Security;
 /// <summary>broker.security.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="Tls">Null: the node has no certificate.</param>
 /// <param name="AuditTopic">Null: the audit log is in files only.</param>
-public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, LoginSettings Logins, bool IsAudited, string? AuditTopic)
+public sealed record SecuritySettings(
+    TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, LoginSettings Logins, bool IsAudited, string? AuditTopic)
 {
     /// <summary>Maps the name that <see cref="CertificateUser"/> selects to a user name.</summary>
     public NameRules CertificateRules { get; init; } = NameRules.Default;
@@ -25,7 +26,8 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
         ArgumentNullException.ThrowIfNull(at);
         var administrators = at.Texts("administrators").ToImmutableDictionary(each => each.Name, each => ScramCredential.Parse(each.Value)
             ?? throw new SettingsException(
-                $"broker.security.administrators.{each.Name}", $"broker.security.administrators.{each.Name} is not a password hash: `actorbroker users hash` makes one."));
+                $"broker.security.administrators.{each.Name}",
+                $"broker.security.administrators.{each.Name} is not a password hash: `actorbroker users hash` makes one."));
         var superUsers = ReadSuperUsers(at.OptionalText("super-users") ?? "").Concat(administrators.Keys)
             .Select(user => AccessRule.UserPrefix + user).ToImmutableHashSet();
         var isAuto = at.OptionalText("audit-topic") == "auto";
@@ -33,12 +35,15 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
         var access = new AccessSettings(at.Flag("authorization"), superUsers) { AuditTopic = at.Flag("audit") ? auditTopic : null };
         if (!access.IsOn && at.OptionalText("super-users") is not null)
         {
-            throw at.Wrong("super-users", "has no effect while authorization is off: set broker.security.authorization = on, or name none.");
+            throw at.Wrong(
+                "super-users", "has no effect while authorization is off: set broker.security.authorization = on, or name none.");
         }
 
         return access is { IsOn: true, SuperUsers.IsEmpty: true }
             ? throw at.Wrong("authorization", "would deny everything, since no user could create ACLs: name super-users or administrators.")
-            : new SecuritySettings(TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access, new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"))), at.Flag("audit"), auditTopic)
+            : new SecuritySettings(
+                TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access,
+                new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"))), at.Flag("audit"), auditTopic)
             {
                 CertificateRules = ReadRules(at, "certificate-user-rules"),
                 IsAuditTopicAuto = isAuto,

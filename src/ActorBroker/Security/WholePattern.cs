@@ -2,7 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Security;
 
-/// <summary>Compiles a regular expression that must match a whole name. Clients supply these patterns, so matching takes linear time and the size is limited.</summary>
+/// <summary>Compiles a regular expression that must match a whole name. Clients supply these patterns, so matching takes linear time and
+/// the size is limited.</summary>
 internal static class WholePattern
 {
     /// <param name="error">The error message, or null.</param>

@@ -27,7 +27,8 @@ internal static class BatchAdmission
     /// <param name="times">The timestamp range. Pass the newest to <see cref="Correct"/>.</param>
     /// <returns>Null: it may be appended.</returns>
     public static BatchRefusal? Check(
-        TopicPartition partition, TopicSettings topic, ReadOnlySpan<byte> bytes, TimeProvider clock, out BatchView batch, out RecordTimes times)
+        TopicPartition partition, TopicSettings topic, ReadOnlySpan<byte> bytes, TimeProvider clock, out BatchView batch,
+        out RecordTimes times)
     {
         var error = BatchCheck.Check(bytes, topic.BatchBytesMax, out batch, out times, topic.IsCompacted);
         var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -39,7 +40,8 @@ internal static class BatchAdmission
             : refusal;
     }
 
-    /// <summary>Sets the header's maximum timestamp, which some producers omit. LogAppendTime topics stamp their batches on append.</summary>
+    /// <summary>Sets the header's maximum timestamp, which some producers omit. LogAppendTime topics stamp their batches on
+    /// append.</summary>
     /// <param name="batch">The broker's own copy.</param>
     public static void Correct(TopicSettings topic, BatchLease batch, long maxTimestamp)
     {
@@ -53,7 +55,8 @@ internal static class BatchAdmission
     /// <param name="batch">Has passed <see cref="Check"/>.</param>
     /// <param name="bytesMax">A size limit in addition to the topic's.</param>
     /// <param name="packed">Null: the batch is kept as it is, or refused.</param>
-    public static BatchRefusal? Recompress(TopicPartition partition, TopicSettings topic, BatchView batch, int bytesMax, out BatchLease? packed)
+    public static BatchRefusal? Recompress(
+        TopicPartition partition, TopicSettings topic, BatchView batch, int bytesMax, out BatchLease? packed)
     {
         packed = null;
         if (topic.Compression is not { } codec || codec == batch.Codec)
@@ -64,12 +67,15 @@ internal static class BatchAdmission
         packed = Recompression.Run(batch, codec, topic.CompressionLevel, Math.Min(topic.BatchBytesMax, bytesMax));
         return packed is not null ? null : new BatchRefusal(
             BatchError.TooLarge,
-            $"{partition}: a batch of {batch.SizeInBytes} bytes ({CompressionTypes.Name(batch.Codec)}) becomes too large when recompressed for the topic's compression.type ({CompressionTypes.Name(codec)}); the limit is {topic.BatchBytesMax} (max.message.bytes)");
+            $"{partition}: a batch of {batch.SizeInBytes} bytes ({CompressionTypes.Name(batch.Codec)}) becomes too large when recompressed "
+                + $"for the topic's compression.type ({CompressionTypes.Name(codec)}); the limit is {topic.BatchBytesMax} "
+                + "(max.message.bytes)");
     }
 
     private static BatchRefusal? CheckType(TopicPartition partition, BatchView batch) => batch.TimestampType == TimestampType.CreateTime
         ? null
-        : new BatchRefusal(BatchError.BadTimestamp, $"{partition}: the batch has timestamp type LogAppendTime, which only the broker may set");
+        : new BatchRefusal(
+            BatchError.BadTimestamp, $"{partition}: the batch has timestamp type LogAppendTime, which only the broker may set");
 
     private static BatchRefusal? CheckTimes(TopicPartition partition, TopicSettings topic, in RecordTimes times, long nowMs)
     {
@@ -81,7 +87,8 @@ internal static class BatchAdmission
 
         BatchRefusal Refuse(int record, long timestamp, string side, TimeSpan max, string setting) => new(
             BatchError.BadTimestamp,
-            $"{partition}: record {record} of the batch has timestamp {timestamp}, which may be at most {max.TotalMilliseconds} ms {side} the broker's clock ({setting}); the broker's time is {nowMs}");
+            $"{partition}: record {record} of the batch has timestamp {timestamp}, which may be at most {max.TotalMilliseconds} ms {side} "
+                + $"the broker's clock ({setting}); the broker's time is {nowMs}");
     }
 
     private static IReadOnlyList<int> FindInvalid(TopicSettings topic, ReadOnlySpan<byte> bytes, long nowMs)
@@ -103,10 +110,12 @@ internal static class BatchAdmission
     private static string Describe(BatchError error, ReadOnlySpan<byte> bytes, TopicSettings topic) => error switch
     {
         BatchError.None => throw new InvariantException("a batch was refused for nothing"),
-        BatchError.TooLarge when bytes.Length > topic.BatchBytesMax => $"a batch of {bytes.Length} bytes; the limit is {topic.BatchBytesMax} (max.message.bytes)",
+        BatchError.TooLarge when bytes.Length > topic.BatchBytesMax =>
+            $"a batch of {bytes.Length} bytes; the limit is {topic.BatchBytesMax} (max.message.bytes)",
         BatchError.TooLarge when BatchView.Read(bytes, int.MaxValue, out _) == BatchError.None =>
             $"a batch that holds more than {RecordReader.DecompressedBytesMax} bytes when decompressed; send smaller ones",
-        BatchError.Incomplete or BatchError.LengthTooSmall or BatchError.TooLarge => $"the length field of the batch does not match the {bytes.Length} bytes that came",
+        BatchError.Incomplete or BatchError.LengthTooSmall or BatchError.TooLarge =>
+            $"the length field of the batch does not match the {bytes.Length} bytes that came",
         BatchError.UnknownMagic => $"the batch has format {bytes[MagicAt]} (magic); only format 2 (Kafka 0.11 and later) is accepted",
         BatchError.BadCrc => "the checksum of the batch is wrong: its bytes have changed on the way",
         BatchError.BadRecordCount => "the batch's record count does not match its offsets",
@@ -114,10 +123,13 @@ internal static class BatchAdmission
         BatchError.BadSequence => "a producer id without epoch or sequence, or a batch of a transaction without producer id",
         BatchError.BadRecords => "the records are not what the batch's header says: a length, a count or an offset in them is wrong",
         BatchError.BadCompression => "the records cannot be decompressed with the codec that the batch names",
-        BatchError.BytesAfterStream => "bytes follow the first compressed stream of the batch, and many clients would lose the records in them; compress all records in one",
+        BatchError.BytesAfterStream =>
+            "bytes follow the first compressed stream of the batch, and many clients would lose the records in them; compress all records "
+                + "in one",
         BatchError.WrongContent => "the compressed records have another checksum or size than their own stream says",
         BatchError.LinkedBlocks => "an LZ4 frame with dependent blocks, which Kafka's clients cannot read; write independent ones",
-        BatchError.WindowTooLarge => "a zstd frame that needs a window of more than 128 MiB, which clients do not give it; compress with a smaller one",
+        BatchError.WindowTooLarge =>
+            "a zstd frame that needs a window of more than 128 MiB, which clients do not give it; compress with a smaller one",
         BatchError.UnknownCodec => "the batch names a codec that does not exist",
         BatchError.MoreThanOneBatch => "more than one batch for a partition in one request",
         BatchError.MissingKey => "a record without a key, which a compacted topic cannot keep",

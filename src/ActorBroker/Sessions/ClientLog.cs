@@ -24,7 +24,9 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
         : $"{connection.Client} ({Printable(ClientId, ClientIdShown)})";
 
     /// <summary>The same for events, without the port.</summary>
-    private string EventSubject => string.IsNullOrEmpty(ClientId) ? $"a client at {connection.Address}" : $"client {Printable(ClientId, ClientIdShown)} at {connection.Address}";
+    private string EventSubject => string.IsNullOrEmpty(ClientId)
+        ? $"a client at {connection.Address}"
+        : $"client {Printable(ClientId, ClientIdShown)} at {connection.Address}";
 
     public void LogClosed(string why)
     {
@@ -35,13 +37,15 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
         }
     }
 
-    /// <summary>Logs a permanently rejected request, because a client that ignores errors would lose data unnoticed. Clients retry and reconnect, so identical rejections are logged once a minute.</summary>
+    /// <summary>Logs a permanently rejected request, because a client that ignores errors would lose data unnoticed. Clients retry and
+    /// reconnect, so identical rejections are logged once a minute.</summary>
     public void LogRejection(RequestHeader header, string why)
     {
         why = Printable(why, RefusalShown);
         var kind = string.Concat(why.Where(c => !char.IsAsciiDigit(c)));    // ignore the offsets and timestamps, which differ per record
         node.Events?.AddOfClient(EventOf(EventKinds.Refusal, $"refused {header.Key} to {EventSubject}", why));
-        if (node.Limits.RefusedRequests.TryPass(out var held, connection.Address, header.ClientId ?? "", (connection.Address, header.ClientId, header.Key, kind)))
+        if (node.Limits.RefusedRequests.TryPass(
+            out var held, connection.Address, header.ClientId ?? "", (connection.Address, header.ClientId, header.Key, kind)))
         {
             log.Warning("Kafka client {0}: {1} v{2} refused: {3}{4}", Name, header.Key, header.Version, why, LogRateLimiter.More(held));
         }
@@ -49,7 +53,8 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
 
     /// <param name="quota">The quota's name and limit.</param>
     public void RecordThrottled(TimeSpan pause, string quota) =>
-        node.Events?.AddOfClient(EventOf(EventKinds.Throttle, $"throttled {EventSubject} for {EventRecorder.Seconds(pause)}", $"it exceeds the quota {quota}"));
+        node.Events?.AddOfClient(
+            EventOf(EventKinds.Throttle, $"throttled {EventSubject} for {EventRecorder.Seconds(pause)}", $"it exceeds the quota {quota}"));
 
     public void LogIdle()
     {
@@ -60,7 +65,8 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
     /// <summary>Logs a normal end of the connection.</summary>
     public void LogEnded(string how) => log.Debug("Kafka client {0}: connection {1}", connection.Client, how);
 
-    private void RecordDisconnect(string why) => node.Events?.AddOfClient(EventOf(EventKinds.Disconnect, $"closed the connection of {EventSubject}", why));
+    private void RecordDisconnect(string why) =>
+        node.Events?.AddOfClient(EventOf(EventKinds.Disconnect, $"closed the connection of {EventSubject}", why));
 
     private CausalEvent EventOf(string kind, string what, string cause) => new(kind, $"node {node.Node} {what}", cause)
     {
@@ -70,5 +76,6 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
         Nodes = [node.Node.Value],
     };
 
-    private static string Printable(string text, int lengthMax) => string.Concat(text.Take(lengthMax).Select(character => char.IsControl(character) ? '?' : character));
+    private static string Printable(string text, int lengthMax) =>
+        string.Concat(text.Take(lengthMax).Select(character => char.IsControl(character) ? '?' : character));
 }

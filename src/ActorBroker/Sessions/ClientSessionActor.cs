@@ -262,7 +262,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         ReceiveMore();
     }
 
-    /// <summary>Queues for memory. A turn blocks all other waiters until its request is complete, so unauthorized clients get none.</summary>
+    /// <summary>Queues for memory. A turn blocks all other waiters until its request is complete, so unauthorized clients get
+    /// none.</summary>
     private void WaitForMemory()
     {
         if (Gate?.Peer is null && Authentication.IsUnprivileged())

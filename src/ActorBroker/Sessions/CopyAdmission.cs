@@ -81,7 +81,8 @@ internal static class CopyAdmission
         var configure = new RequiredPermission(AccessOperation.AlterConfigs, ResourceKind.Topic, topic);
         var deadLetters = RetryTopics.GroupOf(topic) is { } group ? RetryTopics.DeadLettersOf(group) : topic;
         var write = new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, deadLetters);
-        return !configure.IsMet(request.Authentication.Permissions) ? configure : !write.IsMet(request.Authentication.Permissions) ? write : null;
+        return !configure.IsMet(request.Authentication.Permissions) ? configure : !write.IsMet(request.Authentication.Permissions) ? write
+            : null;
     }
 
     private static string? FindProblem(ProduceRequest.CopyRange copy, ReadOnlySpan<byte> records)

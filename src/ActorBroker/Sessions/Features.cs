@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>The feature levels that ApiVersions announces (KIP-584): those of Kafka 4.0, and share groups. They cannot be changed.</summary>
+/// <summary>The feature levels that ApiVersions announces (KIP-584): those of Kafka 4.0, and share groups. They cannot be
+/// changed.</summary>
 internal static class Features
 {
     public static readonly ImmutableArray<(string Name, short Min, short Level)> All =

@@ -8,7 +8,8 @@ namespace ActorBroker.Sessions;
 /// <summary>Refuses records while this node or a partition's majority is short of disk space (broker.storage.free-bytes-min).</summary>
 internal static class FullDisk
 {
-    /// <summary>Returns why a partition rejects writes, or null. If the local disk is full, it also asks a replicated partition to transfer its leadership.</summary>
+    /// <summary>Returns why a partition rejects writes, or null. If the local disk is full, it also asks a replicated partition to transfer
+    /// its leadership.</summary>
     public static string? WhyRefused(NodeServices node, TopicPartition partition, PartitionRoute route)
     {
         if (node.Storage.Space.Shortage is not { } shortage)

@@ -83,7 +83,8 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
         }
     }
 
-    protected void RespondWhenAllReplied() => RespondWhenAllReplied((_timeout + AdminTimeouts.Grace) ?? Request.Node.Settings.RequestTimeout);
+    protected void RespondWhenAllReplied() =>
+        RespondWhenAllReplied((_timeout + AdminTimeouts.Grace) ?? Request.Node.Settings.RequestTimeout);
 
     protected virtual void Finish() => Request.Reply(Response);
 }

@@ -7,8 +7,10 @@ using Akka.Event;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Accepts client and peer connections up to the limit, starts a <see cref="ClientSessionActor"/> for each, and triggers their timeout checks.</summary>
-/// <remarks>Peers are served at once, because a node cannot start without them. Clients wait briefly for <see cref="ServeClients"/>. A session that fails is stopped, and its client reconnects.</remarks>
+/// <summary>Accepts client and peer connections up to the limit, starts a <see cref="ClientSessionActor"/> for each, and triggers their
+/// timeout checks.</summary>
+/// <remarks>Peers are served at once, because a node cannot start without them. Clients wait briefly for <see cref="ServeClients"/>. A
+/// session that fails is stopped, and its client reconnects.</remarks>
 internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
@@ -71,7 +73,9 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
         // Close connections that are accepted after the stop, or their clients would hang until the process exits.
         foreach (var accepting in _accepting.Values)
         {
-            accepting.ContinueWith(static late => late.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+            accepting.ContinueWith(
+                static late => late.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion,
+                TaskScheduler.Default);
         }
     }
 
@@ -96,7 +100,9 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
         }
         else
         {
-            var (node, table, clock) = (_nodeByListener[listener.Name] with { IsStarting = !_servesClients }, _table, new SessionClock(_node.Settings));    // Props.Create reads locals without compiling the expression
+            // Props.Create reads locals without compiling the expression.
+            var (node, table, clock) =
+                (_nodeByListener[listener.Name] with { IsStarting = !_servesClients }, _table, new SessionClock(_node.Settings));
             var props = Props.Create(() => new ClientSessionActor(connection, node, table, clock));
             var session = Context.ActorOf(props.WithDispatcher("broker.session-dispatcher"), $"client-{_accepted++}");
             Context.Watch(session);
@@ -109,7 +115,8 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
     }
 
     private string? WhyRefused(IClientConnection connection) =>
-        _sessions.Count >= _node.Settings.ConnectionsMax ? $"{_sessions.Count} connections are open, the limit (broker.kafka.connections-max)"
+        _sessions.Count >= _node.Settings.ConnectionsMax
+            ? $"{_sessions.Count} connections are open, the limit (broker.kafka.connections-max)"
         : _node.Settings.ConnectionsPerAddressMax is { } max && _byAddress.GetValueOrDefault(connection.Address) >= max
             ? $"{max} connections from {connection.Address} are open, the limit (broker.kafka.connections-per-address-max)"
         : null;

@@ -72,8 +72,11 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
 
         var advertised = at.OptionalText("advertised-host");
         return advertised is null || HostAddress.IsDialable(advertised)
-            ? new ListenerSettings(name, host, at.Count("port", 0, 65535), advertised, at.Count("advertised-port", 0, 65535)).WithSecurity(at)
-            : throw at.Wrong("advertised-host", "is not an address that a client can connect to. Give a name or address of this machine, or nothing for its own name.");
+            ? new ListenerSettings(name, host, at.Count("port", 0, 65535), advertised, at.Count("advertised-port", 0, 65535))
+                .WithSecurity(at)
+            : throw at.Wrong(
+                "advertised-host",
+                "is not an address that a client can connect to. Give a name or address of this machine, or nothing for its own name.");
     }
 
     private ListenerSettings WithSecurity(SettingsReader at)
@@ -92,7 +95,9 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
             ? at.Text("mechanisms").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             : [];
         return (usesSasl && mechanisms.Length == 0) || mechanisms.Except(SaslMechanisms.Mechanisms).Any()
-            ? throw at.Wrong("mechanisms", $"is empty, or names an unknown mechanism. Use one or more of: {string.Join(", ", SaslMechanisms.Mechanisms)}.")
+            ? throw at.Wrong(
+                "mechanisms",
+                $"is empty, or names an unknown mechanism. Use one or more of: {string.Join(", ", SaslMechanisms.Mechanisms)}.")
             : this with { Protocol = protocol, Certificates = certificates, Mechanisms = mechanisms };
     }
 }

@@ -5,7 +5,8 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Builds error responses for any API by reflection. A response mirrors the lists of its request, with errors in the items.</summary>
+/// <summary>Builds error responses for any API by reflection. A response mirrors the lists of its request, with errors in the
+/// items.</summary>
 /// <remarks>Slow, so it is used only for rejected requests.</remarks>
 internal static class MessageShape
 {
@@ -48,17 +49,23 @@ internal static class MessageShape
     }
 
     /// <summary>Whether requests of a kind can name a topic.</summary>
-    public static bool HasTopics(ApiKey kind) => HasTopics(typeof(IRequest).Assembly.GetType($"{typeof(IRequest).Namespace}.{kind}Request")!);
+    public static bool HasTopics(ApiKey kind) =>
+        HasTopics(typeof(IRequest).Assembly.GetType($"{typeof(IRequest).Namespace}.{kind}Request")!);
 
     /// <summary>Whether a request names a topic, by its name or its id.</summary>
     public static bool Names(object message, string topic, Guid? topicId) => Lists(message).Any(list =>
-        list.Items.Any(item => list.IsOfTopics && (item is string text ? text == topic : Scalars(item).Any(value => value is string name ? name == topic : value.Equals(topicId)))
+        list.Items.Any(
+            item => list.IsOfTopics
+                && (item is string text
+                    ? text == topic
+                    : Scalars(item).Any(value => value is string name ? name == topic : value.Equals(topicId)))
             || (item is not string && Names(item, topic, topicId))));
 
     private static bool HasTopics(Type message) => message.GetProperties().Any(property =>
         ItemOf(property) is { } item && (IsOfTopics(property) || (item.IsClass && item != typeof(string) && HasTopics(item))));
 
-    private static Type ResponseTo(Type request) => request.Assembly.GetType(request.FullName!.Replace("Request", "Response", StringComparison.Ordinal))!;
+    private static Type ResponseTo(Type request) =>
+        request.Assembly.GetType(request.FullName!.Replace("Request", "Response", StringComparison.Ordinal))!;
 
     private static void Fill(object response, object asked, ErrorCode error, string message)
     {
@@ -88,7 +95,8 @@ internal static class MessageShape
             }
             else if (type == typeof(ReadOnlyMemory<byte>?))
             {
-                property.SetValue(response, (ReadOnlyMemory<byte>?)ReadOnlyMemory<byte>.Empty);   // some clients take null for a broken answer
+                // Some clients take null for a broken answer.
+                property.SetValue(response, (ReadOnlyMemory<byte>?)ReadOnlyMemory<byte>.Empty);
             }
             else if (ValueLike(property, asked, isIdentity: isItem && identified.Add(type)) is { } value)
             {
@@ -138,14 +146,21 @@ internal static class MessageShape
 
     /// <summary>The item type of a list property, or null for other properties.</summary>
     private static Type? ItemOf(PropertyInfo property) =>
-        property.PropertyType is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(List<>) ? type.GetGenericArguments()[0] : null;
+        property.PropertyType is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(List<>)
+            ? type.GetGenericArguments()[0]
+            : null;
 
     private static IEnumerable<List> Lists(object message) => message is string or int ? [] : message.GetType().GetProperties()
         .Where(property => ItemOf(property) is not null)
-        .Select(property => new List(property.Name, IsOfTopics(property), [.. ((IEnumerable?)property.GetValue(message) ?? Array.Empty<object>()).Cast<object>()]));
+        .Select(
+            property => new List(
+                property.Name, IsOfTopics(property),
+                [.. ((IEnumerable?)property.GetValue(message) ?? Array.Empty<object>()).Cast<object>()]));
 
     private static IEnumerable<object> Scalars(object message) => message.GetType().GetProperties()
-        .Where(property => property.PropertyType == typeof(string) || property.PropertyType == typeof(int) || property.PropertyType == typeof(Guid))
+        .Where(
+            property => property.PropertyType == typeof(string) || property.PropertyType == typeof(int)
+                || property.PropertyType == typeof(Guid))
         .Select(property => property.GetValue(message))
         .OfType<object>();
 

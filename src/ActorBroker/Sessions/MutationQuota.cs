@@ -21,7 +21,8 @@ internal static class MutationQuota
         var image = request.Node.Metadata.Current;
         var (partitions, rejectedSince) = body switch
         {
-            CreateTopicsRequest { ValidateOnly: false } create => (create.Topics.Where(topic => image.Topic(topic.Name) is null).Sum(Size), 6),
+            CreateTopicsRequest { ValidateOnly: false } create =>
+                (create.Topics.Where(topic => image.Topic(topic.Name) is null).Sum(Size), 6),
             CreatePartitionsRequest { ValidateOnly: false } grow =>
                 (grow.Topics.Sum(topic => image.Topic(topic.Name) is { } known ? Math.Max(0, topic.Count - Count(known)) : 0), 3),
             DeleteTopicsRequest delete => (delete.TopicNames.Sum(name => Count(image.Topic(name)))
@@ -30,7 +31,8 @@ internal static class MutationQuota
         };
         if (partitions > 0 && request.Header.Version >= rejectedSince && request.Quotas.DebtOf(QuotaKey.ControllerMutationRate) > Burst)
         {
-            request.Refuse(body, ErrorCode.ThrottlingQuotaExceeded, $"{QuotaKey.ControllerMutationRate} is exceeded: retry after the throttle time");
+            request.Refuse(
+                body, ErrorCode.ThrottlingQuotaExceeded, $"{QuotaKey.ControllerMutationRate} is exceeded: retry after the throttle time");
             return false;
         }
 
@@ -38,7 +40,8 @@ internal static class MutationQuota
         return true;
 
         long Size(CreateTopicsRequest.CreatableTopic topic) =>
-            topic.Assignments.Count > 0 ? topic.Assignments.Count : topic.NumPartitions > 0 ? topic.NumPartitions : request.Node.DefaultPartitions;
+            topic.Assignments.Count > 0 ? topic.Assignments.Count : topic.NumPartitions > 0 ? topic.NumPartitions
+                : request.Node.DefaultPartitions;
 
         static long Count(TopicImage? topic) => topic?.Partitions.Length ?? 0;
     }

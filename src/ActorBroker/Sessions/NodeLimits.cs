@@ -28,7 +28,8 @@ internal sealed class NodeLimits(KafkaSettings settings, TimeProvider clock)
     /// <summary>Memory for requests in progress and receive buffers (broker.kafka.in-flight-bytes-total-max).</summary>
     public SharedLimit Requests { get; } = new(settings.InFlightBytesTotalMax, room: 1, mayExceed: true);
 
-    /// <summary>The same for peers. It never blocks, because heartbeats share their connections. See <see cref="ClientSessionActor.HasRoomForRecords"/>.</summary>
+    /// <summary>The same for peers. It never blocks, because heartbeats share their connections. See
+    /// <see cref="ClientSessionActor.HasRoomForRecords"/>.</summary>
     public SharedLimit Peers { get; } = new(long.MaxValue, room: 1);
 
     /// <summary>Memory for responses that are being built or sent (broker.kafka.reply-bytes-total-max).</summary>

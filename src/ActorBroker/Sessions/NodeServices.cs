@@ -81,7 +81,8 @@ internal sealed record ServeClients;
 /// <summary>Timer: a client has waited too long for the node to start, and should try another node.</summary>
 internal sealed record StartTakesLong
 {
-    /// <summary>Longer than a normal start, so that clients with only this node's address stay connected. kafkajs would give up otherwise.</summary>
+    /// <summary>Longer than a normal start, so that clients with only this node's address stay connected. kafkajs would give up
+    /// otherwise.</summary>
     public static readonly TimeSpan After = TimeSpan.FromSeconds(3);
 }
 

@@ -82,7 +82,8 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
 
     public bool IsDone { get; private set; }
 
-    /// <summary>Delays the completed response; <see cref="Timeout.InfiniteTimeSpan"/> withholds it. Used for fault injection and failed authentication.</summary>
+    /// <summary>Delays the completed response; <see cref="Timeout.InfiniteTimeSpan"/> withholds it. Used for fault injection and failed
+    /// authentication.</summary>
     public TimeSpan ResponseDelay { get; set; }
 
     /// <summary>What the connection has counted for the answer so far.</summary>
@@ -109,7 +110,8 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
         ReservedBytes = bytes;
     }
 
-    /// <summary>Leases a batch of this request for another actor. Call it only during dispatch, because the buffer is then reused.</summary>
+    /// <summary>Leases a batch of this request for another actor. Call it only during dispatch, because the buffer is then
+    /// reused.</summary>
     public BatchLease Lease(ReadOnlyMemory<byte> batch) => session.Lease(batch);
 
     /// <summary>Charges memory that was allocated for this request until the response is sent.</summary>

@@ -6,7 +6,9 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Tracks the outcome of idempotent batches on one connection. A partition that does not know a producer cannot tell whether its state expired or its first batch was just rejected, for example during an election. If it accepted the next batch, the retry of the first would be out of order, which clients treat as already written.</summary>
+/// <summary>Tracks the outcome of idempotent batches on one connection. A partition that does not know a producer cannot tell whether its
+/// state expired or its first batch was just rejected, for example during an election. If it accepted the next batch, the retry of the
+/// first would be out of order, which clients treat as already written.</summary>
 /// <remarks>Owner: the connection's session. A producer pipelines all batches for a partition over one connection.</remarks>
 internal sealed class ProducerSequences
 {
@@ -82,7 +84,8 @@ internal sealed class ProducerSequences
         return error;
     }
 
-    /// <param name="Unwritten">The base sequence of the earliest batch not known to be written. Null if all are written, or if the partition knows the producer and so detects gaps.</param>
+    /// <param name="Unwritten">The base sequence of the earliest batch not known to be written. Null if all are written, or if the
+    /// partition knows the producer and so detects gaps.</param>
     private readonly record struct Progress(long ProducerId, short ProducerEpoch, int? Unwritten)
     {
         /// <summary>First sequence number of the batch that arrived last.</summary>
@@ -107,7 +110,8 @@ internal readonly record struct SentBatch(TopicPartition Partition, long Produce
     public bool IsTransactional { get; init; }
 
     /// <param name="records">Not checked yet.</param>
-    public static SentBatch Of(TopicPartition partition, ReadOnlySpan<byte> records) => BatchView.ReadHeader(records, records.Length, out var batch) == BatchError.None
+    public static SentBatch Of(TopicPartition partition, ReadOnlySpan<byte> records) =>
+        BatchView.ReadHeader(records, records.Length, out var batch) == BatchError.None
         ? new SentBatch(partition, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence) { IsTransactional = batch.IsTransactional }
         : new SentBatch(partition, -1, -1, -1);
 }

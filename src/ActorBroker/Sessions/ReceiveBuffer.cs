@@ -9,8 +9,11 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>A connection's unprocessed bytes. The buffer grows with the bytes received and with earlier frame sizes, never with a claimed length alone.</summary>
-/// <remarks>Owner: the session's actor. Leased batches (<see cref="Lease"/>) stay in place until they are written, and later bytes go to another buffer. The memory counts against the node's limit, but up to <see cref="BytesAlways"/> is always granted, so that small requests are served under any load.</remarks>
+/// <summary>A connection's unprocessed bytes. The buffer grows with the bytes received and with earlier frame sizes, never with a claimed
+/// length alone.</summary>
+/// <remarks>Owner: the session's actor. Leased batches (<see cref="Lease"/>) stay in place until they are written, and later bytes go to
+/// another buffer. The memory counts against the node's limit, but up to <see cref="BytesAlways"/> is always granted, so that small
+/// requests are served under any load.</remarks>
 internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitTurn turn)
 {
     private const int BytesAtRest = 4 * ByteSizes.KiB;
@@ -127,7 +130,9 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
 
     /// <summary>The API key of the incomplete frame, or null if it has not arrived.</summary>
     public ApiKey? ClaimedKey =>
-        _end - _start < FrameReader.LengthBytes + sizeof(short) ? null : (ApiKey)BinaryPrimitives.ReadInt16BigEndian(_bytes.AsSpan(_start + FrameReader.LengthBytes));
+        _end - _start < FrameReader.LengthBytes + sizeof(short)
+            ? null
+            : (ApiKey)BinaryPrimitives.ReadInt16BigEndian(_bytes.AsSpan(_start + FrameReader.LengthBytes));
 
     /// <summary>Releases the memory until the next <see cref="MakeRoom"/>.</summary>
     public void Release()
@@ -153,7 +158,8 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
         return Exchange(wanted) || Exchange(BytesAtRest);
     }
 
-    /// <summary>The next buffer size for a partial frame: the whole frame if the client has sent such sizes before, otherwise twice the bytes received.</summary>
+    /// <summary>The next buffer size for a partial frame: the whole frame if the client has sent such sizes before, otherwise twice the
+    /// bytes received.</summary>
     private int SizeForMore()
     {
         var arrived = _end - _start;

@@ -9,7 +9,8 @@ namespace ActorBroker.Sessions;
 /// <summary>The checks that apply to every request before its handler runs.</summary>
 internal static class RequestAdmission
 {
-    /// <summary>Kafka's records and older responses allow 32,767 bytes. The margin is for strings derived from a name, such as member IDs and error messages.</summary>
+    /// <summary>Kafka's records and older responses allow 32,767 bytes. The margin is for strings derived from a name, such as member IDs
+    /// and error messages.</summary>
     private const int StringBytesMax = 30_000;
 
     private const short FirstMetadataWithReliableTopicIds = 12;
@@ -36,7 +37,8 @@ internal static class RequestAdmission
     {
         if (body is ProduceRequest { Acks: 0 })
         {
-            request.CloseConnection($"a produce request with acks=0 failed: {why}, with {error}");    // acks=0 has no response that could carry the error
+            // acks=0 has no response that could carry the error.
+            request.CloseConnection($"a produce request with acks=0 failed: {why}, with {error}");
             return;
         }
 
@@ -56,7 +58,8 @@ internal static class RequestAdmission
         request.Reply(response);
     }
 
-    /// <summary>DeleteTopics and Metadata can carry a topic name and an ID that refer to different topics. This clears the ID where the name takes precedence, so that authorization, the audit log and the handler agree on the topic.</summary>
+    /// <summary>DeleteTopics and Metadata can carry a topic name and an ID that refer to different topics. This clears the ID where the
+    /// name takes precedence, so that authorization, the audit log and the handler agree on the topic.</summary>
     private static void NameTopicsOnce(IRequest body, short version)
     {
         if (body is DeleteTopicsRequest deletion)

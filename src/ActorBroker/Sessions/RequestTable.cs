@@ -112,9 +112,11 @@ internal sealed class RequestTable
     ];
 
     /// <summary>A copy of the table in which every client handler is wrapped.</summary>
-    public RequestTable With(Func<RequestHandler, RequestHandler> before) => new([.. _byKey.OfType<RequestHandler>().Select(before), .. _forPeers.Values]);
+    public RequestTable With(Func<RequestHandler, RequestHandler> before) =>
+        new([.. _byKey.OfType<RequestHandler>().Select(before), .. _forPeers.Values]);
 
-    public RequestHandler? Find(ApiKey key) => (int)key >= 0 && (int)key < _byKey.Length ? _byKey[(int)key] : _forPeers.GetValueOrDefault(key);
+    public RequestHandler? Find(ApiKey key) =>
+        (int)key >= 0 && (int)key < _byKey.Length ? _byKey[(int)key] : _forPeers.GetValueOrDefault(key);
 
     /// <summary>Whether the API is only for peers.</summary>
     public static bool IsForPeers(ApiKey key) => key >= ApiKey.PeerHello;

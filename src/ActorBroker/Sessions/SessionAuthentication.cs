@@ -10,7 +10,8 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>One connection's authentication state. With SASL, the handshake and the mechanism's messages must precede other requests (KIP-43, KIP-152). A client may re-authenticate at any time as the same user (KIP-368).</summary>
+/// <summary>One connection's authentication state. With SASL, the handshake and the mechanism's messages must precede other requests
+/// (KIP-43, KIP-152). A client may re-authenticate at any time as the same user (KIP-368).</summary>
 /// <remarks>Owner: the session's actor.</remarks>
 internal sealed class SessionAuthentication(NodeServices node, IClientConnection connection)
 {
@@ -47,7 +48,8 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
     /// <summary>The next frame is a raw SASL token, as after version 0 of SaslHandshake.</summary>
     public bool ExpectsToken => _areTokensRaw && _exchange is not null;
 
-    /// <summary>Whether the client is unauthenticated or has no permissions. Such a client may not hold resources that others wait for.</summary>
+    /// <summary>Whether the client is unauthenticated or has no permissions. Such a client may not hold resources that others wait
+    /// for.</summary>
     /// <remarks>Call it only after the first bytes have arrived, when the certificate is known.</remarks>
     public bool IsUnprivileged() => IsRequired || CheckCertificate() is not null || Permissions.HasNone();
 
@@ -57,7 +59,9 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
         request is not (null or ApiKey.Produce) && bytes > node.Settings.CommandBytesMax
             ? $"a {request} request of {bytes} bytes; the limit is {node.Settings.CommandBytesMax} (broker.kafka.command-bytes-max)"
         : bytes > RequestBytesMax && IsUnprivileged()
-            ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Permissions.User} has no permissions. An administrator can grant them: actorbroker acls allow"
+            ? _certificateRefusal
+                ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Permissions.User} has no permissions. An "
+                    + "administrator can grant them: actorbroker acls allow"
         : null;
 
     /// <summary>Decides whether the client may send this request, and audits a rejection.</summary>
@@ -81,7 +85,8 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
     }
 
     /// <summary>Audits a failed TLS handshake.</summary>
-    public void OnTlsRefused(string why) => node.Security.Audit?.Add(ClientPermissions.Anonymous, connection.Address, null, AuditTrail.Connect, "TLS", why);
+    public void OnTlsRefused(string why) =>
+        node.Security.Audit?.Add(ClientPermissions.Anonymous, connection.Address, null, AuditTrail.Connect, "TLS", why);
 
     /// <summary>Returns why the authentication is no longer valid, or null.</summary>
     public string? WhyExpired() =>
@@ -152,7 +157,8 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
     }
 
     private string NoAuthentication(ApiKey request) =>
-        $"it has not authenticated, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to {string.Join(" or ", _mechanisms)}";
+        $"it has not authenticated, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to "
+            + $"{string.Join(" or ", _mechanisms)}";
 
     /// <summary>An external issuer or CA chooses its names, so it must not be able to impersonate an administrator.</summary>
     private static string NoPassword(string administrator, string proof) =>
@@ -164,9 +170,11 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
     {
         if (!_hasCheckedCertificate && _isAuthenticated && connection.Certificate is { } certificate)
         {
-            if (CertificateNames.UserOf(certificate, node.Security.CertificateUser) is not { } name || node.Security.CertificateRules.UserOf(name) is not { } user)
+            if (CertificateNames.UserOf(certificate, node.Security.CertificateUser) is not { } name
+                || node.Security.CertificateRules.UserOf(name) is not { } user)
             {
-                _certificateRefusal = $"its certificate names no user ({certificate.Subject}; broker.security.certificate-user, certificate-user-rules)";
+                _certificateRefusal =
+                    $"its certificate names no user ({certificate.Subject}; broker.security.certificate-user, certificate-user-rules)";
             }
             else if (node.Security.Sasl?.IsAdministrator(user) == true)
             {
@@ -184,7 +192,8 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
 
     /// <summary>A new password leaves connections open, as in Kafka. Deleting the user closes them, even if it is created again.</summary>
     private bool IsValid(string user, ScramCredential password, object? identity) => node.Security.Sasl!.Users.Has(user, password)
-        || (!node.Security.DisconnectsOnPasswordChange && node.Metadata.Current.Users.TryGetValue(user, out var now) && now.Identity == identity);
+        || (!node.Security.DisconnectsOnPasswordChange && node.Metadata.Current.Users.TryGetValue(user, out var now)
+            && now.Identity == identity);
 
     private bool IsPasswordGone()
     {

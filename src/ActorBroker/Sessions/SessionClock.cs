@@ -25,7 +25,8 @@ internal enum SessionVerdict
 }
 
 /// <summary>One connection's timeouts, and when to check them next.</summary>
-/// <remarks>Owner: the session's actor. Any thread may call <see cref="IsDue"/>, so that one sweep replaces a timer per session. Times are milliseconds of the node's clock.</remarks>
+/// <remarks>Owner: the session's actor. Any thread may call <see cref="IsDue"/>, so that one sweep replaces a timer per session. Times are
+/// milliseconds of the node's clock.</remarks>
 internal sealed class SessionClock(KafkaSettings settings)
 {
     /// <summary>An idle connection releases its buffer after this time.</summary>
@@ -82,7 +83,8 @@ internal sealed class SessionClock(KafkaSettings settings)
     /// <param name="isUnfinished">A partial request is buffered.</param>
     /// <param name="holdsBuffer">It waits for bytes and has a buffer for them.</param>
     /// <param name="needsAuthentication">The client has yet to authenticate.</param>
-    public SessionVerdict Check(long now, bool isServing, long? taken, bool isUnfinished, bool holdsBuffer, bool needsAuthentication = false)
+    public SessionVerdict Check(
+        long now, bool isServing, long? taken, bool isUnfinished, bool holdsBuffer, bool needsAuthentication = false)
     {
         Volatile.Write(ref _checkAt, now + _interval);
         if (needsAuthentication && now - _startedAt >= settings.RequestReceiveTimeout.TotalMilliseconds)
@@ -115,15 +117,19 @@ internal sealed class SessionClock(KafkaSettings settings)
             return SessionVerdict.Fine;
         }
 
-        return now - _requestedAt >= settings.IdleTimeout.TotalMilliseconds ? SessionVerdict.Idle : Rest(now, holdsBuffer, needsAuthentication);
+        return now - _requestedAt >= settings.IdleTimeout.TotalMilliseconds
+            ? SessionVerdict.Idle
+            : Rest(now, holdsBuffer, needsAuthentication);
     }
 
     /// <summary>Describes the timeout that the client exceeded, or returns null.</summary>
     public string? Explain(SessionVerdict verdict) => verdict switch
     {
         SessionVerdict.Unread => $"it did not read its response for {settings.SendTimeout} (broker.kafka.send-timeout)",
-        SessionVerdict.Unfinished => $"a request was not complete after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
-        SessionVerdict.NotAuthenticated => $"it had not authenticated after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
+        SessionVerdict.Unfinished =>
+            $"a request was not complete after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
+        SessionVerdict.NotAuthenticated =>
+            $"it had not authenticated after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
         SessionVerdict.Fine or SessionVerdict.Idle or SessionVerdict.Quiet => null,
     };
 

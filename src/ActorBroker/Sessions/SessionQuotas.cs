@@ -9,12 +9,14 @@ using LimitsByKey = System.Collections.Immutable.ImmutableDictionary<string, dou
 namespace ActorBroker.Sessions;
 
 /// <summary>Enforces the user, client-id and IP quotas of one connection (KIP-13, KIP-124, KIP-219).</summary>
-/// <remarks>Owner: the session's actor. Budgets are shared with the client's other connections to this node (<see cref="NodeLimits.Budgets"/>). Without quotas, this costs one comparison per request.</remarks>
+/// <remarks>Owner: the session's actor. Budgets are shared with the client's other connections to this node
+/// (<see cref="NodeLimits.Budgets"/>). Without quotas, this costs one comparison per request.</remarks>
 /// <param name="wake">Schedules <see cref="PauseOver"/> for the session, replacing any earlier timer.</param>
 /// <param name="log">Records why the client is throttled.</param>
 internal sealed class SessionQuotas(NodeServices node, string address, Action<TimeSpan> wake, ClientLog? log = null)
 {
-    /// <summary>The longest delay for connection_creation_rate. Clients wait at least 5 s for their first response, so the quota cannot lock out anyone, including the operator.</summary>
+    /// <summary>The longest delay for connection_creation_rate. Clients wait at least 5 s for their first response, so the quota cannot
+    /// lock out anyone, including the operator.</summary>
     public static readonly TimeSpan ConnectionDelayMax = TimeSpan.FromSeconds(3);
 
     /// <summary>How often a long pause checks whether the quotas have changed.</summary>
@@ -30,13 +32,15 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     private TimeSpan _pausedUntil;
     private TimeSpan _nextEventAt;
 
-    /// <summary>The session reads no new request. A partial one is still completed, so that it does not hold memory during the pause.</summary>
+    /// <summary>The session reads no new request. A partial one is still completed, so that it does not hold memory during the
+    /// pause.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>Even the partial request waits until the pause ends.</summary>
     public bool IsHeldBack { get; private set; }
 
-    /// <summary>Called when a request starts to arrive. A connection's first request waits for the connection rate quota. Its first Produce waits for the client's debt, so that reconnecting does not evade the quota.</summary>
+    /// <summary>Called when a request starts to arrive. A connection's first request waits for the connection rate quota. Its first Produce
+    /// waits for the client's debt, so that reconnecting does not evade the quota.</summary>
     /// <returns>Whether it must wait.</returns>
     public bool HoldBack(ApiKey request)
     {
@@ -139,7 +143,8 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         {
             ApiKey.Produce => (QuotaKey.ProducerByteRate, DebtOf(QuotaKey.ProducerByteRate)),
             ApiKey.Fetch or ApiKey.ShareFetch => (QuotaKey.ConsumerByteRate, DebtOf(QuotaKey.ConsumerByteRate)),
-            _ when MutationQuota.Covers(request) => (QuotaKey.ControllerMutationRate, DebtOf(QuotaKey.ControllerMutationRate) - MutationQuota.Burst),
+            _ when MutationQuota.Covers(request) =>
+                (QuotaKey.ControllerMutationRate, DebtOf(QuotaKey.ControllerMutationRate) - MutationQuota.Burst),
             _ => (QuotaKey.RequestPercentage, TimeSpan.Zero),
         };
         var time = DebtOf(QuotaKey.RequestPercentage);
@@ -195,7 +200,8 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
 
     private string Exceeded(string limit, TimeSpan now)
     {
-        var (client, limits) = _applicable.Where(quota => quota.Limits.ContainsKey(limit)).MaxBy(quota => BudgetOf(quota.Client, limit, quota.Limits[limit], now).DebtAt(now));
+        var (client, limits) = _applicable.Where(quota => quota.Limits.ContainsKey(limit))
+            .MaxBy(quota => BudgetOf(quota.Client, limit, quota.Limits[limit], now).DebtAt(now));
         return string.Create(CultureInfo.InvariantCulture, $"{limit} = {limits[limit]} of {client}");
     }
 

@@ -5,7 +5,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
-/// <summary>Sends a share partition's state to the group's coordinator, one write at a time, and retries until it gets a response.</summary>
+/// <summary>Sends a share partition's state to the group's coordinator, one write at a time, and retries until it gets a
+/// response.</summary>
 internal sealed class ShareStateWriter(ShareServices node, ShareKey key, int leaderEpoch, IActorRef self)
 {
     private const int RefusedRetryMs = 100;

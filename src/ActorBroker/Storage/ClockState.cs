@@ -49,7 +49,8 @@ internal sealed record ClockState(ClockSettings Settings)
     /// <summary>A lone node cannot tell downtime from a jump, and takes this much for downtime.</summary>
     public const long DowntimeMaxMs = TimeSpan.MillisecondsPerHour;
 
-    /// <summary>Elapsed time counts for this long after an update. A monotonic clock can jump too, when a virtual machine resumes.</summary>
+    /// <summary>Elapsed time counts for this long after an update. A monotonic clock can jump too, when a virtual machine
+    /// resumes.</summary>
     private const long ValidMs = TimeSpan.MillisecondsPerMinute;
 
     public ClockMode Mode { get; init; }
@@ -70,7 +71,8 @@ internal sealed record ClockState(ClockSettings Settings)
 
     private long ToleranceMs => Mode == ClockMode.Alone ? StepMaxMs : (long)Settings.SkewMax.TotalMilliseconds;
 
-    /// <summary>Unless a majority says otherwise, the later of two candidates dates new data, and the earlier one deletes old data.</summary>
+    /// <summary>Unless a majority says otherwise, the later of two candidates dates new data, and the earlier one deletes old
+    /// data.</summary>
     public UpkeepTime Read(MachineTime time)
     {
         if (Estimate is not { } estimate)

@@ -37,7 +37,8 @@ internal sealed class ClusterClock(TimeProvider machine, ClockState initial) : T
         return isUnconfirmed ? time.DeletionMs : time.NowMs;
     }
 
-    /// <summary>For a process that is no node: keeps the state current by the rules of a single node, until the result is disposed.</summary>
+    /// <summary>For a process that is no node: keeps the state current by the rules of a single node, until the result is
+    /// disposed.</summary>
     public ITimer FollowAlone()
     {
         Update();

@@ -10,7 +10,8 @@ internal sealed class DataFolder : IDisposable
 {
     private const string LockName = "node.lock";
 
-    /// <summary>Incremented when a version stores data that earlier versions cannot read. A version reads all lower formats. The oldest folders have no number.</summary>
+    /// <summary>Incremented when a version stores data that earlier versions cannot read. A version reads all lower formats. The oldest
+    /// folders have no number.</summary>
     /// <remarks>2: logs may hold delayed records. 3: the metadata may hold group settings and more kinds of ACLs.
     /// 4: the metadata has a cluster version, and hard states may hold Raft's control entries.
     /// 5: the metadata may hold events of version 10.</remarks>
@@ -52,12 +53,15 @@ internal sealed class DataFolder : IDisposable
         }
         catch (IOException cause) when (IsHeld(cause))
         {
-            throw new NodeStartException($"data folder {path} cannot be used: another node uses it; stop that one, or choose another folder (--data, broker.data-dir)", cause);
+            throw new NodeStartException(
+                $"data folder {path} cannot be used: another node uses it; stop that one, or choose another folder (--data, "
+                    + "broker.data-dir)", cause);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             throw new NodeStartException(
-                $"data folder {path} cannot be written: {cause.Message} Make it writable, with free space, or choose another folder (--data, broker.data-dir)", cause);
+                $"data folder {path} cannot be written: {cause.Message} Make it writable, with free space, or choose another folder "
+                    + "(--data, broker.data-dir)", cause);
         }
     }
 

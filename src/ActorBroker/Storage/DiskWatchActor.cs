@@ -7,7 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Storage;
 
-/// <summary>Periodically measures the free space of the data disk, and publishes in <see cref="NodeStorage.Space"/> whether producers may write.</summary>
+/// <summary>Periodically measures the free space of the data disk, and publishes in <see cref="NodeStorage.Space"/> whether producers may
+/// write.</summary>
 /// <remarks>It also builds the reserves while there is room, and releases the one for deletions when the disk is full.</remarks>
 internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
 {
@@ -91,7 +92,8 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
         var isShort = _storage.Space.Shortage is not null;
         if (!isShort && free < mark)
         {
-            _storage.Space.Shortage = $"the node's disk has less than {Size(mark)} left, and takes no more records until {Size(enough)} are free";
+            _storage.Space.Shortage =
+                $"the node's disk has less than {Size(mark)} left, and takes no more records until {Size(enough)} are free";
             _log.Warning(
                 "The disk with {0} has {1} left of {2}, and {3} is the minimum (broker.storage.free-bytes-min, free-percent-min): "
                 + "producers are refused until {4} are free, and this node's followers fall behind. Consumers are not affected. "

@@ -40,7 +40,8 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     private const string PartitionIdPrefix = "partition:";
 
-    public static string PersistenceIdOf(TopicPartition partition, Guid topicId) => $"{PartitionIdPrefix}{PartitionFolder.NameOf(partition)}{TopicMark}{topicId:N}";
+    public static string PersistenceIdOf(TopicPartition partition, Guid topicId) =>
+        $"{PartitionIdPrefix}{PartitionFolder.NameOf(partition)}{TopicMark}{topicId:N}";
 
     /// <summary>Parses a partition's persistence ID into its folder name and topic ID. Returns null for the metadata's ID.</summary>
     public static (string Folder, Guid Topic)? PartitionOf(string persistenceId) =>
@@ -54,7 +55,8 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
             ? Path.Combine(PartitionsFolder, persistenceId[PartitionIdPrefix.Length..persistenceId.LastIndexOf(TopicMark)])
             : Path.Combine(DataFolder, persistenceId);
 
-    /// <summary>Frees space for the start on a full disk, and renames the folders of earlier versions. Call it before using any folder.</summary>
+    /// <summary>Frees space for the start on a full disk, and renames the folders of earlier versions. Call it before using any
+    /// folder.</summary>
     /// <exception cref="Log.LogIOException">A disk operation failed.</exception>
     public void TakeOver()
     {

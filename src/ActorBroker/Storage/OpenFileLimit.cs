@@ -33,10 +33,14 @@ internal static class OpenFileLimit
         get
         {
 #pragma warning disable RS0030 // reads the process's limits
-            var line = File.Exists(LimitsFile) ? File.ReadLines(LimitsFile).FirstOrDefault(line => line.StartsWith(LimitName, StringComparison.Ordinal)) : null;
+            var line = File.Exists(LimitsFile)
+                ? File.ReadLines(LimitsFile).FirstOrDefault(line => line.StartsWith(LimitName, StringComparison.Ordinal))
+                : null;
 #pragma warning restore RS0030
             var words = line?[LimitName.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            return words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var allowed) ? allowed : null;
+            return words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var allowed)
+                ? allowed
+                : null;
         }
     }
 }

@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Storage;
 
-/// <summary>Names a partition's folder after the partition. A topic name with capital letters gets a checksum suffix (<c>Orders~2f0c8a51d3e6b794-0</c>), so that <c>Orders</c> and <c>orders</c> differ on case-insensitive file systems.</summary>
+/// <summary>Names a partition's folder after the partition. A topic name with capital letters gets a checksum suffix
+/// (<c>Orders~2f0c8a51d3e6b794-0</c>), so that <c>Orders</c> and <c>orders</c> differ on case-insensitive file systems.</summary>
 internal static class PartitionFolder
 {
     /// <summary>The file name limit of common file systems, in bytes.</summary>
@@ -30,7 +31,9 @@ internal static class PartitionFolder
     public static int NumberOf(string folderName)
     {
         var dash = folderName.LastIndexOf('-');
-        return dash > 0 && int.TryParse(folderName.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
+        return dash > 0 && int.TryParse(folderName.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : -1;
     }
 
     /// <summary>The new name for a folder of an earlier version, which used no checksum. Null if it is unchanged.</summary>

@@ -14,7 +14,8 @@ public sealed class Fault : IDisposable
     private int _affected;
     private int _isOver;
 
-    internal Fault(ApiKey kind, int times, Func<PendingRequest, IRequest, bool> concerns, Action<RequestHandler, PendingRequest, IRequest> handle)
+    internal Fault(
+        ApiKey kind, int times, Func<PendingRequest, IRequest, bool> concerns, Action<RequestHandler, PendingRequest, IRequest> handle)
     {
         Kind = kind;
         _times = times;

@@ -18,12 +18,14 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     public IReadOnlyDictionary<string, int> Topics =>
-        image.Current.Topics.Values.Where(topic => !topic.IsInternal).ToImmutableSortedDictionary(topic => topic.Name, topic => topic.Partitions.Length);
+        image.Current.Topics.Values.Where(topic => !topic.IsInternal)
+            .ToImmutableSortedDictionary(topic => topic.Name, topic => topic.Partitions.Length);
 
     public async Task<IReadOnlyList<DoorRecord>> ReadAsync(string topic, int? partition)
     {
         ThrowIfStopped();
-        var known = image.Current.Topic(topic) ?? throw new ArgumentException($"There is no topic {topic}; there are: {string.Join(", ", Topics.Keys)}.");
+        var known = image.Current.Topic(topic)
+            ?? throw new ArgumentException($"There is no topic {topic}; there are: {string.Join(", ", Topics.Keys)}.");
         List<DoorRecord> records = [];
         foreach (var number in partition is { } one ? [one] : known.Partitions.Select(each => each.Number))
         {
@@ -33,10 +35,12 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
         return records;
     }
 
-    public async Task<IReadOnlyList<ListedGroup>> GroupsAsync() => (await AskGroupsAsync<GroupsListed>(new ListGroups(default)).ConfigureAwait(false))!.Groups;
+    public async Task<IReadOnlyList<ListedGroup>> GroupsAsync() =>
+        (await AskGroupsAsync<GroupsListed>(new ListGroups(default)).ConfigureAwait(false))!.Groups;
 
     public async Task<long?> CommittedAsync(string group, TopicPartition partition) =>
-        (await AskGroupsAsync<OffsetsFetched>(new FetchOffsets(default, group, [partition])).ConfigureAwait(false))?.Offsets[0].Offset?.Offset.Value;
+        (await AskGroupsAsync<OffsetsFetched>(new FetchOffsets(default, group, [partition])).ConfigureAwait(
+            false))?.Offsets[0].Offset?.Offset.Value;
 
     private async Task ReadAsync(TopicPartition name, List<DoorRecord> records)
     {
@@ -45,7 +49,8 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
         while (true)
         {
             var reply = await AskAsync(new Fetch(default, from, ReadBytes, 0, LeaderEpoch.None)).ConfigureAwait(false);
-            if (reply is FetchRefused { Error: FetchError.OffsetOutOfRange } && await StartAsync().ConfigureAwait(false) is var start && start > from)
+            if (reply is FetchRefused { Error: FetchError.OffsetOutOfRange } && await StartAsync().ConfigureAwait(false) is var start
+                && start > from)
             {
                 from = start;    // retention has deleted the start meanwhile
                 continue;
@@ -74,7 +79,8 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
         Task<IReply> AskAsync(IPartitionMessage request) => partition.Ask<IReply>(request, TimeLimit);
 
         async Task<Offset> StartAsync() =>
-            As<OffsetFound>(await AskAsync(new FindOffset(default, OffsetQuestion.Earliest, -1, LeaderEpoch.None)).ConfigureAwait(false)).Offset;
+            As<OffsetFound>(
+                await AskAsync(new FindOffset(default, OffsetQuestion.Earliest, -1, LeaderEpoch.None)).ConfigureAwait(false)).Offset;
 
         T As<T>(IReply reply) => reply switch
         {

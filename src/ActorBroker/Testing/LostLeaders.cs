@@ -13,7 +13,8 @@ internal sealed class LostLeaders
 {
     private ImmutableDictionary<(Guid Topic, int Partition), LeaderEpoch> _terms = ImmutableDictionary<(Guid, int), LeaderEpoch>.Empty;
 
-    public void Add(Guid topic, int partition, LeaderEpoch epoch) => ImmutableInterlocked.Update(ref _terms, terms => terms.SetItem((topic, partition), epoch));
+    public void Add(Guid topic, int partition, LeaderEpoch epoch) =>
+        ImmutableInterlocked.Update(ref _terms, terms => terms.SetItem((topic, partition), epoch));
 
     /// <summary>The metadata as clients see it.</summary>
     public IClusterMetadata Over(IClusterMetadata metadata) => new SeenMetadata(metadata, this);

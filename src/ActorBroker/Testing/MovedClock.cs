@@ -1,6 +1,7 @@
 namespace ActorBroker.Testing;
 
-/// <summary>Wraps a test's clock (FakeTimeProvider). The time of day is the test's. Elapsed time keeps running while that clock stands still, so that the node stays responsive, and jumps when the test advances it.</summary>
+/// <summary>Wraps a test's clock (FakeTimeProvider). The time of day is the test's. Elapsed time keeps running while that clock stands
+/// still, so that the node stays responsive, and jumps when the test advances it.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class MovedClock : TimeProvider, IDisposable
 {
@@ -35,7 +36,8 @@ internal sealed class MovedClock : TimeProvider, IDisposable
         {
             var last = Volatile.Read(ref _last);
             var (real, given) = (System.GetTimestamp(), _given.GetTimestamp());
-            var passed = TimeSpan.FromTicks(Math.Max(System.GetElapsedTime(last.Real, real).Ticks, _given.GetElapsedTime(last.Given, given).Ticks));
+            var passed = TimeSpan.FromTicks(
+                Math.Max(System.GetElapsedTime(last.Real, real).Ticks, _given.GetElapsedTime(last.Given, given).Ticks));
             if (passed <= TimeSpan.Zero)
             {
                 return last.Passed.Ticks;

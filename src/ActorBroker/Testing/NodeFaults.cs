@@ -43,7 +43,10 @@ public sealed class NodeFaults
     {
         if (kind == ApiKey.ApiVersions || error == ErrorCode.None)
         {
-            throw new ArgumentException($"{kind} cannot be refused with {error}: {(error == ErrorCode.None ? "that is no error" : "without its response a client cannot send any other request. Drop it, or cut connections")}.");
+            var reason = error == ErrorCode.None
+                ? "that is no error"
+                : "without its response a client cannot send any other request. Drop it, or cut connections";
+            throw new ArgumentException($"{kind} cannot be refused with {error}: {reason}.");
         }
 
         return Add(kind, times, topic, clientId, (_, request, body) => request.Refuse(body, error, Reason));
@@ -77,7 +80,8 @@ public sealed class NodeFaults
 
     /// <summary>Closes client connections immediately. Clients may reconnect.</summary>
     /// <param name="clientId">Only those of this client (<c>client.id</c>); null: all.</param>
-    public void CutConnections(string? clientId = null) => _system.ActorSelection("/user/broker/kafka/*").Tell(new CutConnection(clientId), ActorRefs.NoSender);
+    public void CutConnections(string? clientId = null) =>
+        _system.ActorSelection("/user/broker/kafka/*").Tell(new CutConnection(clientId), ActorRefs.NoSender);
 
     /// <summary>Leaves a partition without a leader until the result is disposed, then starts a new leader epoch. Clients get
     /// <c>NOT_LEADER_OR_FOLLOWER</c> and <c>LEADER_NOT_AVAILABLE</c>. On <c>__consumer_offsets</c> this removes a coordinator.</summary>
@@ -126,7 +130,8 @@ public sealed class NodeFaults
         return fault;
 
         bool Concerns(PendingRequest request, IRequest body) =>
-            (clientId is null || request.Header.ClientId == clientId) && (topic is null || MessageShape.Names(body, topic, _image.Current.Topic(topic)?.Id));
+            (clientId is null || request.Header.ClientId == clientId)
+                && (topic is null || MessageShape.Names(body, topic, _image.Current.Topic(topic)?.Id));
     }
 
     private sealed class LostLeader(Action restore) : IDisposable

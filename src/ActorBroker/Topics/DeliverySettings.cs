@@ -8,7 +8,8 @@ namespace ActorBroker.Topics;
 /// <summary>A topic's settings for delayed delivery and retries.</summary>
 /// <param name="DelayMs">The minimum delay of every record.</param>
 /// <param name="DelayMaxMs">The longest delay that a record may request.</param>
-/// <param name="Delays">The delay before each retry, in the format of <see cref="RetryDelays"/>. Empty unless this is a retry topic.</param>
+/// <param name="Delays">The delay before each retry, in the format of <see cref="RetryDelays"/>. Empty unless this is a retry
+/// topic.</param>
 /// <param name="Attempts">The number of retries; null for one per delay.</param>
 /// <param name="Backoff">The multiplier for delays after the last listed one.</param>
 public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Delays, int? Attempts, double Backoff)
@@ -59,15 +60,20 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
     /// <param name="configs">The topic's overrides.</param>
     internal string? WhatIsWrong(ImmutableDictionary<string, string> configs, bool isCompacted) =>
         DelayMs > DelayMaxMs ? $"{Delay}={DelayMs} is above {DelayMax}={DelayMaxMs}: lower the one, or raise the other."
-        : ParseDelays(Delays)?.Max() > DelayMaxMs ? $"{RetryDelays}={Delays} has a delay above {DelayMax}={DelayMaxMs}: lower the one, or raise the other."
-        : !IsRetry && (configs.ContainsKey(RetryAttempts) || configs.ContainsKey(RetryBackoff)) ? $"{RetryAttempts} and {RetryBackoff} need {RetryDelays}, as in {RetryDelays}=1s,30s,5m."
-        : IsRetry && isCompacted ? $"{RetryDelays} cannot be used with cleanup.policy=compact: a record that is to be retried would vanish behind another one of its key."
+        : ParseDelays(Delays)?.Max() > DelayMaxMs
+        ? $"{RetryDelays}={Delays} has a delay above {DelayMax}={DelayMaxMs}: lower the one, or raise the other."
+        : !IsRetry && (configs.ContainsKey(RetryAttempts) || configs.ContainsKey(RetryBackoff))
+        ? $"{RetryAttempts} and {RetryBackoff} need {RetryDelays}, as in {RetryDelays}=1s,30s,5m."
+        : IsRetry && isCompacted
+        ? $"{RetryDelays} cannot be used with cleanup.policy=compact: a record that is to be retried would vanish behind another one of "
+            + "its key."
         : null;
 
     private static IEnumerable<TopicSetting> Define()
     {
         yield return Duration(Delay, "Minimum delivery delay of every record.", (s, v) => s with { DelayMs = v }, s => s.DelayMs);
-        yield return Duration(DelayMax, "A record that asks for a longer delay is refused.", (s, v) => s with { DelayMaxMs = v }, s => s.DelayMaxMs);
+        yield return Duration(
+            DelayMax, "A record that asks for a longer delay is refused.", (s, v) => s with { DelayMaxMs = v }, s => s.DelayMaxMs);
         yield return new TopicSetting(
             RetryDelays, TopicSettingType.List, $"it must be a list of at most {AttemptsMax} durations, as in 1s,30s,5m",
             "Makes GROUP.retry the group's retry topic: lists the delay before each retry of a failed record.",
@@ -79,21 +85,28 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
         yield return new TopicSetting(
             RetryBackoff, TopicSettingType.Double, $"it must be a number from 1 to {BackoffMax}",
             "Multiplier for each further delay after the last entry of retry.delays.",
-            (s, v) => double.TryParse(v, NumberStyles.Float, CultureInfo.InvariantCulture, out var factor) && factor is >= 1 and <= BackoffMax
+            (s, v) => double.TryParse(v, NumberStyles.Float, CultureInfo.InvariantCulture, out var factor)
+                && factor is >= 1 and <= BackoffMax
                 ? s with { Delivery = s.Delivery with { Backoff = factor } }
                 : null,
             s => s.Delivery.Backoff.ToString(CultureInfo.InvariantCulture));
     }
 
-    private static TopicSetting Duration(string name, string documentation, Func<DeliverySettings, long, DeliverySettings> apply, Func<DeliverySettings, long> show) => new(
-        name, TopicSettingType.Long, $"it must be milliseconds, or a duration such as 30s, up to {DeliveryTimes.Format(DelayLimitMs)}", documentation,
-        (settings, text) => DeliveryTimes.TryParseDuration(text, out var ms) && ms <= DelayLimitMs ? settings with { Delivery = apply(settings.Delivery, ms) } : null,
+    private static TopicSetting Duration(
+        string name, string documentation, Func<DeliverySettings, long, DeliverySettings> apply, Func<DeliverySettings, long> show) => new(
+        name, TopicSettingType.Long, $"it must be milliseconds, or a duration such as 30s, up to {DeliveryTimes.Format(DelayLimitMs)}",
+        documentation,
+        (settings, text) => DeliveryTimes.TryParseDuration(text, out var ms) && ms <= DelayLimitMs
+            ? settings with { Delivery = apply(settings.Delivery, ms) }
+            : null,
         settings => show(settings.Delivery).ToString(CultureInfo.InvariantCulture));
 
     /// <returns>Null if the text is not a list of durations.</returns>
     private static long[]? ParseDelays(string text)
     {
-        var delays = Array.ConvertAll(text.Split(',', AttemptsMax, StringSplitOptions.TrimEntries), each => DeliveryTimes.TryParseDuration(each, out var ms) ? ms : -1);
+        var delays = Array.ConvertAll(
+            text.Split(',', AttemptsMax, StringSplitOptions.TrimEntries),
+            each => DeliveryTimes.TryParseDuration(each, out var ms) ? ms : -1);
         return delays.Contains(-1) ? null : delays;
     }
 }

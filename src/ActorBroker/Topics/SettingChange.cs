@@ -27,7 +27,8 @@ public sealed record SettingChange(string Name, SettingOperation Operation, stri
     /// <param name="defaults">Supplies the initial value of a list that has no override.</param>
     /// <returns>An error message, or null.</returns>
     public static string? Apply(
-        ImmutableDictionary<string, string> before, IEnumerable<SettingChange> changes, TopicSettings defaults, out ImmutableDictionary<string, string> after)
+        ImmutableDictionary<string, string> before, IEnumerable<SettingChange> changes, TopicSettings defaults,
+        out ImmutableDictionary<string, string> after)
     {
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(changes);
@@ -58,7 +59,8 @@ public sealed record SettingChange(string Name, SettingOperation Operation, stri
             }
 
             var items = Items(after.GetValueOrDefault(name) ?? setting.Show(defaults));
-            after = after.SetItem(name, string.Join(',', operation == SettingOperation.Append ? items.Union(Items(value)) : items.Except(Items(value))));
+            after = after.SetItem(
+                name, string.Join(',', operation == SettingOperation.Append ? items.Union(Items(value)) : items.Except(Items(value))));
         }
 
         after = TopicConfigValues.Normalize(after);

@@ -11,7 +11,8 @@ internal static class TopicConfigValues
     public const int Since = 8;
 
     /// <summary>What DescribeConfigs reports for a topic that is not a retry topic.</summary>
-    private static readonly KeyValuePair<string, string>[] NoRetries = [new(RetryDelays, ""), new(RetryAttempts, "0"), new(RetryBackoff, "1")];
+    private static readonly KeyValuePair<string, string>[] NoRetries =
+        [new(RetryDelays, ""), new(RetryAttempts, "0"), new(RetryBackoff, "1")];
 
     /// <summary>Trims the values, as Kafka does, and drops settings that only say that there are no retries, or no link.</summary>
     public static ImmutableDictionary<string, string> Normalize(ImmutableDictionary<string, string> configs)

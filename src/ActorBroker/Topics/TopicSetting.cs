@@ -24,7 +24,8 @@ public enum TopicSettingType : sbyte
 /// <param name="Show">Formats the effective value.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicSetting(
-    string Name, TopicSettingType Type, string Rule, string Documentation, Func<TopicSettings, string, TopicSettings?> Apply, Func<TopicSettings, string> Show)
+    string Name, TopicSettingType Type, string Rule, string Documentation, Func<TopicSettings, string, TopicSettings?> Apply,
+    Func<TopicSettings, string> Show)
 {
     public const int SegmentBytesMin = 1 * ByteSizes.MiB;
     public const int SegmentBytesMax = ByteSizes.GiB;
@@ -39,7 +40,8 @@ public sealed record TopicSetting(
     /// <summary>It has no effect, whatever its value: see <see cref="IgnoredTopicSettings"/>.</summary>
     public bool IsIdle { get; init; }
 
-    /// <summary>The first metadata version (MetadataState.EventsVersion) that knows the setting; 0 for all. It cannot be set while the cluster has older nodes.</summary>
+    /// <summary>The first metadata version (MetadataState.EventsVersion) that knows the setting; 0 for all. It cannot be set while the
+    /// cluster has older nodes.</summary>
     public int Since { get; init; }
 
     /// <summary>Kafka's broker setting for this default, or null.</summary>
@@ -58,7 +60,8 @@ public sealed record TopicSetting(
         _ when DeliverySettingNames.MakesWait(Name) || Name == DeliverySettingNames.DelayMax || LinkNames.IsSetting(Name) => null,
         _ when TableNames.IsSetting(Name) => null,
         _ when Name.StartsWith("compression.", StringComparison.Ordinal) => Name,
-        _ when Name.StartsWith("remote.", StringComparison.Ordinal) || Name.EndsWith(".throttled.replicas", StringComparison.Ordinal) => null,
+        _ when Name.StartsWith("remote.", StringComparison.Ordinal) || Name.EndsWith(".throttled.replicas", StringComparison.Ordinal) =>
+            null,
         _ => $"log.{Name}",
     };
 
@@ -68,14 +71,19 @@ public sealed record TopicSetting(
     public string ValueOf(ImmutableDictionary<string, string> configs, TopicSettings inForce)
     {
         ArgumentNullException.ThrowIfNull(configs);
-        return configs.TryGetValue(Name, out var given) && Apply(inForce, given) is not null ? given : Show(inForce);    // tools expect to read back exactly what they set
+        // Tools expect to read back exactly what they set.
+        return configs.TryGetValue(Name, out var given) && Apply(inForce, given) is not null ? given : Show(inForce);
     }
 
     /// <summary>The ranges are Kafka's. A value beyond what the log supports acts as the nearest one that it does.</summary>
     private static IEnumerable<TopicSetting> Sizes()
     {
         yield return Number("segment.bytes", TopicSettingType.Int, 14, int.MaxValue, "Segment roll size, capped at 1 GiB.",
-            (s, v) => s with { SegmentBytes = (int)Math.Clamp(v, SegmentBytesMin, SegmentBytesMax), RollBytes = v < SegmentBytesMin ? (int)v : int.MaxValue },
+            (s, v) => s with
+            {
+                SegmentBytes = (int)Math.Clamp(v, SegmentBytesMin, SegmentBytesMax),
+                RollBytes = v < SegmentBytesMin ? (int)v : int.MaxValue,
+            },
             s => Math.Min(s.SegmentBytes, s.RollBytes));
         yield return Number("index.interval.bytes", TopicSettingType.Int, 0, int.MaxValue, "Bytes between two index entries.",
             (s, v) => s with { IndexIntervalBytes = (int)Math.Min(v, ByteSizes.GiB) }, s => s.IndexIntervalBytes);
@@ -111,11 +119,14 @@ public sealed record TopicSetting(
         yield return Milliseconds("segment.ms", 1, "A new segment begins at this age.",
             (s, v) => s with { SegmentAge = TimeSpan.FromMilliseconds(v) }, s => (long)s.SegmentAge.TotalMilliseconds);
         yield return Milliseconds("retention.ms", -1, "Records older than this are deleted; -1: never.",
-            (s, v) => s with { RetentionAge = v < 0 ? null : TimeSpan.FromMilliseconds(v) }, s => s.RetentionAge is { } age ? (long)age.TotalMilliseconds : -1);
+            (s, v) => s with { RetentionAge = v < 0 ? null : TimeSpan.FromMilliseconds(v) },
+            s => s.RetentionAge is { } age ? (long)age.TotalMilliseconds : -1);
         yield return Number("min.insync.replicas", TopicSettingType.Int, 1, int.MaxValue, "Replicas required for an acks=all write.",
             (s, v) => s with { InSyncMin = (int)v }, s => s.InSyncMin);
-        yield return Choice("flush.policy", "When appended data must be on the disk: os, interval or before-ack.", ["os", "interval", "before-ack"],
-            (s, v) => Choices.TryParse<FlushPolicy>(v, out var policy) ? s with { FlushPolicy = policy } : null, s => Choices.Name(s.FlushPolicy));
+        yield return Choice(
+            "flush.policy", "When appended data must be on the disk: os, interval or before-ack.", ["os", "interval", "before-ack"],
+            (s, v) => Choices.TryParse<FlushPolicy>(v, out var policy) ? s with { FlushPolicy = policy } : null,
+            s => Choices.Name(s.FlushPolicy));
         yield return Choice("message.timestamp.type", "Timestamp type: CreateTime or LogAppendTime.", ["CreateTime", "LogAppendTime"],
             (s, v) => s with { LogAppendTime = v == "LogAppendTime" }, s => s.LogAppendTime ? "LogAppendTime" : "CreateTime");
         yield return Milliseconds("message.timestamp.before.max.ms", 0, "Rejects timestamps further behind the broker's clock.",
@@ -138,7 +149,9 @@ public sealed record TopicSetting(
         yield return new TopicSetting(
             "min.cleanable.dirty.ratio", TopicSettingType.Double, "it must be a number from 0 to 1",
             "The uncompacted fraction of the log that triggers compaction.",
-            (s, v) => double.TryParse(v, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio) && ratio is >= 0 and <= 1 ? s with { DirtyRatioMin = ratio } : null,
+            (s, v) => double.TryParse(v, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio) && ratio is >= 0 and <= 1
+                ? s with { DirtyRatioMin = ratio }
+                : null,
             s => s.DirtyRatioMin.ToString(CultureInfo.InvariantCulture));
         yield return Replicas(
             "leader.replication.throttled.replicas",
@@ -151,10 +164,13 @@ public sealed record TopicSetting(
         yield return Choice(
             "compression.type",
             "Compression of stored batches: producer (as sent), uncompressed, or a codec. Batches in another codec are recompressed.",
-            [.. CompressionTypes.Names], (s, v) => s with { Compression = CompressionTypes.Of(v) }, s => CompressionTypes.Name(s.Compression));
+            [.. CompressionTypes.Names], (s, v) => s with { Compression = CompressionTypes.Of(v) },
+            s => CompressionTypes.Name(s.Compression));
         yield return new TopicSetting(
-            "compression.gzip.level", TopicSettingType.Int, "it must be a whole number from 1 to 9, or -1 for the usual one", "With compression.type=gzip: 1 is fast, 9 small.",
-            (s, v) => int.TryParse(v, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var level) && level is -1 or (>= 1 and <= 9) ? s with { GzipLevel = level } : null,
+            "compression.gzip.level", TopicSettingType.Int, "it must be a whole number from 1 to 9, or -1 for the usual one",
+            "With compression.type=gzip: 1 is fast, 9 small.",
+            (s, v) => int.TryParse(v, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var level)
+                && level is -1 or (>= 1 and <= 9) ? s with { GzipLevel = level } : null,
             s => s.GzipLevel.ToString(CultureInfo.InvariantCulture));
         yield return Number("compression.lz4.level", TopicSettingType.Int, 1, 17,
             "With compression.type=lz4: 9 selects fast mode. Other levels are slow, and higher ones compress better.",
@@ -191,21 +207,26 @@ public sealed record TopicSetting(
     internal const long MillisecondsMax = 100L * 365 * 24 * 3600 * 1000;
 
     internal static TopicSetting Number(
-        string name, TopicSettingType type, long min, long max, string documentation, Func<TopicSettings, long, TopicSettings> apply, Func<TopicSettings, long> show)
+        string name, TopicSettingType type, long min, long max, string documentation, Func<TopicSettings, long, TopicSettings> apply,
+        Func<TopicSettings, long> show)
     {
         return new TopicSetting(
             name,
             type,
             string.Create(CultureInfo.InvariantCulture, $"it must be a whole number from {min} to {max}"),
             documentation,
-            (settings, text) => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max ? apply(settings, value) : null,
+            (settings, text) => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
+                && value >= min && value <= max ? apply(settings, value) : null,
             settings => show(settings).ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>A hundred years or more means forever, for which clients send the maximum value.</summary>
-    private static TopicSetting Milliseconds(string name, long min, string documentation, Func<TopicSettings, long, TopicSettings> apply, Func<TopicSettings, long> show) => Number(
+    private static TopicSetting Milliseconds(
+        string name, long min, string documentation, Func<TopicSettings, long, TopicSettings> apply, Func<TopicSettings, long> show) =>
+            Number(
         name, TopicSettingType.Long, min, long.MaxValue, documentation,
-        (settings, value) => apply(settings, Math.Min(value, MillisecondsMax)), settings => show(settings) is var value && value >= MillisecondsMax ? long.MaxValue : value);
+        (settings, value) => apply(settings, Math.Min(value, MillisecondsMax)),
+        settings => show(settings) is var value && value >= MillisecondsMax ? long.MaxValue : value);
 
     private static TopicSetting Replicas(
         string name, string documentation, Func<TopicSettings, string, TopicSettings> apply, Func<TopicSettings, string> show) => new(
@@ -217,7 +238,8 @@ public sealed record TopicSetting(
             show);
 
     private static TopicSetting Choice(
-        string name, string documentation, string[] values, Func<TopicSettings, string, TopicSettings?> apply, Func<TopicSettings, string> show) => new(
+        string name, string documentation, string[] values, Func<TopicSettings, string, TopicSettings?> apply,
+        Func<TopicSettings, string> show) => new(
             name,
             TopicSettingType.Text,
             $"it must be one of {string.Join(", ", values)}",

@@ -123,12 +123,16 @@ public sealed record TopicSettings(
             SegmentAge: at.Duration("segment-age", TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(36500)),
             IndexIntervalBytes: (int)at.Bytes("index-interval-bytes", 0, ByteSizes.GiB),
             BatchBytesMax: (int)at.Bytes("batch-bytes-max", TopicSetting.BatchBytesMin, TopicSetting.BatchBytesMax),
-            RetentionAge: retentionAge is "infinite" or "-1" ? null : at.Duration("retention-age", TimeSpan.FromMilliseconds(1), TimeSpan.MaxValue),
+            RetentionAge: retentionAge is "infinite" or "-1"
+                ? null
+                : at.Duration("retention-age", TimeSpan.FromMilliseconds(1), TimeSpan.MaxValue),
             RetentionBytes: retentionBytes == "-1" ? null : at.Bytes("retention-bytes", 1, long.MaxValue),
             FlushPolicy: at.Choice<FlushPolicy>("flush-policy"),
             FlushInterval: at.Duration("flush-interval", TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(1)),
             LogAppendTime: at.Choice<TimestampType>("timestamp-type") == TimestampType.LogAppendTime,
-            TimestampBeforeMax: at.Text("timestamp-before-max") == "infinite" ? null : at.Duration("timestamp-before-max", TimeSpan.Zero, TimeSpan.MaxValue),
+            TimestampBeforeMax: at.Text("timestamp-before-max") == "infinite"
+                ? null
+                : at.Duration("timestamp-before-max", TimeSpan.Zero, TimeSpan.MaxValue),
             TimestampAfterMax: at.Duration("timestamp-after-max", TimeSpan.Zero, TimeSpan.MaxValue),
             InSyncMin: 1,
             ProducerExpiry: at.Duration("producer-expiry", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)));
@@ -147,7 +151,8 @@ public sealed record TopicSettings(
     {
         ArgumentNullException.ThrowIfNull(configs);
         var settings = this;
-        foreach (var (name, value) in configs.OrderBy(config => config.Key, StringComparer.Ordinal))    // a fixed order, in which flush.policy overrides flush.ms
+        // A fixed order, in which flush.policy overrides flush.ms.
+        foreach (var (name, value) in configs.OrderBy(config => config.Key, StringComparer.Ordinal))
         {
             if (TopicSetting.All.TryGetValue(name, out var setting) && setting.Apply(settings, value) is { } changed)
             {
@@ -181,16 +186,20 @@ public sealed record TopicSettings(
         var all = With(configs);
         return all.CompactionLagMin <= (all.CompactionLagMax ?? TimeSpan.MaxValue)
             ? all.Delivery.WhatIsWrong(configs, all.IsCompacted) ?? TieringSettings.WhatIsWrong(all)
-            : $"{least.Name}={least.ValueOf(configs, all)} cannot be used with {most.Name}={most.ValueOf(configs, all)}: the minimum must not exceed the maximum.";
+            : $"{least.Name}={least.ValueOf(configs, all)} cannot be used with {most.Name}={most.ValueOf(configs, all)}: the minimum must "
+                + "not exceed the maximum.";
     }
 
     /// <summary>Only closed segments are compacted, so a compacted topic rolls within its maximum compaction lag.</summary>
-    public LogSettings ToLogSettings() => new(SegmentBytes, IsCompacted && CompactionLagMax < SegmentAge ? CompactionLagMax.Value : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry)
-    {
-        IndexBytesMax = IndexBytesMax,
-        RollBytes = Tiering.IsEnabled ? Math.Min(RollBytes, TieringSettings.RollBytesMax) : RollBytes,
-        SmallLogBytes = 64 * ByteSizes.KiB,
-    };
+    public LogSettings ToLogSettings() =>
+        new(SegmentBytes, IsCompacted && CompactionLagMax < SegmentAge
+            ? CompactionLagMax.Value
+            : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry)
+        {
+            IndexBytesMax = IndexBytesMax,
+            RollBytes = Tiering.IsEnabled ? Math.Min(RollBytes, TieringSettings.RollBytesMax) : RollBytes,
+            SmallLogBytes = 64 * ByteSizes.KiB,
+        };
 
     /// <summary>The overrides that pin these settings regardless of the cluster defaults.</summary>
     public ImmutableDictionary<string, string> AsConfigs() => TopicSetting.All.Values

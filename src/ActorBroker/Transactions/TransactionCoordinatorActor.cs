@@ -8,7 +8,8 @@ using Akka.Event;
 namespace ActorBroker.Transactions;
 
 /// <summary>Coordinates the transactional ids of one partition of <c>__transaction_state</c>.</summary>
-/// <remarks>The rules are in <see cref="TransactionState"/>, without I/O. A transaction's outcome is final once it is stored. This coordinator or its successor then retries the markers until every partition has acknowledged one.</remarks>
+/// <remarks>The rules are in <see cref="TransactionState"/>, without I/O. A transaction's outcome is final once it is stored. This
+/// coordinator or its successor then retries the markers until every partition has acknowledged one.</remarks>
 internal sealed class TransactionCoordinatorActor : CoordinatorActor
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
@@ -28,7 +29,8 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private bool _ticks;
 
     /// <param name="leader">The partition's route in the coordinator's leader epoch.</param>
-    public TransactionCoordinatorActor(TopicPartition partition, PartitionRoute leader, TransactionSettings settings, PartitionDirectory directory, TimeProvider clock)
+    public TransactionCoordinatorActor(
+        TopicPartition partition, PartitionRoute leader, TransactionSettings settings, PartitionDirectory directory, TimeProvider clock)
         : base(partition, leader, directory, clock) => _settings = settings;
 
     private TimeSpan Now => Clock.GetElapsedTime(0, Clock.GetTimestamp());
@@ -57,7 +59,8 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         return message switch
         {
             ITransactionCommand command => new TransactionAnswered(command.Id, error),
-            ListTransactions list => new TransactionsListed(list.Id, reason == CoordinatorRefusal.Elsewhere ? TransactionError.None : error, []),
+            ListTransactions list =>
+                new TransactionsListed(list.Id, reason == CoordinatorRefusal.Elsewhere ? TransactionError.None : error, []),
             _ => null,
         };
     }
@@ -98,7 +101,8 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         Receive<MarkersWritten>(OnMarkersWritten);
         Receive<DescribeTransaction>(OnDescribe);
         Receive<ListTransactions>(command => Sender.Tell(new TransactionsListed(command.Id, TransactionError.None,
-            [.. _entries.Values.Where(entry => entry.State.IsKnown).Select(entry => new ListedTransaction(entry.Id, entry.State.ProducerId, entry.State.Status, entry.State.StartedAt))])));
+            [.. _entries.Values.Where(entry => entry.State.IsKnown)
+                .Select(entry => new ListedTransaction(entry.Id, entry.State.ProducerId, entry.State.Status, entry.State.StartedAt))])));
         Receive<TransactionTick>(_ => OnTick());
         Receive<ReloadTick>(_ => Reload());
         Receive<ExpireIds>(_ => OnExpire());
@@ -157,7 +161,10 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         var before = entry.State;
         StoreAndRespond(entry, step, error =>
         {
-            client.Tell(error == TransactionError.None ? new ProducerBegun(command.Id, error, entry.State.ProducerId, entry.State.Epoch) : new ProducerBegun(command.Id, error));
+            client.Tell(
+                error == TransactionError.None
+                    ? new ProducerBegun(command.Id, error, entry.State.ProducerId, entry.State.Epoch)
+                    : new ProducerBegun(command.Id, error));
             if (step.Next is not null && error == step.Error)
             {
                 _settings.Events?.AddBegun(command, before);
@@ -183,8 +190,11 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         }
     }
 
-    private void Add(TransactionEntry entry, long producerId, short epoch, IEnumerable<TopicPartition> partitions, Action<TransactionError> respond) =>
-        StoreAndRespond(entry, entry.IsStoring ? TransactionError.ConcurrentTransactions : entry.State.Add(producerId, epoch, partitions, WallNow), respond);
+    private void Add(
+        TransactionEntry entry, long producerId, short epoch, IEnumerable<TopicPartition> partitions, Action<TransactionError> respond) =>
+        StoreAndRespond(
+            entry, entry.IsStoring ? TransactionError.ConcurrentTransactions : entry.State.Add(producerId, epoch, partitions, WallNow),
+            respond);
 
     /// <summary>Adds the partitions of all queued requests, batched per producer epoch.</summary>
     private void AddQueuedPartitions(TransactionEntry entry)
@@ -227,7 +237,8 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
 
         var step = entry.IsStoring
             ? TransactionError.ConcurrentTransactions
-            : entry.State.End(command.ProducerId, command.ProducerEpoch, command.IsCommitted, command.Rises, command.FreshProducerId, WallNow);
+            : entry.State.End(
+                command.ProducerId, command.ProducerEpoch, command.IsCommitted, command.Rises, command.FreshProducerId, WallNow);
         StoreAndRespond(entry, step, error =>
         {
             if (error != TransactionError.None)
@@ -297,15 +308,19 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     {
         var state = entry.State;
         var marker = ControlRecord.EndMarker(
-            state.IsCommitted ? ControlType.Commit : ControlType.Abort, state.ProducerId, state.Epoch, Records.Epoch.Value, WallNow, entry.Number);
+            state.IsCommitted ? ControlType.Commit : ControlType.Abort, state.ProducerId, state.Epoch, Records.Epoch.Value, WallNow,
+            entry.Number);
         entry.MarkersSentAt = Now;
-        Context.Parent.Tell(new WriteMarkers(entry.Id, entry.Number, state.ProducerId, state.IsCommitted, marker, [.. entry.PendingMarkers]));
+        Context.Parent.Tell(
+            new WriteMarkers(entry.Id, entry.Number, state.ProducerId, state.IsCommitted, marker, [.. entry.PendingMarkers]));
     }
 
-    /// <summary>Completes the transaction once all markers are written. The next one can begin at once, because its records follow this write in the log.</summary>
+    /// <summary>Completes the transaction once all markers are written. The next one can begin at once, because its records follow this
+    /// write in the log.</summary>
     private void OnMarkersWritten(MarkersWritten markers)
     {
-        if (_entries.GetValueOrDefault(markers.TransactionalId) is not { State.IsEnding: true, IsStoring: false } entry || entry.Number != markers.Number)
+        if (_entries.GetValueOrDefault(markers.TransactionalId) is not { State.IsEnding: true, IsStoring: false } entry
+            || entry.Number != markers.Number)
         {
             return;
         }
@@ -335,7 +350,8 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             ? new TransactionDescribed(command.Id, TransactionError.IdNotFound, TransactionStatus.Empty, TimeSpan.Zero, -1, -1, -1, [])
             : new TransactionDescribed(
                 command.Id, TransactionError.None, state.Status, state.Timeout, state.StartedAt, state.ProducerId, state.Epoch,
-                [.. state.Partitions.OrderBy(partition => partition.Topic, StringComparer.Ordinal).ThenBy(partition => partition.Partition)]));
+                [.. state.Partitions.OrderBy(partition => partition.Topic, StringComparer.Ordinal)
+                    .ThenBy(partition => partition.Partition)]));
     }
 
     private void EnsureTicks(bool areNeeded)
@@ -425,4 +441,6 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
 }
 
 /// <summary>A partition's <see cref="CheckTransaction"/>, forwarded by its node. The reply is <see cref="TransactionAnswered"/>.</summary>
-internal sealed record CheckInTransaction(RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, TopicPartition Partition, bool MayJoin) : ITransactionCommand;
+internal sealed record CheckInTransaction(
+    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, TopicPartition Partition, bool MayJoin)
+        : ITransactionCommand;

@@ -47,4 +47,5 @@ internal sealed class TransactionEntry(string id)
 
 /// <summary>A queued request to add partitions to a transaction.</summary>
 /// <param name="Respond">Called once.</param>
-internal sealed record QueuedPartitionAdd(long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions, Action<TransactionError> Respond);
+internal sealed record QueuedPartitionAdd(
+    long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions, Action<TransactionError> Respond);

@@ -23,13 +23,22 @@ internal static class TransactionHistory
         var cause = $"client {EventRecorder.Short(command.ClientId)} at {address} began with the same transactional id";
         var causalEvent = before.Status == TransactionStatus.Ongoing
             ? Aborted(command.TransactionalId, before, cause)
-            : new CausalEvent(EventKinds.Fence, $"the coordinator fenced earlier producers of {EventRecorder.Short(command.TransactionalId)}", cause);
-        trail.Add(causalEvent with { TransactionalId = command.TransactionalId, Epoch = before.Epoch, Client = command.ClientId, Address = address });
+            : new CausalEvent(
+                EventKinds.Fence, $"the coordinator fenced earlier producers of {EventRecorder.Short(command.TransactionalId)}", cause);
+        trail.Add(
+            causalEvent with
+            {
+                TransactionalId = command.TransactionalId,
+                Epoch = before.Epoch,
+                Client = command.ClientId,
+                Address = address,
+            });
     }
 
     private static CausalEvent Aborted(string id, TransactionState state, string cause) => new(
         EventKinds.TransactionAborted,
-        $"the coordinator aborted the transaction of {EventRecorder.Short(id)}{(state.Partitions.Count > 0 ? $" in {CausalEvent.PartitionsMark}" : "")}",
+        $"the coordinator aborted the transaction of "
+            + $"{EventRecorder.Short(id)}{(state.Partitions.Count > 0 ? $" in {CausalEvent.PartitionsMark}" : "")}",
         cause)
     {
         TransactionalId = id,

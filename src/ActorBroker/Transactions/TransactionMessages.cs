@@ -16,7 +16,9 @@ public interface ITransactionCommand
 /// <param name="ProducerId">Its current producer ID, or −1.</param>
 /// <param name="FreshProducerId">A newly allocated producer ID, or −1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BeginProducer(RequestId Id, string TransactionalId, TimeSpan Timeout, long ProducerId, short ProducerEpoch, long FreshProducerId = -1) : ITransactionCommand
+public sealed record BeginProducer(
+    RequestId Id, string TransactionalId, TimeSpan Timeout, long ProducerId, short ProducerEpoch, long FreshProducerId = -1)
+        : ITransactionCommand
 {
     /// <summary>The requesting client, for the history.</summary>
     public string ClientId { get; init; } = "";
@@ -29,20 +31,25 @@ public sealed record BeginProducer(RequestId Id, string TransactionalId, TimeSpa
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProducerBegun(RequestId Id, TransactionError Error, long ProducerId = -1, short ProducerEpoch = -1) : IReply;
 
-/// <summary>Command: the producer is about to write to these partitions. Answered by <see cref="TransactionAnswered"/> once that is stored.</summary>
+/// <summary>Command: the producer is about to write to these partitions. Answered by <see cref="TransactionAnswered"/> once that is
+/// stored.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AddToTransaction(RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions) : ITransactionCommand;
+public sealed record AddToTransaction(
+    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions)
+        : ITransactionCommand;
 
 /// <summary>A reply that has only an error code.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionAnswered(RequestId Id, TransactionError Error) : IReply;
 
-/// <summary>Command: commit or abort. Answered by <see cref="ProducerBegun"/> once the markers are written, or after a short wait.</summary>
+/// <summary>Command: commit or abort. Answered by <see cref="ProducerBegun"/> once the markers are written, or after a short
+/// wait.</summary>
 /// <param name="Rises">Bumps the producer epoch (transaction protocol version 2).</param>
 /// <param name="FreshProducerId">As for <see cref="BeginProducer"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FinishTransaction(
-    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool Rises, long FreshProducerId = -1) : ITransactionCommand;
+    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool Rises, long FreshProducerId = -1)
+        : ITransactionCommand;
 
 /// <summary>Command: describe a transactional ID. Answered by <see cref="TransactionDescribed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -52,9 +59,11 @@ public sealed record DescribeTransaction(RequestId Id, string TransactionalId) :
 /// <param name="StartedAt">Milliseconds since 1970, UTC; −1: none is open.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionDescribed(
-    RequestId Id, TransactionError Error, TransactionStatus Status, TimeSpan Timeout, long StartedAt, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions) : IReply;
+    RequestId Id, TransactionError Error, TransactionStatus Status, TimeSpan Timeout, long StartedAt, long ProducerId, short ProducerEpoch,
+    ImmutableArray<TopicPartition> Partitions) : IReply;
 
-/// <summary>Command to <see cref="TransactionsActor"/>: list the transactional IDs on this node. Answered by <see cref="TransactionsListed"/>.</summary>
+/// <summary>Command to <see cref="TransactionsActor"/>: list the transactional IDs on this node. Answered by
+/// <see cref="TransactionsListed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListTransactions(RequestId Id);
 

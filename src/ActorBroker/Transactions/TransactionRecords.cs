@@ -6,7 +6,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>The records of <c>__transaction_state</c>, in Kafka's formats: int16 version, then the body; a null value deletes the key.</summary>
+/// <summary>The records of <c>__transaction_state</c>, in Kafka's formats: int16 version, then the body; a null value deletes the
+/// key.</summary>
 internal static class TransactionRecords
 {
     private const short KeyVersion = 0;
@@ -35,8 +36,14 @@ internal static class TransactionRecords
             TransactionStatus = (sbyte)state.Status,
             TransactionPartitions =
             [
-                .. state.Partitions.GroupBy(partition => partition.Topic, StringComparer.Ordinal).OrderBy(topic => topic.Key, StringComparer.Ordinal)
-                    .Select(topic => new TransactionLogValue.PartitionsSchema { Topic = topic.Key, PartitionIds = [.. topic.Select(partition => partition.Partition).Order()] }),
+                .. state.Partitions.GroupBy(partition => partition.Topic, StringComparer.Ordinal)
+                    .OrderBy(topic => topic.Key, StringComparer.Ordinal)
+                    .Select(
+                        topic => new TransactionLogValue.PartitionsSchema
+                        {
+                            Topic = topic.Key,
+                            PartitionIds = [.. topic.Select(partition => partition.Partition).Order()],
+                        }),
             ],
             TransactionLastUpdateTimestampMs = state.UpdatedAt,
             TransactionStartTimestampMs = state.StartedAt,
@@ -78,7 +85,8 @@ internal static class TransactionRecords
             read.ProducerEpoch,
             TimeSpan.FromMilliseconds(read.TransactionTimeoutMs),
             (TransactionStatus)read.TransactionStatus,
-            (read.TransactionPartitions ?? []).SelectMany(topic => topic.PartitionIds.Select(partition => new TopicPartition(topic.Topic, partition))).ToImmutableHashSet(),
+            (read.TransactionPartitions ?? []).SelectMany(
+                topic => topic.PartitionIds.Select(partition => new TopicPartition(topic.Topic, partition))).ToImmutableHashSet(),
             read.TransactionStartTimestampMs,
             read.TransactionLastUpdateTimestampMs)
         {

@@ -4,14 +4,16 @@ using ActorBroker.Messages;
 namespace ActorBroker.Transactions;
 
 /// <summary>The stored state of a transactional ID and its transitions, without I/O or a clock.</summary>
-/// <remarks>Follows KIP-98, KIP-360 (epoch bumps by the producer) and KIP-890 (an epoch bump per transaction, "version 2"). A transition takes effect once <see cref="TransactionCoordinatorActor"/> has stored it.</remarks>
+/// <remarks>Follows KIP-98, KIP-360 (epoch bumps by the producer) and KIP-890 (an epoch bump per transaction, "version 2"). A transition
+/// takes effect once <see cref="TransactionCoordinatorActor"/> has stored it.</remarks>
 /// <param name="ProducerId">−1 before the first producer.</param>
 /// <param name="Epoch">The producer epoch.</param>
 /// <param name="Timeout">An open transaction is aborted after this time.</param>
 /// <param name="StartedAt">Milliseconds since 1970, UTC; −1 if no transaction is open.</param>
 /// <param name="UpdatedAt">Milliseconds since 1970, UTC.</param>
 internal sealed record TransactionState(
-    long ProducerId, short Epoch, TimeSpan Timeout, TransactionStatus Status, ImmutableHashSet<TopicPartition> Partitions, long StartedAt, long UpdatedAt)
+    long ProducerId, short Epoch, TimeSpan Timeout, TransactionStatus Status, ImmutableHashSet<TopicPartition> Partitions, long StartedAt,
+    long UpdatedAt)
 {
     /// <summary>The highest epoch that a producer gets. The one above is reserved for fencing it.</summary>
     private const short EpochMax = short.MaxValue - 1;
@@ -55,7 +57,8 @@ internal sealed record TransactionState(
         if (IsKnown && producerId >= 0)
         {
             var isPresent = producerId == ProducerId && epoch == Epoch;
-            var isRepeated = epoch == FormerEpoch && Status == TransactionStatus.Empty && (producerId == ProducerId || producerId == FormerProducerId);
+            var isRepeated = epoch == FormerEpoch && Status == TransactionStatus.Empty
+                && (producerId == ProducerId || producerId == FormerProducerId);
             if (!isPresent)
             {
                 return isRepeated ? new TransactionStep(TransactionError.None) : TransactionError.ProducerFenced;
@@ -94,14 +97,16 @@ internal sealed record TransactionState(
 
         var isOpen = Status == TransactionStatus.Ongoing;
         var all = (isOpen ? Partitions : []).Union(partitions);
-        return isOpen && all.Count == Partitions.Count ? new TransactionStep(TransactionError.None) : new TransactionStep(TransactionError.None, this with
-        {
-            Status = TransactionStatus.Ongoing,
-            Partitions = all,
-            StartedAt = isOpen ? StartedAt : now,
-            UpdatedAt = now,
-            HasBumpedEpoch = false,
-        });
+        return isOpen && all.Count == Partitions.Count
+            ? new TransactionStep(TransactionError.None)
+            : new TransactionStep(TransactionError.None, this with
+            {
+                Status = TransactionStatus.Ongoing,
+                Partitions = all,
+                StartedAt = isOpen ? StartedAt : now,
+                UpdatedAt = now,
+                HasBumpedEpoch = false,
+            });
     }
 
     /// <summary>Whether the producer may write to a partition in its transaction.</summary>
@@ -155,7 +160,13 @@ internal sealed record TransactionState(
 
     /// <summary>Aborts the transaction and fences its producer.</summary>
     public TransactionState Abort(long now) =>
-        this with { Status = TransactionStatus.PrepareAbort, Epoch = (short)Math.Min(Epoch + 1, short.MaxValue), UpdatedAt = now, HasBumpedEpoch = false };
+        this with
+        {
+            Status = TransactionStatus.PrepareAbort,
+            Epoch = (short)Math.Min(Epoch + 1, short.MaxValue),
+            UpdatedAt = now,
+            HasBumpedEpoch = false,
+        };
 
     /// <summary>Completes the transaction after all markers are written.</summary>
     public TransactionState Complete(long now) => this with

@@ -11,7 +11,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>Finds the coordinator of a transactional ID and routes commands to the coordinators on this node. Relays markers and transaction checks between coordinators and partition leaders.</summary>
+/// <summary>Finds the coordinator of a transactional ID and routes commands to the coordinators on this node. Relays markers and
+/// transaction checks between coordinators and partition leaders.</summary>
 internal sealed class TransactionsActor : CoordinatorsActor
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(250);
@@ -27,8 +28,9 @@ internal sealed class TransactionsActor : CoordinatorsActor
     private readonly Dictionary<long, (Action<TransactionError> Respond, TimeSpan Since)> _pendingChecks = [];
 
     /// <summary>Checks that were sent to other nodes, kept so that they can be resent if the coordinator changes.</summary>
-    private readonly Dictionary<long, (NodeId Asked, CheckTransaction Question)> _remoteChecks = [];
-    private readonly Dictionary<long, (WriteMarkers Tell, TopicPartition Partition, IActorRef Coordinator, TimeSpan Since)> _pendingMarkers = [];
+    private readonly Dictionary<long, (NodeId Asked, CheckTransaction Request)> _remoteChecks = [];
+    private readonly Dictionary<long, (WriteMarkers Request, TopicPartition Partition, IActorRef Coordinator, TimeSpan Since)>
+        _pendingMarkers = [];
     private long _calls;
 
     /// <param name="groups">The node's <see cref="GroupsActor"/>, which writes the markers for transactional offset commits.</param>
@@ -47,12 +49,14 @@ internal sealed class TransactionsActor : CoordinatorsActor
         Receive<WriteMarkers>(OnWriteMarkers);
         Receive<MarkersWritten>(pending => FindHere(pending.TransactionalId)?.Tell(pending));
         Receive<Appended>(appended => OnMarkerResult(appended.Id.Call, isDone: true));
-        Receive<AppendRefused>(refused => OnMarkerResult(refused.Id.Call, refused.Error == AppendError.InvalidProducerEpoch));    // the partition already has a newer producer epoch
+        // The partition already has a newer producer epoch.
+        Receive<AppendRefused>(refused => OnMarkerResult(refused.Id.Call, refused.Error == AppendError.InvalidProducerEpoch));
         Receive<TopicReady>(ready => OnMarkerResult(ready.Id.Call, isDone: false));
         Receive<ControllerRefused>(refused => OnMarkerResult(refused.Id.Call, refused.Error == ControllerError.UnknownTopic));
         Receive<SweepTick>(_ => Sweep());
         Receive<CoordinateAll>(_ => CoordinateAll());
-        Receive<LeaderElected>(elected => Find(elected.Partition));    // load at once: open or decided transactions must end even if their producers never return
+        // Load at once: open or decided transactions must end even if their producers never return.
+        Receive<LeaderElected>(elected => Find(elected.Partition));
     }
 
     private TimeSpan Now => _clock.GetElapsedTime(0, _clock.GetTimestamp());
@@ -73,13 +77,16 @@ internal sealed class TransactionsActor : CoordinatorsActor
         }
         else
         {
-            Sender.Tell(new TransactionAnswered(command.Id, Topic is null ? TransactionError.CoordinatorNotAvailable : TransactionError.NotCoordinator));
+            Sender.Tell(
+                new TransactionAnswered(
+                    command.Id, Topic is null ? TransactionError.CoordinatorNotAvailable : TransactionError.NotCoordinator));
         }
     }
 
     private void OnList(ListTransactions command) => AskAll<TransactionsListed>(command, (listed, isComplete) => new TransactionsListed(
         command.Id,
-        listed.Select(each => each.Error).FirstOrDefault(error => error != TransactionError.None, isComplete ? TransactionError.None : TransactionError.CoordinatorNotAvailable),
+        listed.Select(each => each.Error).FirstOrDefault(
+            error => error != TransactionError.None, isComplete ? TransactionError.None : TransactionError.CoordinatorNotAvailable),
         [.. listed.SelectMany(each => each.Transactions).OrderBy(each => each.TransactionalId, StringComparer.Ordinal)]));
 
     /// <summary>Handles a local partition's check. The coordinator may be on another node.</summary>
@@ -125,7 +132,8 @@ internal sealed class TransactionsActor : CoordinatorsActor
         if (FindHere(transaction.TransactionalId) is { } coordinator)
         {
             coordinator.Tell(new CheckInTransaction(
-                new RequestId(RegisterCheck(respond), 0), transaction.TransactionalId, transaction.ProducerId, transaction.ProducerEpoch, partition, transaction.MayJoin));
+                new RequestId(RegisterCheck(respond), 0), transaction.TransactionalId, transaction.ProducerId, transaction.ProducerEpoch,
+                partition, transaction.MayJoin));
         }
         else
         {
@@ -158,7 +166,8 @@ internal sealed class TransactionsActor : CoordinatorsActor
         _ => AppendError.CoordinatorBusy,
     };
 
-    /// <summary>Writes markers to local partitions. A local coordinator's markers for remote partitions are forwarded to their leaders.</summary>
+    /// <summary>Writes markers to local partitions. A local coordinator's markers for remote partitions are forwarded to their
+    /// leaders.</summary>
     private void OnWriteMarkers(WriteMarkers markers)
     {
         var isOwn = Sender.Path.Parent.Equals(Self.Path);
@@ -180,7 +189,9 @@ internal sealed class TransactionsActor : CoordinatorsActor
 
     /// <summary>The partition's leader; this node if the partition is unknown here.</summary>
     private NodeId LeaderOf(TopicPartition partition) =>
-        Metadata.Current.Topic(partition.Topic) is { } topic && partition.Partition < topic.Partitions.Length ? LeaderOf(topic, topic.Partitions[partition.Partition]) : Node;
+        Metadata.Current.Topic(partition.Topic) is { } topic && partition.Partition < topic.Partitions.Length
+            ? LeaderOf(topic, topic.Partitions[partition.Partition])
+            : Node;
 
     private void WriteMarkerLocally(WriteMarkers markers, TopicPartition partition)
     {
@@ -211,7 +222,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
     {
         if (_pendingMarkers.Remove(call, out var pending) && isDone)
         {
-            pending.Coordinator.Tell(new MarkersWritten(pending.Tell.TransactionalId, pending.Tell.Number, [pending.Partition]));
+            pending.Coordinator.Tell(new MarkersWritten(pending.Request.TransactionalId, pending.Request.Number, [pending.Partition]));
         }
     }
 

@@ -19,17 +19,24 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
     /// <exception cref="ShopException">A result is still wrong after the timeout.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
-        await ExpectAsync("orders in the log, each once", sold, async () => (await ReadAsync<Order>(Names.Orders, ct)).Select(record => record.Value), ct);
+        await ExpectAsync(
+            "orders in the log, each once", sold, async () => (await ReadAsync<Order>(Names.Orders, ct)).Select(record => record.Value),
+            ct);
         await ExpectAsync("sums of a country's minute", await SalesAsync(ct), async () =>
-            (await ReadAsync<Sales>(Names.Sales, ct)).Select(record => record.Value).GroupBy(sum => (sum.Country, sum.Minute), (_, sums) => sums.Last()), ct);
+            (await ReadAsync<Sales>(Names.Sales, ct)).Select(record => record.Value)
+                .GroupBy(sum => (sum.Country, sum.Minute), (_, sums) => sums.Last()), ct);
 
         // The HTTP logins and the shipping service are at-least-once, so their results may have duplicates.
-        await ExpectAsync("fraud alarms", Ids(Customers.IsThief), async () => (await ReadAsync<Alarm>(Names.Alarms, ct)).Select(record => record.Value.Order).Distinct(), ct);
+        await ExpectAsync(
+            "fraud alarms", Ids(Customers.IsThief),
+            async () => (await ReadAsync<Alarm>(Names.Alarms, ct)).Select(record => record.Value.Order).Distinct(), ct);
         await ExpectAsync("parcels", Ids(order => !Shipping.HasNoAddress(order)), () => OrdersInAsync(Names.Parcels, ct), ct);
         await ExpectAsync("dead letters", Ids(Shipping.HasNoAddress), () => OrdersInAsync(Names.DeadLetters, ct), ct);
 
         var seas = Ids(order => order.Title.EndsWith(" Sea", StringComparison.Ordinal));
-        await ExpectAsync("rows of the search table", Ids(_ => true), () => FindAsync("(id, visit, title, country, total::numeric) IN (TABLE orders)", ct), ct);
+        await ExpectAsync(
+            "rows of the search table", Ids(_ => true),
+            () => FindAsync("(id, visit, title, country, total::numeric) IN (TABLE orders)", ct), ct);
         await ExpectAsync("of them found by the word sea", seas, () => FindAsync("_search @@ 'sea'", ct), ct);
         await ExpectAsync("orders in Parquet files", Ids(_ => true), () => LakeAsync(Names.Orders, "id", ct), ct);
         await ExpectAsync("metrics in Parquet files", Ids(_ => true), () => LakeAsync(Names.Metrics, nameof(Metric.Order), ct), ct);
@@ -57,12 +64,14 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
 
             if (TimeProvider.System.GetElapsedTime(began) > ResultTimeout)
             {
-                throw new ShopException($"WRONG: {found.Length} {what}, and there should be {expected.Count}. Missing: {string.Join(", ", missing.Take(10))}");
+                throw new ShopException(
+                    $"WRONG: {found.Length} {what}, and there should be {expected.Count}. Missing: {string.Join(", ", missing.Take(10))}");
             }
         }
     }
 
-    private async Task<IEnumerable<int>> OrdersInAsync(string topic, CancellationToken ct) => (await ReadAsync<Order>(topic, ct)).Select(record => record.Value.Id).Distinct();
+    private async Task<IEnumerable<int>> OrdersInAsync(string topic, CancellationToken ct) =>
+        (await ReadAsync<Order>(topic, ct)).Select(record => record.Value.Id).Distinct();
 
     private async Task<List<ConsumeResult<byte[], T>>> ReadAsync<T>(string topic, CancellationToken ct)
     {
@@ -72,8 +81,10 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
         }
 
         var committed = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
-        var ends = await client.Admin.OffsetsAsync([.. found.Partitions.Select(partition => new TopicPartition(topic, partition.Number))], committed, ct: ct);
-        await using var consumer = client.CreateConsumer<byte[], T>(new() { IsolationLevel = IsolationLevel.ReadCommitted, ValueDeserializer = Deserializers.Json<T>() });
+        var ends = await client.Admin.OffsetsAsync(
+            [.. found.Partitions.Select(partition => new TopicPartition(topic, partition.Number))], committed, ct: ct);
+        await using var consumer = client.CreateConsumer<byte[], T>(
+            new() { IsolationLevel = IsolationLevel.ReadCommitted, ValueDeserializer = Deserializers.Json<T>() });
         consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value.Offset }));
         return await consumer.ToListAsync(ct);
     }
@@ -109,7 +120,9 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
         foreach (var file in folder.EnumerateFiles("*.parquet", SearchOption.AllDirectories))
         {
             await using var stream = file.OpenRead();
-            ids.AddRange((await ParquetSerializer.DeserializeUntypedAsync(stream, cancellationToken: ct)).Data.Select(row => (int)(long)row[column]));
+            ids.AddRange(
+                (await ParquetSerializer.DeserializeUntypedAsync(stream, cancellationToken: ct)).Data.Select(
+                    row => (int)(long)row[column]));
         }
 
         return ids;

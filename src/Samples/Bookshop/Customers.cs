@@ -4,18 +4,22 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>Generates the input. Each customer logs in, which the web site reports over HTTP, and places an order, which is only a database row. The checkout time is produced as a metric.</summary>
+/// <summary>Generates the input. Each customer logs in, which the web site reports over HTTP, and places an order, which is only a database
+/// row. The checkout time is produced as a metric.</summary>
 internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> nodes, BrokerClient client) : IAsyncDisposable
 {
     private const int PostsMax = 20;
-    private static readonly string[] Titles = ["The Log of the Sea", "Actors in Winter", "A Quorum of Crows", "The Last Offset", "Letters to the Sea"];
+    private static readonly string[] Titles =
+        ["The Log of the Sea", "Actors in Winter", "A Quorum of Crows", "The Last Offset", "Letters to the Sea"];
     private static readonly string[] Countries = ["Iceland", "Chile", "Kenya"];
 
     private readonly HttpClient _web = new();
-    private readonly Producer<string, Metric> _metrics = client.CreateProducer<string, Metric>(new() { ValueSerializer = Serializers.Json<Metric>() });
+    private readonly Producer<string, Metric> _metrics = client.CreateProducer<string, Metric>(
+        new() { ValueSerializer = Serializers.Json<Metric>() });
 
     /// <param name="id">Starts at 1.</param>
-    public static Order OrderOf(int id) => new(id, $"visit-{id}", Titles[id % Titles.Length], Countries[id % Countries.Length], 5.99m + (id * 7 % 40));
+    public static Order OrderOf(int id) =>
+        new(id, $"visit-{id}", Titles[id % Titles.Length], Countries[id % Countries.Length], 5.99m + (id * 7 % 40));
 
     /// <summary>Some customers pay with a stolen card.</summary>
     public static bool IsThief(Order order) => order.Id % 37 == 0;
@@ -24,7 +28,8 @@ internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> no
     {
         var began = TimeProvider.System.GetTimestamp();
         await LogInAsync(order, ct);
-        await database.ExecuteAsync("INSERT INTO orders VALUES ($1, $2, $3, $4, $5)", [order.Id, order.Visit, order.Title, order.Country, order.Total], ct);
+        await database.ExecuteAsync(
+            "INSERT INTO orders VALUES ($1, $2, $3, $4, $5)", [order.Id, order.Visit, order.Title, order.Country, order.Total], ct);
         var took = (int)TimeProvider.System.GetElapsedTime(began).TotalMilliseconds;
         await _metrics.SendAsync(new(Names.Metrics, order.Visit, new Metric("checkout.ms", order.Id, took)), ct);
     }

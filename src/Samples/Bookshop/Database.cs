@@ -23,7 +23,8 @@ internal sealed class Database(int port) : IAsyncDisposable
     public async Task StartAsync(CancellationToken ct)
     {
         await RunAsync("initdb", "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C");
-        await RunAsync("pg_ctl", "start", "--log", LogFile, "-o", $"-p {port} -h 127.0.0.1 -c wal_level=logical -c unix_socket_directories=");
+        await RunAsync(
+            "pg_ctl", "start", "--log", LogFile, "-o", $"-p {port} -h 127.0.0.1 -c wal_level=logical -c unix_socket_directories=");
         await ExecuteAsync("CREATE TABLE orders (id int PRIMARY KEY, visit text, title text, country text, total numeric)", [], ct);
     }
 
@@ -56,16 +57,20 @@ internal sealed class Database(int port) : IAsyncDisposable
 
     private async Task RunAsync(string program, params string[] arguments)
     {
-        var programs = Programs ?? throw new ShopException("The shop needs PostgreSQL 14 or later, with initdb on the PATH: apt-get install postgresql, or brew install postgresql.");
-        string[] unprivileged = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : [];    // the server refuses to be root
+        var programs = Programs ?? throw new ShopException(
+            "The shop needs PostgreSQL 14 or later, with initdb on the PATH: apt-get install postgresql, or brew install postgresql.");
+        // The server refuses to be root.
+        string[] unprivileged = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : [];
         string[] command = [.. unprivileged, Path.Combine(programs, program), "--pgdata", _folder, .. arguments];
-        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
         {
             var logged = File.Exists(LogFile) ? await File.ReadAllTextAsync(LogFile) : "";    // the log is deleted with the folder
-            throw new ShopException($"PostgreSQL's {program} has failed. Is port {port} free, or is another shop open? {string.Concat(output)}{logged}");
+            throw new ShopException(
+                $"PostgreSQL's {program} has failed. Is port {port} free, or is another shop open? {string.Concat(output)}{logged}");
         }
     }
 }

@@ -3,7 +3,8 @@ using System.Diagnostics;
 namespace ActorBroker.Samples.Bookshop;
 
 /// <summary>One of the shop's nodes, as a separate process so that it can be killed.</summary>
-/// <param name="folder">Shared by all nodes. The node that runs the lake connector writes to <c>connect/lake</c> in it, and its subfolder <c>bucket</c> stands in for S3.</param>
+/// <param name="folder">Shared by all nodes. The node that runs the lake connector writes to <c>connect/lake</c> in it, and its subfolder
+/// <c>bucket</c> stands in for S3.</param>
 internal sealed class NodeProcess(int id, string folder, int kafkaPort, int httpPort, int akkaPort) : IDisposable
 {
     private Process? _process;

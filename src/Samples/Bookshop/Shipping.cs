@@ -2,7 +2,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>A service that turns each order into a parcel. A failed order is retried later without blocking the others, and becomes a dead letter after three failures.</summary>
+/// <summary>A service that turns each order into a parcel. A failed order is retried later without blocking the others, and becomes a dead
+/// letter after three failures.</summary>
 internal static class Shipping
 {
     /// <summary>These orders fail on every attempt.</summary>

@@ -25,7 +25,8 @@ public sealed class Shop : IAsyncDisposable
     {
         _output = output;
         _database = new Database(ports[^1]);
-        _nodes = [.. Enumerable.Range(0, 3).Select(i => new NodeProcess(i + 1, _folder.FullName, kafkaPort: ports[3 + i], httpPort: ports[i], akkaPort: ports[6 + i]))];
+        _nodes = [.. Enumerable.Range(0, 3)
+            .Select(i => new NodeProcess(i + 1, _folder.FullName, kafkaPort: ports[3 + i], httpPort: ports[i], akkaPort: ports[6 + i]))];
         _system = ActorSystem.Create("bookshop", $$"""
             akka { loglevel = ERROR, coordinated-shutdown.run-by-clr-shutdown-hook = off }
             actorbroker.client.contact-points = [{{string.Join(", ", _nodes.Select(node => $"\"{node.Kafka}\""))}}]
@@ -94,7 +95,8 @@ public sealed class Shop : IAsyncDisposable
     {
         await _end.CancelAsync();
         await _system.Terminate();
-        await Task.WhenAll(_services).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);    // the audit has reported any earlier failure
+        // The audit has reported any earlier failure.
+        await Task.WhenAll(_services).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Array.ForEach(_nodes, node => node.Dispose());
         await _database.DisposeAsync();
         _folder.Delete(recursive: true);

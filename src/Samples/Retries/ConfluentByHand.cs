@@ -21,7 +21,8 @@ public sealed class ConfluentByHand(Billing billing, TimeProvider clock)
     public async Task RunAsync(CancellationToken end)
     {
         await CreateTopicsAsync();
-        using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = billing.Bootstrap, EnableIdempotence = true }).Build();
+        using var producer = new ProducerBuilder<string, string>(
+            new ProducerConfig { BootstrapServers = billing.Bootstrap, EnableIdempotence = true }).Build();
         using var consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
         {
             BootstrapServers = billing.Bootstrap,
@@ -70,7 +71,8 @@ public sealed class ConfluentByHand(Billing billing, TimeProvider clock)
         {
             await admin.CreateTopicsAsync(_stages.Skip(1).Append(_deadLetters).Select(name => new TopicSpecification { Name = name }));
         }
-        catch (CreateTopicsException refused) when (refused.Results.TrueForAll(topic => topic.Error.Code is ErrorCode.NoError or ErrorCode.TopicAlreadyExists))
+        catch (CreateTopicsException refused)
+            when (refused.Results.TrueForAll(topic => topic.Error.Code is ErrorCode.NoError or ErrorCode.TopicAlreadyExists))
         {
             // Another instance has already created them.
         }
@@ -93,7 +95,8 @@ public sealed class ConfluentByHand(Billing billing, TimeProvider clock)
     }
 
     /// <summary>Forwards to the next retry topic or the dead-letter topic. Store the offset only after this is acknowledged.</summary>
-    private async Task PassOnAsync(IProducer<string, string> producer, ConsumeResult<string, string> order, Exception failure, CancellationToken end)
+    private async Task PassOnAsync(
+        IProducer<string, string> producer, ConsumeResult<string, string> order, Exception failure, CancellationToken end)
     {
         var (stage, headers) = (Array.IndexOf(_stages, order.Topic), order.Message.Headers);
         if (stage == 0) Set(headers, "dead-letter.origin", $"{order.Topic}-{order.Partition.Value}@{order.Offset.Value}");

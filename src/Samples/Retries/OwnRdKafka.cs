@@ -2,11 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Samples.Retries;
 
-/// <summary>Confluent.Kafka's preferred build of librdkafka needs a library that Debian and Ubuntu lack. It would then fall back to the system's librdkafka, which kcat installs and which is too old.</summary>
+/// <summary>Confluent.Kafka's preferred build of librdkafka needs a library that Debian and Ubuntu lack. It would then fall back to the
+/// system's librdkafka, which kcat installs and which is too old.</summary>
 public static class OwnRdKafka
 {
     /// <summary>Selects another bundled build. Call it once, before creating the first client.</summary>
     public static void Choose() => NativeLibrary.SetDllImportResolver(
         typeof(Confluent.Kafka.Library).Assembly,
-        (name, assembly, path) => name == "librdkafka" && NativeLibrary.TryLoad("centos8-librdkafka", assembly, path, out var library) ? library : 0);
+        (name, assembly, path) => name == "librdkafka" && NativeLibrary.TryLoad("centos8-librdkafka", assembly, path, out var library)
+            ? library
+            : 0);
 }

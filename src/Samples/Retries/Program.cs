@@ -15,7 +15,8 @@ var (way, began) = (args[0], TimeProvider.System.GetTimestamp());
 var attempts = new Dictionary<string, int>();
 TimeSpan[] delays = [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(4)];
 var billing = new Billing(args.Length > 1 ? args[1] : "127.0.0.1:9092", $"orders-{way}", $"billing-{way}", delays, Book);
-using var system = ActorSystem.Create("retries", $$"""akka.loglevel = WARNING, actorbroker.client.contact-points = ["{{billing.Bootstrap}}"]""");
+using var system = ActorSystem.Create(
+    "retries", $$"""akka.loglevel = WARNING, actorbroker.client.contact-points = ["{{billing.Bootstrap}}"]""");
 var client = BrokerClient.Get(system);
 using var end = new CancellationTokenSource();
 Console.CancelKeyPress += (_, pressed) =>
@@ -52,6 +53,8 @@ void Book(string order)
 {
     var attempt = attempts[order] = attempts.GetValueOrDefault(order) + 1;
     var isInStock = order == "apples" || (order == "figs" && attempt >= 3);
-    Console.WriteLine($"{TimeProvider.System.GetElapsedTime(began).TotalSeconds,5:0.0} s  {order}, attempt {attempt}: {(isInStock ? "booked" : "not in stock")}");
+    Console.WriteLine(
+        $"{TimeProvider.System.GetElapsedTime(began).TotalSeconds,5:0.0} s  {order}, attempt {attempt}: "
+            + $"{(isInStock ? "booked" : "not in stock")}");
     if (!isInStock) throw new InvalidOperationException($"no {order} in stock");
 }

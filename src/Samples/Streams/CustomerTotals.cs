@@ -2,7 +2,8 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Samples.Streams;
 
-/// <summary>One log and one program serve both historical and new data. When the rule changes, the new version reprocesses the log alongside the old one, and consumers switch to its topic once it has caught up.</summary>
+/// <summary>One log and one program serve both historical and new data. When the rule changes, the new version reprocesses the log
+/// alongside the old one, and consumers switch to its topic once it has caught up.</summary>
 public static class CustomerTotals
 {
     /// <param name="version">Part of every name, so that each version has separate state and output.</param>

@@ -10,9 +10,14 @@ public static class FraudAlarm
         var topology = new Topology("fraud-alarm");
         var authentications = topology.Stream<string, Authentication>("logins");
         return topology.Stream<string, Payment>("payments")
-            .Join("payments-and-logins", authentications, Within.Of(TimeSpan.FromMinutes(10)), (payment, authentication) => (Payment: payment, Login: authentication))
+            .Join(
+                "payments-and-logins", authentications, Within.Of(TimeSpan.FromMinutes(10)),
+                (payment, authentication) => (Payment: payment, Login: authentication))
             .Where(both => both.Value.Payment.Country != both.Value.Login.Country)
-            .Select(both => new Alarm(both.Key, both.Value.Payment.Amount, $"paid in {both.Value.Payment.Country}, logged in from {both.Value.Login.Country}"))
+            .Select(
+                both => new Alarm(
+                    both.Key, both.Value.Payment.Amount,
+                    $"paid in {both.Value.Payment.Country}, logged in from {both.Value.Login.Country}"))
             .To("alarms")
             .ExactlyOnce();
     }

@@ -20,7 +20,9 @@ internal static class BasicAuth
         }
 
         var bytes = new byte[header.Length];
-        var text = Convert.TryFromBase64String(header[Scheme.Length..].Trim(), bytes, out var count) ? Encoding.UTF8.GetString(bytes, 0, count) : "";
+        var text = Convert.TryFromBase64String(header[Scheme.Length..].Trim(), bytes, out var count)
+            ? Encoding.UTF8.GetString(bytes, 0, count)
+            : "";
         var colon = text.IndexOf(':', StringComparison.Ordinal);
         return colon < 0 ? ("", "") : (text[..colon], text[(colon + 1)..]);
     }

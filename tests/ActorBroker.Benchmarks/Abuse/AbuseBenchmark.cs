@@ -4,8 +4,10 @@ using ActorBroker.Benchmarks.Cluster;
 
 namespace ActorBroker.Benchmarks.Abuse;
 
-/// <summary>Measures how misbehaving clients affect a well-behaved producer and consumer on the same node. Each kind of client runs in a separate process.</summary>
-/// <remarks>All processes share one machine. As a control, the same clients first load a second node, which shows the cost of sharing the machine. The rest is interference within the node.</remarks>
+/// <summary>Measures how misbehaving clients affect a well-behaved producer and consumer on the same node. Each kind of client runs in a
+/// separate process.</summary>
+/// <remarks>All processes share one machine. As a control, the same clients first load a second node, which shows the cost of sharing the
+/// machine. The rest is interference within the node.</remarks>
 internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe probe, double secondsFactor, CancellationToken end)
 {
     /// <summary>The allowed ratio of the p99 to its idle value.</summary>
@@ -30,13 +32,16 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
     private readonly List<string> _rows = [];
     private readonly List<string> _missed = [];
 
-    /// <summary><c>abuse [--seconds-factor F] [--only KIND]</c>. It starts <c>abuse --peer KIND PORT SECONDS</c> as a child process.</summary>
+    /// <summary><c>abuse [--seconds-factor F] [--only KIND]</c>. It starts <c>abuse --peer KIND PORT SECONDS</c> as a child
+    /// process.</summary>
     /// <returns>1 when a goal is missed.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
         if (args is ["--peer", var kind, var port, var seconds])
         {
-            return await AbusePeer.RunAsync(kind, int.Parse(port, CultureInfo.InvariantCulture), TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture)));
+            return await AbusePeer.RunAsync(
+                kind, int.Parse(port, CultureInfo.InvariantCulture),
+                TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture)));
         }
 
         var options = args.Chunk(2).Where(pair => pair.Length == 2).ToDictionary(pair => pair[0], pair => pair[1]);
@@ -50,7 +55,9 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
         using var other = await AbuseNode.StartAsync(interrupted.Token);
         await other.FillAsync(interrupted.Token);
         await using var probe = await Probe.StartAsync(node.Port, interrupted.Token);
-        var benchmark = new AbuseBenchmark(node, other, probe, double.Parse(options.GetValueOrDefault("--seconds-factor", "1"), CultureInfo.InvariantCulture), interrupted.Token);
+        var benchmark = new AbuseBenchmark(
+            node, other, probe, double.Parse(options.GetValueOrDefault("--seconds-factor", "1"), CultureInfo.InvariantCulture),
+            interrupted.Token);
         return await benchmark.MeasureAsync(options.GetValueOrDefault("--only"));
     }
 
@@ -58,7 +65,9 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
     {
         await node.FillAsync(end);
         await Pause.ForAsync(WarmUp, end);
-        Console.WriteLine($"load of the machine: {(File.Exists("/proc/loadavg") ? await File.ReadAllTextAsync("/proc/loadavg", end) : "unknown").Trim()}");
+        Console.WriteLine(
+            $"load of the machine: "
+                + $"{(File.Exists("/proc/loadavg") ? await File.ReadAllTextAsync("/proc/loadavg", end) : "unknown").Trim()}");
         if (node.ResidentMegabytes > OrdinaryMax)
         {
             _missed.Add($"{node.ResidentMegabytes} MB resident in ordinary load, above {OrdinaryMax} MB");
@@ -78,7 +87,9 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
         }
 
         Console.WriteLine();
-        Console.WriteLine("| abuse | acks=1 p99: idle, another node abused, abused | ratio | end to end p99: the same | ratio | resident MB: before, peak, after |");
+        Console.WriteLine(
+            "| abuse | acks=1 p99: idle, another node abused, abused | ratio | end to end p99: the same | ratio | resident MB: before, "
+                + "peak, after |");
         Console.WriteLine("| --- | --- | ---: | --- | ---: | --- |");
         _rows.ForEach(Console.WriteLine);
         _missed.ForEach(missed => Console.WriteLine($"missed: {missed}"));
@@ -98,9 +109,12 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
         Row($"""
             | {what} ({report}) | {Ms(idle.Acks)}, {Ms(control.Acks)}, {Ms(abused.Acks)} | {acks:N2} | {Ms(idle.EndToEnd)}, {Ms(control.EndToEnd)}, {Ms(abused.EndToEnd)} | {whole:N2} | {before}, {peak}, {after} |
             """);
-        if (abused.Count == 0 || IsTooMuch(idle.Acks, control.Acks, abused.Acks) || IsTooMuch(idle.EndToEnd, control.EndToEnd, abused.EndToEnd))
+        if (abused.Count == 0 || IsTooMuch(idle.Acks, control.Acks, abused.Acks)
+            || IsTooMuch(idle.EndToEnd, control.EndToEnd, abused.EndToEnd))
         {
-            _missed.Add($"{what}: p99 is {Math.Max(acks, whole):N2} times its idle value, above {RatioMax:N0}, and it is not that when another node is abused");
+            _missed.Add(
+                $"{what}: p99 is {Math.Max(acks, whole):N2} times its idle value, above {RatioMax:N0}, and it is not that when another "
+                    + "node is abused");
         }
 
         if (peak - before > moreMax || peak > PeakMax)
@@ -109,11 +123,13 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
         }
     }
 
-    private static bool IsTooMuch(double idle, double control, double abused) => abused > RatioMax * idle && abused > ControlRatioMax * control;
+    private static bool IsTooMuch(double idle, double control, double abused) =>
+        abused > RatioMax * idle && abused > ControlRatioMax * control;
 
     /// <summary>Runs one kind of misbehaving client against a node.</summary>
     /// <returns>The probe's latencies, the client's report, and the probed node's peak memory.</returns>
-    private async Task<((double Acks, double EndToEnd, int Count) Noticed, string Report, long Peak)> RunAsync(string kind, AbuseNode abused, TimeSpan time)
+    private async Task<((double Acks, double EndToEnd, int Count) Noticed, string Report, long Peak)> RunAsync(
+        string kind, AbuseNode abused, TimeSpan time)
     {
         using var peer = await AbusePeer.StartAsync(kind, abused.Port, time);
         var began = Stopwatch.GetTimestamp();

@@ -22,14 +22,16 @@ internal static class AbusePeer
     private const int UnlimitedBytes = int.MaxValue;
     private const string Begun = "begun";
 
-    /// <summary>Real clients would run on other machines, so their CPU use must not count against the node. Their report shows that they still generate the full load.</summary>
+    /// <summary>Real clients would run on other machines, so their CPU use must not count against the node. Their report shows that they
+    /// still generate the full load.</summary>
     private static readonly string[] LeastPriority = OperatingSystem.IsWindows() ? [] : ["nice", "-n", "19"];
 
     public static async Task<Process> StartAsync(string kind, int port, TimeSpan time)
     {
         string[] command =
         [
-            .. LeastPriority, "dotnet", typeof(AbusePeer).Assembly.Location, "abuse", "--peer", kind, port.ToString(CultureInfo.InvariantCulture),
+            .. LeastPriority, "dotnet", typeof(AbusePeer).Assembly.Location, "abuse", "--peer", kind,
+            port.ToString(CultureInfo.InvariantCulture),
             time.TotalSeconds.ToString(CultureInfo.InvariantCulture),
         ];
         var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true })!;

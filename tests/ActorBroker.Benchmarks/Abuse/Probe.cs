@@ -80,7 +80,8 @@ internal sealed class Probe : IAsyncDisposable
     {
         using var client = await KafkaClient.ConnectAsync(_port, _stop.Token);
         var id = (await client.AskAsync<MetadataResponse>(NodeFleet.AboutTopic(Topic), _stop.Token)).Topics[0].TopicId;
-        var wanted = new FetchRequest.FetchPartition { Partition = 0, FetchOffset = 0, PartitionMaxBytes = 1 << 20, CurrentLeaderEpoch = -1 };
+        var wanted =
+            new FetchRequest.FetchPartition { Partition = 0, FetchOffset = 0, PartitionMaxBytes = 1 << 20, CurrentLeaderEpoch = -1 };
         var request = new FetchRequest
         {
             MaxWaitMs = 500,

@@ -25,7 +25,8 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         var partitions = int.Parse(options["--partitions"].LastOrDefault("10000"), CultureInfo.InvariantCulture);
         var logs = options["--logs"].LastOrDefault();
         using var end = new Interruption();
-        var benchmark = new ClusterBenchmark(partitions, [.. options["--set"]], logs is null ? null : Directory.CreateDirectory(logs).FullName);
+        var benchmark = new ClusterBenchmark(
+            partitions, [.. options["--set"]], logs is null ? null : Directory.CreateDirectory(logs).FullName);
         try
         {
             await benchmark.MeasureAsync(end.Token);
@@ -75,7 +76,9 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         await trio.CreateTopicAsync(1, Topic, partitions, end);
         var responded = Stopwatch.GetElapsedTime(started);
         await trio.OnlineAsync(1, Topic, partitions, end);
-        _table.Add($"create {partitions:N0} partitions, until all have a leader (answered after {Seconds(responded)})", "< 30 s", Seconds(Stopwatch.GetElapsedTime(started)));
+        _table.Add(
+            $"create {partitions:N0} partitions, until all have a leader (answered after {Seconds(responded)})", "< 30 s",
+            Seconds(Stopwatch.GetElapsedTime(started)));
     }
 
     private async Task FullMetadataAsync(NodeFleet trio, CancellationToken end)
@@ -94,14 +97,18 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
             }
         }
 
-        _table.Add($"Metadata of all over TCP, {bytes:N0} bytes", "< 50 ms", $"p50 {times.Percentile(0.5) / 1000:N1} ms, p99 {times.Percentile(0.99) / 1000:N1} ms");
+        _table.Add(
+            $"Metadata of all over TCP, {bytes:N0} bytes", "< 50 ms",
+            $"p50 {times.Percentile(0.5) / 1000:N1} ms, p99 {times.Percentile(0.99) / 1000:N1} ms");
     }
 
     private async Task IdleAsync(NodeFleet trio, CancellationToken end)
     {
         await Pause.ForAsync(Rest, end);
         var shares = await trio.CpuAsync(IdleTime, end);
-        _table.Add("CPU of each node while nothing happens, of one core", "< 3 %", string.Join(", ", shares.Select(share => $"{100 * share:N1} %")));
+        _table.Add(
+            "CPU of each node while nothing happens, of one core", "< 3 %",
+            string.Join(", ", shares.Select(share => $"{100 * share:N1} %")));
     }
 
     private async Task KillLeaderAsync(NodeFleet trio, CancellationToken end)
@@ -119,7 +126,9 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         await trio[leader].Ready.WaitAsync(end);
         var ready = Stopwatch.GetElapsedTime(started);
         await trio.OnlineAsync(other, Topic, partitions, end);
-        _table.Add($"that node started again (ready after {Seconds(ready)}), until all partitions are online", "", Seconds(Stopwatch.GetElapsedTime(started)));
+        _table.Add(
+            $"that node started again (ready after {Seconds(ready)}), until all partitions are online", "",
+            Seconds(Stopwatch.GetElapsedTime(started)));
     }
 
     private static async Task<TimeSpan> TimeUntilAsync(long started, Task work)
@@ -133,10 +142,13 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         var metadata = await trio.MetadataAsync(1, Topic, end);
         var leaving = trio.Other(metadata.ControllerId);
         var staying = trio.Other(leaving);
-        int[] held = [.. metadata.Topics[0].Partitions.Where(partition => partition.LeaderId == leaving).Select(partition => partition.PartitionIndex).Order()];
+        int[] held =
+            [.. metadata.Topics[0].Partitions.Where(partition => partition.LeaderId == leaving)
+                .Select(partition => partition.PartitionIndex).Order()];
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
         var leaders = new LeaderCache(trio.KafkaPort(staying), Topic, stop.Token);
-        LeaveProbe[] probes = [.. Enumerable.Range(0, Probes).Select(number => new LeaveProbe(Topic, held[held.Length * number / Probes], leaders))];
+        LeaveProbe[] probes =
+            [.. Enumerable.Range(0, Probes).Select(number => new LeaveProbe(Topic, held[held.Length * number / Probes], leaders))];
         var running = Task.WhenAll(probes.Select(probe => probe.RunAsync(stop.Token)));
         await Pause.ForAsync(Undisturbed, end);    // the producers connect and warm up
         var baseline = Stopwatch.GetTimestamp();
@@ -149,11 +161,15 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         await Pause.ForAsync(Afterwards, end);
         await stop.CancelAsync();
         await running;
-        _table.Add($"a node with {held.Length:N0} partitions leaves; {offline:N0} offline afterwards", "", Seconds(Stopwatch.GetElapsedTime(left, gone)));
+        _table.Add(
+            $"a node with {held.Length:N0} partitions leaves; {offline:N0} offline afterwards", "",
+            Seconds(Stopwatch.GetElapsedTime(left, gone)));
         _table.Add($"longest wait of {Probes} producers while nothing moves", "", Spread(probes, probe => probe.Longest(baseline, left)));
-        _table.Add($"longest wait of {Probes} producers while it leaves", "< 200 ms", Spread(probes, probe => probe.Longest(left, long.MaxValue)));
+        _table.Add(
+            $"longest wait of {Probes} producers while it leaves", "< 200 ms", Spread(probes, probe => probe.Longest(left, long.MaxValue)));
         _table.Add("the same, only waits with a new leader", "< 200 ms", Spread(probes, probe => probe.LongestLeaderChange(left)));
-        _table.Add("longest time that the machine kept this program from running meanwhile", "", $"{(await lateness).Percentile(1) / 1000:N0} ms");
+        _table.Add(
+            "longest time that the machine kept this program from running meanwhile", "", $"{(await lateness).Percentile(1) / 1000:N0} ms");
         PrintGaps(probes, left);
     }
 
@@ -175,11 +191,14 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
             var gap = probe.LongestLeaderChange(left);
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"  {Topic}-{probe.Partition}: {gap.Length.TotalMilliseconds:N0} ms, {Stopwatch.GetElapsedTime(left, gap.Began).TotalSeconds:N1} s after the signal; refused after {Part(gap.Began, gap.Refused)}, new leader known after {Part(gap.Began, gap.Found)}"));
+                $"  {Topic}-{probe.Partition}: {gap.Length.TotalMilliseconds:N0} ms, "
+                    + $"{Stopwatch.GetElapsedTime(left, gap.Began).TotalSeconds:N1} s after the signal; refused after "
+                    + $"{Part(gap.Began, gap.Refused)}, new leader known after {Part(gap.Began, gap.Found)}"));
         }
     }
 
-    private static string Part(long from, long to) => to == 0 ? "-" : string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(from, to).TotalMilliseconds:N0} ms");
+    private static string Part(long from, long to) =>
+        to == 0 ? "-" : string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(from, to).TotalMilliseconds:N0} ms");
 
     private static string Seconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:N1} s");
 }

@@ -6,7 +6,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>Produces a record to one partition every five milliseconds, with one in flight. After an error, it refreshes the metadata at once.</summary>
+/// <summary>Produces a record to one partition every five milliseconds, with one in flight. After an error, it refreshes the metadata at
+/// once.</summary>
 internal sealed class LeaveProbe(string topic, int partition, LeaderCache leaders)
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);

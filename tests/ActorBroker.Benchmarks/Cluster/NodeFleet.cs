@@ -53,7 +53,8 @@ internal sealed class NodeFleet : IDisposable
         var place = _places[id];
         string[] arguments =
         [
-            "--node-id", Text(id), "--data", DataOf(id), "--http-port", "-1", "--akka-port", Text(place.AkkaPort), "--kafka-port", Text(place.KafkaPort),
+            "--node-id", Text(id), "--data", DataOf(id), "--http-port", "-1", "--akka-port", Text(place.AkkaPort), "--kafka-port",
+            Text(place.KafkaPort),
             .. _seedPorts.SelectMany(port => new[] { "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{Text(port)}" }),
             .. _settings.SelectMany(setting => new[] { "--set", setting }),
         ];
@@ -99,7 +100,13 @@ internal sealed class NodeFleet : IDisposable
     public async Task CreateTopicAsync(int id, string name, int partitions, CancellationToken end, int? on = null, short replicas = 1)
     {
         var topic = on is { } node
-            ? new CreateTopicsRequest.CreatableTopic { Name = name, NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { PartitionIndex = 0, BrokerIds = [node] }] }
+            ? new CreateTopicsRequest.CreatableTopic
+            {
+                Name = name,
+                NumPartitions = -1,
+                ReplicationFactor = -1,
+                Assignments = [new() { PartitionIndex = 0, BrokerIds = [node] }],
+            }
             : new() { Name = name, NumPartitions = partitions, ReplicationFactor = replicas };
         var request = new CreateTopicsRequest { Topics = [topic], TimeoutMs = 30_000 };
         while (true)

@@ -18,7 +18,13 @@ internal sealed class NodeProcess : IDisposable
         string[] command = [Path.Combine(Path.GetFullPath(folder), "actorbroker-node.dll"), .. arguments];
         _process = new Process
         {
-            StartInfo = new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Path.GetDirectoryName(log) },
+            StartInfo = new ProcessStartInfo(
+                "dotnet", command)
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+                WorkingDirectory = Path.GetDirectoryName(log),
+            },
             EnableRaisingEvents = true,
         };
 
@@ -98,7 +104,8 @@ internal sealed class NodeProcess : IDisposable
         await _process.WaitForExitAsync();
         if (!_ready.Task.IsCompleted)
         {
-            _ready.TrySetException(new InvalidOperationException($"a node ended before it was ready; it printed: {await File.ReadAllTextAsync(log)}"));
+            _ready.TrySetException(
+                new InvalidOperationException($"a node ended before it was ready; it printed: {await File.ReadAllTextAsync(log)}"));
         }
     }
 

@@ -24,7 +24,8 @@ internal static class DelayBenchmark
     {
         var (waiting, rate) = (Option(args, "--waiting", 10_000_000), Option(args, "--rate", 50_000));
         var (node, words) = await Peer.StartAsync("node-peer");
-        using var system = ActorSystem.Create("bench", ConfigurationFactory.ParseString($"akka.loglevel = WARNING, actorbroker.client.contact-points = [\"{words[0]}\"]"));
+        using var system = ActorSystem.Create(
+            "bench", ConfigurationFactory.ParseString($"akka.loglevel = WARNING, actorbroker.client.contact-points = [\"{words[0]}\"]"));
         var client = BrokerClient.Get(system);
         await client.Admin.CreateTopicAsync(new NewTopic(Topic, 1));
         var random = new Random(1);
@@ -36,7 +37,9 @@ internal static class DelayBenchmark
         var (watch, cpu, rest) = (Stopwatch.StartNew(), Cpu(node), waiting - (waiting / 10));
         await SendAsync(client, rest, InDays);
         var taken = rest / watch.Elapsed.TotalSeconds;
-        Console.WriteLine($"  {waiting:N0} wait: {Megabytes(node)} MB; taken at {taken:N0} /s, for {(Cpu(node) - cpu).TotalMicroseconds / rest:0.0} µs of its CPU each");
+        Console.WriteLine(
+            $"  {waiting:N0} wait: {Megabytes(node)} MB; taken at {taken:N0} /s, for {(Cpu(node) - cpu).TotalMicroseconds / rest:0.0} µs "
+                + "of its CPU each");
 
         // The first run includes the JIT compilation of the release and read paths.
         for (var run = 0; run < Runs; run++)
@@ -49,8 +52,10 @@ internal static class DelayBenchmark
             cpu = Cpu(node);
             var late = await reading;
             Console.WriteLine(
-                $"  {rate:N0} are due each second for {Seconds} s: a consumer has them {late.Percentile(0.5) / 1000:0} ms late (median), {late.Percentile(0.99) / 1000:0} ms (p99), "
-                + $"{late.Percentile(1) / 1000:0} ms at most; {(Cpu(node) - cpu).TotalMicroseconds / count:0.0} µs of the node's CPU each, {Megabytes(node)} MB");
+                $"  {rate:N0} are due each second for {Seconds} s: a consumer has them {late.Percentile(0.5) / 1000:0} ms late (median), "
+                    + $"{late.Percentile(0.99) / 1000:0} ms (p99), "
+                + $"{late.Percentile(1) / 1000:0} ms at most; {(Cpu(node) - cpu).TotalMicroseconds / count:0.0} µs of the node's CPU each, "
+                + $"{Megabytes(node)} MB");
         }
 
         await system.Terminate();

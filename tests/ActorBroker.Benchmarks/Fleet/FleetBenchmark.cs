@@ -8,7 +8,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Fleet;
 
-/// <summary>Many node processes with many partitions of three replicas, under a steady load. Measures what clients experience during the loss and replacement of a node, and during a rolling restart.</summary>
+/// <summary>Many node processes with many partitions of three replicas, under a steady load. Measures what clients experience during the
+/// loss and replacement of a node, and during a rolling restart.</summary>
 internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
 {
     private const int Replicas = 3;
@@ -56,7 +57,8 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
             benchmark.PrintPhases();
         }
 
-        int Number(string name, int otherwise) => options[name].LastOrDefault() is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
+        int Number(string name, int otherwise) =>
+            options[name].LastOrDefault() is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
     }
 
     /// <returns>Whether no client saw an error, and no acknowledged record was lost.</returns>
@@ -74,14 +76,17 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
         await CreateTopicsAsync(fleet, admin, end);
         await Pause.ForAsync(Rest, end);
         var idle = await fleet.CpuAsync(IdleTime, end);
-        _table.Add($"CPU of each node while nothing happens, of one core; {LoadAverage()}", "< 3 %", string.Join(", ", idle.Select(share => $"{100 * share:N1} %")));
+        _table.Add(
+            $"CPU of each node while nothing happens, of one core; {LoadAverage()}", "< 3 %",
+            string.Join(", ", idle.Select(share => $"{100 * share:N1} %")));
 
         var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { Linger = Linger });
         var prober = client.CreateProducer<byte[], byte[]>();
         await using (producer)
         await using (prober)
         {
-            var load = new PacedWriter(producer, "load", plan.Partitions / 2, plan.Megabytes * 1e6 / (RecordBytes * RunRecords), RunRecords, RecordBytes);
+            var load = new PacedWriter(
+                producer, "load", plan.Partitions / 2, plan.Megabytes * 1e6 / (RecordBytes * RunRecords), RunRecords, RecordBytes);
             var probe = new PacedWriter(prober, "probe", plan.Partitions / 2, ProbesPerSecond, runRecords: 1, RecordBytes);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
             var writing = Task.WhenAll(Task.Run(() => load.RunAsync(stop.Token), end), Task.Run(() => probe.RunAsync(stop.Token), end));
@@ -91,7 +96,8 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
             await stop.CancelAsync();
             await writing;
             await following;
-            _table.Add("memory of each node now", "", string.Join(", ", fleet.Ids.Select(id => $"{fleet[id].ResidentBytes / 1e6:N0}")) + " MB");
+            _table.Add(
+                "memory of each node now", "", string.Join(", ", fleet.Ids.Select(id => $"{fleet[id].ResidentBytes / 1e6:N0}")) + " MB");
             return await CheckAsync(client, [load, probe], follower, end);
         }
     }
@@ -109,7 +115,9 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
 
     private async Task DisturbAsync(NodeFleet fleet, BrokerAdmin admin, PacedWriter[] writers, CancellationToken end)
     {
-        await PhaseAsync("first records of all partitions", writers, () => Pause.ForAsync(WarmUp + TimeSpan.FromSeconds(plan.Partitions / 2.0 / ProbesPerSecond), end));
+        await PhaseAsync(
+            "first records of all partitions", writers,
+            () => Pause.ForAsync(WarmUp + TimeSpan.FromSeconds(plan.Partitions / 2.0 / ProbesPerSecond), end));
         await PhaseAsync("nothing happens", writers, async () =>
         {
             var shares = await fleet.CpuAsync(plan.Time, end);
@@ -136,7 +144,9 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
                 restarts.Add(await TimeAsync(() => RestartAsync(fleet, admin, id, end)));
             }
 
-            _table.Add("restart of a node, from the signal until all replicas are in sync", "", $"median {restarts.Percentile(0.5) / 1e6:N1} s, max {restarts.Percentile(1) / 1e6:N1} s");
+            _table.Add(
+                "restart of a node, from the signal until all replicas are in sync", "",
+                $"median {restarts.Percentile(0.5) / 1e6:N1} s, max {restarts.Percentile(1) / 1e6:N1} s");
         });
     }
 
@@ -171,7 +181,8 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
     }
 
     private static bool IsIncomplete(PartitionDescription partition) =>
-        partition.Leader == NodeId.None || partition.Replicas.Length != Replicas || partition.InSync.Length != Replicas || partition.Offline.Length > 0;
+        partition.Leader == NodeId.None || partition.Replicas.Length != Replicas || partition.InSync.Length != Replicas
+            || partition.Offline.Length > 0;
 
     private async Task PhaseAsync(string what, PacedWriter[] writers, Func<Task> work)
     {
@@ -184,7 +195,9 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
         var seconds = Stopwatch.GetElapsedTime(from, to).TotalSeconds;
         var waits = writers.Select(writer => writer.Waits(from, to)).ToArray();
         var megabytes = waits[0].Count * (double)(RecordBytes * RunRecords) / 1e6 / seconds;
-        _phases.Add($"| {what} | {seconds:N0} s | {megabytes:N0} MB/s | {Spread(waits[0])} | {Spread(waits[1])} | {Spread(await lateness)} | {LoadAverage()} |");
+        _phases.Add(
+            $"| {what} | {seconds:N0} s | {megabytes:N0} MB/s | {Spread(waits[0])} | {Spread(waits[1])} | {Spread(await lateness)} | "
+                + $"{LoadAverage()} |");
         Console.WriteLine(_phases[^1]);
     }
 
@@ -197,12 +210,16 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
             var took = await TimeAsync(() => ReadAsync(client, writer, count, end));
             var errors = writer.Errors.Values.Sum();
             _table.Add($"errors that the writer of '{writer.Topic}' saw, of {writer.Written.Sum():N0} records", "0", $"{errors:N0}");
-            _table.Add($"read back from '{writer.Topic}' in {Seconds(took)}: acknowledged and lost; twice or out of order", "0; 0", $"{count.Lost:N0}; {count.Repeated:N0}");
+            _table.Add(
+                $"read back from '{writer.Topic}' in {Seconds(took)}: acknowledged and lost; twice or out of order", "0; 0",
+                $"{count.Lost:N0}; {count.Repeated:N0}");
             isGood &= errors == 0 && count is { Lost: 0, Repeated: 0 };
             Print(writer.Errors);
         }
 
-        _table.Add($"errors that a group's reader saw, of {follower.Count.Read:N0} records ({follower.Count.Repeated:N0} duplicates); lost", "0; 0", $"{follower.Errors.Values.Sum():N0}; {follower.Count.Lost:N0}");
+        _table.Add(
+            $"errors that a group's reader saw, of {follower.Count.Read:N0} records ({follower.Count.Repeated:N0} duplicates); lost",
+            "0; 0", $"{follower.Errors.Values.Sum():N0}; {follower.Count.Lost:N0}");
         Print(follower.Errors);
         return isGood && follower is { Errors.Count: 0, Count.Lost: 0 };
     }
@@ -249,7 +266,8 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
         return Stopwatch.GetElapsedTime(started);
     }
 
-    private static string Spread(Latencies times) => $"{times.Percentile(0.5) / 1000:N1}, {times.Percentile(0.99) / 1000:N0}, {times.Percentile(1) / 1000:N0} ms";
+    private static string Spread(Latencies times) =>
+        $"{times.Percentile(0.5) / 1000:N1}, {times.Percentile(0.99) / 1000:N0}, {times.Percentile(1) / 1000:N0} ms";
 
     private static string Seconds(TimeSpan time) => $"{time.TotalSeconds:N1} s";
 

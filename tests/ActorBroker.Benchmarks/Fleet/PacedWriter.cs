@@ -4,10 +4,12 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Benchmarks.Fleet;
 
-/// <summary>Produces numbered records at a steady rate, in runs that go to the partitions round-robin. It records each run's latency until its last acknowledgement, and every error.</summary>
+/// <summary>Produces numbered records at a steady rate, in runs that go to the partitions round-robin. It records each run's latency until
+/// its last acknowledgement, and every error.</summary>
 /// <param name="runRecords">The records per run. They are sent together, so that they can form one batch.</param>
 /// <param name="recordBytes">The size of each value; at least 8, for its number.</param>
-internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topic, int partitions, double runsPerSecond, int runRecords, int recordBytes)
+internal sealed class PacedWriter(
+    Producer<byte[], byte[]> producer, string topic, int partitions, double runsPerSecond, int runRecords, int recordBytes)
 {
     /// <summary>The maximum number of runs in flight.</summary>
     private const int InFlightMax = 500;
@@ -63,7 +65,8 @@ internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topi
         while (!stop.IsCancellationRequested)
         {
             await pace.WaitForNextTickAsync(CancellationToken.None);
-            for (var due = Stopwatch.GetElapsedTime(started).TotalSeconds * runsPerSecond; runs < due && !stop.IsCancellationRequested; runs++)
+            for (var due = Stopwatch.GetElapsedTime(started).TotalSeconds * runsPerSecond; runs < due && !stop.IsCancellationRequested;
+                runs++)
             {
                 await room.WaitAsync(CancellationToken.None);
                 _ = WriteAsync((int)(runs % partitions), room);

@@ -22,7 +22,8 @@ internal sealed class FloorTopics(int firstPort, int nodes = 1)
         ProduceRequest { TopicData: [{ PartitionData: [var data] } topic] } => Append(topic.Name, data.Index, data.Records ?? default),
         ApiVersionsRequest => new ApiVersionsResponse
         {
-            ApiKeys = [.. Served.Select(api => new ApiVersionsResponse.ApiVersion { ApiKey = (short)api.Key, MaxVersion = api.VersionMax })],
+            ApiKeys =
+                [.. Served.Select(api => new ApiVersionsResponse.ApiVersion { ApiKey = (short)api.Key, MaxVersion = api.VersionMax })],
         },
         MetadataRequest metadata => new MetadataResponse
         {

@@ -10,7 +10,8 @@ internal static class ConsumerRequests
     private const int BytesMax = 4 << 20;
 
     /// <returns>Null if the offset is out of range.</returns>
-    public static async Task<FetchResponse.PartitionData?> FetchAsync(this KafkaClient client, TopicPartition partition, long from, int waitMs, CancellationToken end)
+    public static async Task<FetchResponse.PartitionData?> FetchAsync(
+        this KafkaClient client, TopicPartition partition, long from, int waitMs, CancellationToken end)
     {
         var response = await client.AskAsync<FetchResponse>(
             new FetchRequest
@@ -18,7 +19,12 @@ internal static class ConsumerRequests
                 MaxWaitMs = waitMs,
                 MinBytes = 1,
                 MaxBytes = BytesMax,
-                Topics = [new() { Topic = partition.Topic, Partitions = [new() { Partition = partition.Partition, FetchOffset = from, PartitionMaxBytes = BytesMax }] }],
+                Topics =
+                    [new()
+                    {
+                        Topic = partition.Topic,
+                        Partitions = [new() { Partition = partition.Partition, FetchOffset = from, PartitionMaxBytes = BytesMax }],
+                    }],
             },
             end);
         ResponseErrors.RequireSuccess(response.ErrorCode, "Fetch");
@@ -40,7 +46,8 @@ internal static class ConsumerRequests
             new ListOffsetsRequest
             {
                 ReplicaId = -1,
-                Topics = [new() { Name = partition.Topic, Partitions = [new() { PartitionIndex = partition.Partition, Timestamp = Earliest }] }],
+                Topics =
+                    [new() { Name = partition.Topic, Partitions = [new() { PartitionIndex = partition.Partition, Timestamp = Earliest }] }],
             },
             end);
         var found = response.Topics[0].Partitions[0];

@@ -20,7 +20,8 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
         var committed = await CommittedAsync(client, end);
         if (committed < _acknowledged || committed > _wanted)
         {
-            throw new GuaranteeViolatedException($"{group}, {ledger.Partition}: {_acknowledged} was committed, {_wanted} at most was sent, and the group is at {committed}");
+            throw new GuaranteeViolatedException(
+                $"{group}, {ledger.Partition}: {_acknowledged} was committed, {_wanted} at most was sent, and the group is at {committed}");
         }
 
         var stream = new RecordStream(ledger, Math.Max(committed, 0));
@@ -42,7 +43,12 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
     {
         var request = new OffsetFetchRequest
         {
-            Groups = [new() { GroupId = group, Topics = [new() { Name = ledger.Partition.Topic, PartitionIndexes = [ledger.Partition.Partition] }] }],
+            Groups =
+                [new()
+                {
+                    GroupId = group,
+                    Topics = [new() { Name = ledger.Partition.Topic, PartitionIndexes = [ledger.Partition.Partition] }],
+                }],
         };
         var response = (await client.AskAsync<OffsetFetchResponse>(request, end)).Groups[0];
         ResponseErrors.RequireSuccess(response.ErrorCode, $"{group}: OffsetFetch");
@@ -58,7 +64,12 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
         {
             GroupId = group,
             GenerationIdOrMemberEpoch = -1,
-            Topics = [new() { Name = ledger.Partition.Topic, Partitions = [new() { PartitionIndex = ledger.Partition.Partition, CommittedOffset = offset }] }],
+            Topics =
+                [new()
+                {
+                    Name = ledger.Partition.Topic,
+                    Partitions = [new() { PartitionIndex = ledger.Partition.Partition, CommittedOffset = offset }],
+                }],
         };
         var response = await client.AskAsync<OffsetCommitResponse>(request, end);
         ResponseErrors.RequireSuccess(response.Topics[0].Partitions[0].ErrorCode, $"{group}: a commit for {ledger.Partition}");

@@ -7,7 +7,8 @@ internal static class KillCommand
 {
     public static async Task<int> RunAsync(string[] args)
     {
-        var options = args.Chunk(2).Where(pair => pair.Length == 2).ToDictionary(pair => pair[0], pair => int.Parse(pair[1], CultureInfo.InvariantCulture));
+        var options = args.Chunk(2).Where(pair => pair.Length == 2)
+            .ToDictionary(pair => pair[0], pair => int.Parse(pair[1], CultureInfo.InvariantCulture));
         var plan = new KillPlan(options.GetValueOrDefault("--times", 100), options.GetValueOrDefault("--seed", Environment.ProcessId));
         using var end = new Interruption();
         var folder = Directory.CreateTempSubdirectory("actorbroker-kill-");

@@ -6,7 +6,8 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Repeatedly kills a node (kill -9) under load. Every acknowledged record must survive, once and at its offset. No consumer may see a gap, a repeated offset, or a record that later disappears.</summary>
+/// <summary>Repeatedly kills a node (kill -9) under load. Every acknowledged record must survive, once and at its offset. No consumer may
+/// see a gap, a repeated offset, or a record that later disappears.</summary>
 /// <param name="folder">The folder for the node's data and log, which is not deleted.</param>
 /// <param name="output">Receives progress messages.</param>
 internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) : IDisposable
@@ -63,7 +64,11 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
             }
 
             var took = await StartAsync(end);
-            output.WriteLine(Text($"kill {_kills} of {plan.Times} {(isHurry ? "soon" : "later")} after {served.TotalMilliseconds:N0} ms; served again after {took.TotalMilliseconds:N0} ms; {load.Ledgers.Sum(ledger => ledger.Acknowledged):N0} acknowledged"));
+            output.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"kill {_kills} of {plan.Times} {(isHurry ? "soon" : "later")} after {served.TotalMilliseconds:N0} ms; served again "
+                        + $"after {took.TotalMilliseconds:N0} ms; {load.Ledgers.Sum(ledger => ledger.Acknowledged):N0} acknowledged"));
         }
     }
 
@@ -82,7 +87,8 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
         ];
         string[] arguments =
         [
-            "--data", Path.Combine(folder, "data"), "--kafka-port", Text($"{_port}"), "--akka-port", Text($"{_akkaPort}"), "--http-port", "-1",
+            "--data", Path.Combine(folder, "data"), "--kafka-port", Text($"{_port}"), "--akka-port", Text($"{_akkaPort}"), "--http-port",
+            "-1",
             .. settings.SelectMany(setting => new[] { "--set", setting }),
         ];
         _node?.Dispose();
@@ -99,7 +105,8 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
         }
         catch (TimeoutException)
         {
-            throw new GuaranteeViolatedException(Text($"after kill {_kills} the node does not serve within {plan.StartMax.TotalSeconds:N0} s"));
+            throw new GuaranteeViolatedException(
+                Text($"after kill {_kills} the node does not serve within {plan.StartMax.TotalSeconds:N0} s"));
         }
         catch (InvalidOperationException ended)
         {
@@ -134,7 +141,8 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
                 failedAt ??= Stopwatch.GetTimestamp();
                 if (Stopwatch.GetElapsedTime(failedAt.Value) > plan.StartMax)
                 {
-                    throw new GuaranteeViolatedException(Text($"after kill {_kills} the logs could not be read for {plan.StartMax.TotalSeconds:N0} s: {cause.Message}"));
+                    throw new GuaranteeViolatedException(
+                        Text($"after kill {_kills} the logs could not be read for {plan.StartMax.TotalSeconds:N0} s: {cause.Message}"));
                 }
 
                 await Pause.ForAsync(plan.ServedMin, end);
@@ -148,8 +156,16 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
         var read = load.Ledgers.Sum(ledger => ledger.Read);
         var starts = _starts.Order().ToArray();
         output.WriteLine(Text($"{_kills} kills, seed {plan.Seed}: every promise kept."));
-        output.WriteLine(Text($"{acknowledged:N0} records acknowledged, {read:N0} read, {_compared:N0} of them in comparisons; {load.Commits:N0} offsets committed; {load.TopicsCreated:N0} topics created and deleted"));
-        output.WriteLine(Text($"{starts.Length} starts: median {starts[starts.Length / 2].TotalMilliseconds:N0} ms, max {starts[^1].TotalMilliseconds:N0} ms"));
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{acknowledged:N0} records acknowledged, {read:N0} read, {_compared:N0} of them in comparisons; {load.Commits:N0} offsets "
+                    + $"committed; {load.TopicsCreated:N0} topics created and deleted"));
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{starts.Length} starts: median {starts[starts.Length / 2].TotalMilliseconds:N0} ms, max "
+                    + $"{starts[^1].TotalMilliseconds:N0} ms"));
     }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

@@ -29,7 +29,8 @@ internal sealed class Load
         Add("kept", 0, LoadShape.Slow, LoadShape.Slow);
         _workers.AddRange([new GroupReader(port, "billing", shared), new GroupReader(port, "shipping", mixed)]);
         _workers.Add(new RecordsDeleter(port, trimmed, seed));
-        _workers.AddRange([new TopicChurner(port, ++_producers, "brief-1", seed + 1), new TopicChurner(port, ++_producers, "brief-2", seed + 2)]);
+        _workers.AddRange(
+            [new TopicChurner(port, ++_producers, "brief-1", seed + 1), new TopicChurner(port, ++_producers, "brief-2", seed + 2)]);
     }
 
     public List<PartitionLedger> Ledgers { get; } = [];
@@ -44,7 +45,8 @@ internal sealed class Load
         var request = new CreateTopicsRequest
         {
             TimeoutMs = 30_000,
-            Topics = [Topic("orders", 2, RetentionBytes), Topic("events", 2, RetentionBytes), Topic("trimmed", 1, null), Topic("kept", 1, null)],
+            Topics = [Topic("orders", 2, RetentionBytes), Topic("events", 2, RetentionBytes), Topic("trimmed", 1, null),
+                Topic("kept", 1, null)],
         };
         foreach (var topic in (await client.AskAsync<CreateTopicsResponse>(request, end)).Topics)
         {
@@ -81,6 +83,8 @@ internal sealed class Load
         Name = name,
         NumPartitions = partitions,
         ReplicationFactor = 1,
-        Configs = retentionBytes is { } bytes ? [new() { Name = "retention.bytes", Value = bytes.ToString(System.Globalization.CultureInfo.InvariantCulture) }] : [],
+        Configs = retentionBytes is { } bytes
+            ? [new() { Name = "retention.bytes", Value = bytes.ToString(System.Globalization.CultureInfo.InvariantCulture) }]
+            : [],
     };
 }

@@ -7,7 +7,8 @@ namespace ActorBroker.Benchmarks.Kill;
 
 /// <summary>Sends numbered records to one partition, and records the offsets of the acknowledged ones.</summary>
 /// <param name="givenIds">The producer IDs that the broker has issued so far, to any producer.</param>
-internal sealed class LoadProducer(int port, int number, PartitionLedger ledger, LoadShape shape, ConcurrentDictionary<long, int> givenIds, int seed) : Worker(port)
+internal sealed class LoadProducer(
+    int port, int number, PartitionLedger ledger, LoadShape shape, ConcurrentDictionary<long, int> givenIds, int seed) : Worker(port)
 {
     /// <summary>After this many batches an idempotent producer requests a new ID, as if it had restarted.</summary>
     private const int BatchesPerId = 2_000;
@@ -75,11 +76,13 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
 
     private async Task TakeIdAsync(KafkaClient client, CancellationToken end)
     {
-        var response = await client.AskAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = 60_000 }, end);
+        var response = await client.AskAsync<InitProducerIdResponse>(
+            new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = 60_000 }, end);
         ResponseErrors.RequireSuccess(response.ErrorCode, "InitProducerId");
         if (!givenIds.TryAdd(response.ProducerId, number))
         {
-            throw new GuaranteeViolatedException($"producer id {response.ProducerId} was given to producer {givenIds[response.ProducerId]}, and then to producer {number}");
+            throw new GuaranteeViolatedException(
+                $"producer id {response.ProducerId} was given to producer {givenIds[response.ProducerId]}, and then to producer {number}");
         }
 
         (_producerId, _epoch, _sequence, _batches) = (response.ProducerId, response.ProducerEpoch, 0, 0);
@@ -106,7 +109,12 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
         {
             Acks = shape.Acks,
             TimeoutMs = 30_000,
-            TopicData = [new() { Name = ledger.Partition.Topic, PartitionData = [new() { Index = ledger.Partition.Partition, Records = batch.ToArray() }] }],
+            TopicData =
+                [new()
+                {
+                    Name = ledger.Partition.Topic,
+                    PartitionData = [new() { Index = ledger.Partition.Partition, Records = batch.ToArray() }],
+                }],
         });
         return new Sent(frame, records);
     }
@@ -114,7 +122,8 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
     /// <summary>Receives the oldest response. An idempotent producer keeps an unacknowledged batch for a retry.</summary>
     private async Task ReceiveAsync(KafkaClient client, CancellationToken end)
     {
-        var response = KafkaClient.Decode<ProduceResponse>(ApiKey.Produce, await client.ReceiveAsync(end)).Responses[0].PartitionResponses[0];
+        var response = KafkaClient.Decode<ProduceResponse>(
+            ApiKey.Produce, await client.ReceiveAsync(end)).Responses[0].PartitionResponses[0];
         if (shape.IsIdempotent || !ResponseErrors.IsTransient(response.ErrorCode))
         {
             ResponseErrors.RequireSuccess(response.ErrorCode, $"{ledger.Partition}: a batch of producer {number}");

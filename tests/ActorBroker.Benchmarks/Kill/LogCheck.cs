@@ -23,7 +23,8 @@ internal static class LogCheck
 
             if (found.HighWatermark < known)
             {
-                throw new GuaranteeViolatedException($"{ledger.Partition}: what was acknowledged or read reached {known}, and the log ends at {found.HighWatermark}");
+                throw new GuaranteeViolatedException(
+                    $"{ledger.Partition}: what was acknowledged or read reached {known}, and the log ends at {found.HighWatermark}");
             }
 
             stream.Take(found.Records is { } records ? records.Span : default);
@@ -34,7 +35,8 @@ internal static class LogCheck
 
             if (found.Records is not { Length: > 0 })
             {
-                throw new GuaranteeViolatedException($"{ledger.Partition}: nothing is read at {stream.Next}, and the log ends at {found.HighWatermark}");
+                throw new GuaranteeViolatedException(
+                    $"{ledger.Partition}: nothing is read at {stream.Next}, and the log ends at {found.HighWatermark}");
             }
         }
     }

@@ -2,7 +2,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>The offset of each record in one partition, as acknowledged or served by the broker. The broker must never contradict it.</summary>
+/// <summary>The offset of each record in one partition, as acknowledged or served by the broker. The broker must never contradict
+/// it.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class PartitionLedger(TopicPartition partition)
 {
@@ -95,7 +96,8 @@ internal sealed class PartitionLedger(TopicPartition partition)
 
             if (!IsTrimmed && start > _startMax)
             {
-                throw new GuaranteeViolatedException($"{Partition}: the log begins at {start}, but no deletion was requested from {_startMax} on");
+                throw new GuaranteeViolatedException(
+                    $"{Partition}: the log begins at {start}, but no deletion was requested from {_startMax} on");
             }
 
             _start = Math.Max(_start, start);

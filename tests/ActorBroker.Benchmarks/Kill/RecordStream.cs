@@ -3,7 +3,8 @@ using Record = ActorBroker.Log.Record;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Checks what one consumer receives from a partition: every offset once and in order, and each producer's records in order.</summary>
+/// <summary>Checks what one consumer receives from a partition: every offset once and in order, and each producer's records in
+/// order.</summary>
 internal sealed class RecordStream(PartitionLedger ledger, long from)
 {
     private readonly Dictionary<int, long> _lastOf = [];
@@ -15,7 +16,9 @@ internal sealed class RecordStream(PartitionLedger ledger, long from)
     /// <summary>Continues at the log start, because the next records were deleted.</summary>
     public void SkipTo(long start)
     {
-        Require(start > Next, $"offset {Next} is out of range, and the log begins at {start}: records that a consumer has seen were lost from its end");
+        Require(
+            start > Next,
+            $"offset {Next} is out of range, and the log begins at {start}: records that a consumer has seen were lost from its end");
         (_from, Next) = (start, start);
     }
 

@@ -21,7 +21,12 @@ internal sealed class RecordsDeleter(int port, PartitionLedger ledger, int seed)
                 var request = new DeleteRecordsRequest
                 {
                     TimeoutMs = 30_000,
-                    Topics = [new() { Name = ledger.Partition.Topic, Partitions = [new() { PartitionIndex = ledger.Partition.Partition, Offset = before }] }],
+                    Topics =
+                        [new()
+                        {
+                            Name = ledger.Partition.Topic,
+                            Partitions = [new() { PartitionIndex = ledger.Partition.Partition, Offset = before }],
+                        }],
                 };
                 var response = (await client.AskAsync<DeleteRecordsResponse>(request, end)).Topics[0].Partitions[0];
                 ResponseErrors.RequireSuccess(response.ErrorCode, $"{ledger.Partition}: a deletion before {before}");

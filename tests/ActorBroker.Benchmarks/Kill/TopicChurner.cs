@@ -39,14 +39,18 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
         }
     }
 
-    /// <summary>Checks that the topic's existence matches the last acknowledged request. After a request without a response, either state is valid.</summary>
+    /// <summary>Checks that the topic's existence matches the last acknowledged request. After a request without a response, either state
+    /// is valid.</summary>
     private async Task CompareAsync(KafkaClient client, CancellationToken end)
     {
-        var response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = false }, end);
+        var response = await client.AskAsync<MetadataResponse>(
+            new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = false }, end);
         var exists = (ErrorCode)response.Topics[0].ErrorCode != ErrorCode.UnknownTopicOrPartition;
         if (_exists is { } expected && expected != exists)
         {
-            throw new GuaranteeViolatedException($"topic {name} was {(expected ? "created" : "deleted")}, and that was acknowledged; now it is {(exists ? "there" : "not there")}");
+            throw new GuaranteeViolatedException(
+                $"topic {name} was {(expected ? "created" : "deleted")}, and that was acknowledged; now it is "
+                    + $"{(exists ? "there" : "not there")}");
         }
 
         _exists = exists;
@@ -58,7 +62,11 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
     private async Task CreateAsync(KafkaClient client, CancellationToken end)
     {
         _exists = null;
-        var request = new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = name, NumPartitions = _random.Next(1, PartitionsMax), ReplicationFactor = 1 }] };
+        var request = new CreateTopicsRequest
+        {
+            TimeoutMs = 30_000,
+            Topics = [new() { Name = name, NumPartitions = _random.Next(1, PartitionsMax), ReplicationFactor = 1 }],
+        };
         var response = await client.AskAsync<CreateTopicsResponse>(request, end);
         ResponseErrors.RequireSuccess(response.Topics[0].ErrorCode, $"the creation of topic {name}");
         (_exists, _ledger) = (true, NewLedger());
@@ -73,7 +81,8 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
     private async Task DeleteAsync(KafkaClient client, CancellationToken end)
     {
         _exists = null;
-        var response = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = name }] }, end);
+        var response = await client.AskAsync<DeleteTopicsResponse>(
+            new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = name }] }, end);
         ResponseErrors.RequireSuccess(response.Responses[0].ErrorCode, $"the deletion of topic {name}");
         (_exists, _ledger) = (false, null);
     }

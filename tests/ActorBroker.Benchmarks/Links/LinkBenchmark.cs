@@ -24,7 +24,10 @@ internal static class LinkBenchmark
             for (var round = 0; round < Rounds; round++)
             {
                 var (rate, processor) = await AppendAsync(bytes);
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"appends of {bytes >> 10} KB: {rate / 1e6:0} MB/s, {processor:0.00} s of CPU per GB"));
+                Console.WriteLine(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"appends of {bytes >> 10} KB: {rate / 1e6:0} MB/s, {processor:0.00} s of CPU per GB"));
             }
         }
 
@@ -33,7 +36,8 @@ internal static class LinkBenchmark
             var (times, processor) = await PingAsync();
             Array.Sort(times);
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"round trip: p50 {times[times.Length / 2].TotalMicroseconds:0} us, p99 {times[times.Length * 99 / 100].TotalMicroseconds:0} us, {processor.TotalMicroseconds:0} us of CPU"));
+                $"round trip: p50 {times[times.Length / 2].TotalMicroseconds:0} us, p99 "
+                    + $"{times[times.Length * 99 / 100].TotalMicroseconds:0} us, {processor.TotalMicroseconds:0} us of CPU"));
         }
 
         return 0;
@@ -54,7 +58,8 @@ internal static class LinkBenchmark
         {
             for (; ahead < BytesAhead; ahead += bytes)
             {
-                nodes.Link.Tell(new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, Request(offset++), records.Lease(0, bytes)), ActorRefs.NoSender);
+                nodes.Link.Tell(
+                    new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, Request(offset++), records.Lease(0, bytes)), ActorRefs.NoSender);
             }
 
             await arrived.Reader.WaitToReadAsync();
@@ -70,7 +75,8 @@ internal static class LinkBenchmark
             }
         }
 
-        return (counted / Stopwatch.GetElapsedTime(began).TotalSeconds, (Environment.CpuUsage.TotalTime - used).TotalSeconds / counted * 1e9);
+        return (counted / Stopwatch.GetElapsedTime(began).TotalSeconds,
+            (Environment.CpuUsage.TotalTime - used).TotalSeconds / counted * 1e9);
     }
 
     /// <returns>The time of each round trip, and the mean CPU time of one.</returns>
@@ -79,7 +85,9 @@ internal static class LinkBenchmark
         var came = Channel.CreateUnbounded<long>();
         await using var back = new LinkedNodes(_ => came.Writer.TryWrite(Stopwatch.GetTimestamp()));
         await using var there = new LinkedNodes(envelope => back.Link.Tell(envelope, ActorRefs.NoSender));
-        var vote = new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, new VoteResponse(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 1, false, true), null);
+        var vote = new ReplicaEnvelope(
+            LinkedNodes.TopicId, 0, 0,
+            new VoteResponse(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 1, false, true), null);
         var times = new TimeSpan[RoundTrips];
         var used = TimeSpan.Zero;
         for (var i = -RoundTrips; i < RoundTrips; i++)

@@ -16,7 +16,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Metadata;
 
-/// <summary>The time that a node takes to serve a Metadata request for all topics of a large cluster, from frame to frame and without the network.</summary>
+/// <summary>The time that a node takes to serve a Metadata request for all topics of a large cluster, from frame to frame and without the
+/// network.</summary>
 internal static class MetadataBenchmark
 {
     private const int Nodes = 3;
@@ -41,7 +42,8 @@ internal static class MetadataBenchmark
     {
         using var connection = new MemoryConnection();
         var node = Services(Image(topics));
-        var session = system.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, RequestTable.Default(), new SessionClock(node.Settings))));
+        var session = system.ActorOf(
+            Props.Create(() => new ClientSessionActor(connection, node, RequestTable.Default(), new SessionClock(node.Settings))));
         using var request = new WireWriter();
         RequestEncoder.Encode(request, Version, 1, "bench", new MetadataRequest { Topics = null });
         var frame = request.ToArray();
@@ -64,14 +66,16 @@ internal static class MetadataBenchmark
         times.Sort();
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{Partitions:N0} partitions in {topics,5} topics on {Nodes} nodes: median {times[Rounds / 2]:F2} ms, 99% {times[Rounds * 99 / 100]:F2} ms, {bytes:N0} bytes, {allocated / Rounds:N0} allocated"));
+            $"{Partitions:N0} partitions in {topics,5} topics on {Nodes} nodes: median {times[Rounds / 2]:F2} ms, 99% "
+                + $"{times[Rounds * 99 / 100]:F2} ms, {bytes:N0} bytes, {allocated / Rounds:N0} allocated"));
     }
 
     private static NodeServices Services(ClusterImage image)
     {
         var settings = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions()));
         return new NodeServices(
-            new NodeId(1), new FixedMetadata(image), new PartitionDirectory(), ActorRefs.Nobody, ActorRefs.Nobody, settings.Kafka, settings.TopicDefaults,
+            new NodeId(1), new FixedMetadata(image), new PartitionDirectory(), ActorRefs.Nobody, ActorRefs.Nobody, settings.Kafka,
+            settings.TopicDefaults,
             AutoCreate: false, new NodeStorage(new DiskFiles(), "data", TimeProvider.System));
     }
 
@@ -80,14 +84,16 @@ internal static class MetadataBenchmark
         var image = ClusterImage.Empty with
         {
             ClusterId = Guid.NewGuid(),
-            Nodes = Enumerable.Range(1, Nodes).ToImmutableDictionary(number => new NodeId(number), number => new NodeImage(new NodeId(number), $"host-{number}", 9092, null)),
+            Nodes = Enumerable.Range(1, Nodes).ToImmutableDictionary(
+                number => new NodeId(number), number => new NodeImage(new NodeId(number), $"host-{number}", 9092, null)),
         };
         for (var topic = 0; topic < topics; topic++)
         {
             var partitions = Enumerable.Range(0, Partitions / topics)
                 .Select(number => (Number: number, Node: new NodeId(1 + (number % Nodes))))
                 .Select(each => new PartitionImage(each.Number, [each.Node], each.Node, new LeaderEpoch(3)));
-            image = image.With(new TopicImage(Guid.NewGuid(), $"topic-{topic}", false, [.. partitions], ImmutableDictionary<string, string>.Empty));
+            image = image.With(
+                new TopicImage(Guid.NewGuid(), $"topic-{topic}", false, [.. partitions], ImmutableDictionary<string, string>.Empty));
         }
 
         return image;

@@ -64,6 +64,8 @@ internal static class IdleBenchmark
     private static void Print(string what, TimeSpan cpu)
     {
         using var process = Process.GetCurrentProcess();
-        Console.WriteLine($"  {what,-18} resident {process.WorkingSet64 / 1e6,6:N0} MB   in use {GC.GetTotalMemory(forceFullCollection: false) / 1e6,6:N1} MB   CPU {cpu / Rest:P1} of a core");
+        Console.WriteLine(
+            $"  {what,-18} resident {process.WorkingSet64 / 1e6,6:N0} MB   in use "
+                + $"{GC.GetTotalMemory(forceFullCollection: false) / 1e6,6:N1} MB   CPU {cpu / Rest:P1} of a core");
     }
 }

@@ -33,14 +33,17 @@ internal sealed class Rdkafka
     /// <summary>Sends 10,000 records of 100 bytes per second for five seconds, without lingering.</summary>
     /// <returns>The p50, p99 and maximum acknowledgement latency, in milliseconds.</returns>
     public async Task<double[]> SingleAsync(string broker, string topic, int partitions) =>
-        [.. (await Peer.RunAsync(_program, "single", broker, topic, "50000", "100", Text(partitions), "all")).Split(' ').Select(part => double.Parse(part, CultureInfo.InvariantCulture))];
+        [.. (await Peer.RunAsync(_program, "single", broker, topic, "50000", "100", Text(partitions), "all")).Split(' ')
+            .Select(part => double.Parse(part, CultureInfo.InvariantCulture))];
 
     /// <summary>Reads partition 0.</summary>
     /// <param name="count">Records.</param>
     /// <returns>Seconds.</returns>
-    public Task<double> ConsumeAsync(string broker, string topic, int count) => RunAsync("consume", broker, topic, Text(count), "0", "1", "all");
+    public Task<double> ConsumeAsync(string broker, string topic, int count) =>
+        RunAsync("consume", broker, topic, Text(count), "0", "1", "all");
 
-    private async Task<double> RunAsync(params string[] words) => double.Parse(await Peer.RunAsync(_program, words), CultureInfo.InvariantCulture);
+    private async Task<double> RunAsync(params string[] words) =>
+        double.Parse(await Peer.RunAsync(_program, words), CultureInfo.InvariantCulture);
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -49,7 +49,8 @@ internal static class RdkafkaBenchmark
         try
         {
             var port = FreePorts.Take();
-            string[] arguments = ["--data", Path.Combine(folder.FullName, "data"), "--kafka-port", $"{port}", "--akka-port", "0", "--http-port", "-1"];
+            string[] arguments =
+                ["--data", Path.Combine(folder.FullName, "data"), "--kafka-port", $"{port}", "--akka-port", "0", "--http-port", "-1"];
             using var node = new NodeProcess(arguments, Path.Combine(folder.FullName, "node.log"));
             await node.Ready.WaitAsync(timeout.Token);
             await MeasureAsync(rdkafka, [node], port, OneNode, runs, timeout.Token);
@@ -89,7 +90,8 @@ internal static class RdkafkaBenchmark
         Console.WriteLine($"  resident now: {string.Join(", ", nodes.Select(node => $"{node.ResidentBytes / 1_000_000} MB"))}");
     }
 
-    private static async Task<(double Seconds, double Cpu)> RunOnceAsync(Rdkafka rdkafka, NodeProcess[] nodes, int port, Load load, CancellationToken end)
+    private static async Task<(double Seconds, double Cpu)> RunOnceAsync(
+        Rdkafka rdkafka, NodeProcess[] nodes, int port, Load load, CancellationToken end)
     {
         const string Topic = "load";
         using var admin = new BrokerAdmin($"127.0.0.1:{port}");
@@ -116,7 +118,8 @@ internal static class RdkafkaBenchmark
         var counted = measured.Skip(1).OrderBy(times => times[1]).ToArray();
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"  10,000 single records a second, acknowledged after: p50 {counted[counted.Length / 2][0]:N2} ms, p99 {counted[counted.Length / 2][1]:N2} ({counted[0][1]:N2} to {counted[^1][1]:N2}) ms"));
+            $"  10,000 single records a second, acknowledged after: p50 {counted[counted.Length / 2][0]:N2} ms, p99 "
+                + $"{counted[counted.Length / 2][1]:N2} ({counted[0][1]:N2} to {counted[^1][1]:N2}) ms"));
     }
 
     private static void Print(Load load, List<(double Seconds, double Cpu)> results)
@@ -127,6 +130,7 @@ internal static class RdkafkaBenchmark
         var median = records.Length / 2;
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"  {load.What,-12} {load.Bytes,5} B, partitions: {load.Partitions}  {records[median]:N2} ({records[0]:N2} to {records[^1]:N2}) M records/s  {megabytes[median]:N0} MB/s  all nodes: {cpu[median]:N2} s CPU per GB"));
+            $"  {load.What,-12} {load.Bytes,5} B, partitions: {load.Partitions}  {records[median]:N2} ({records[0]:N2} to "
+                + $"{records[^1]:N2}) M records/s  {megabytes[median]:N0} MB/s  all nodes: {cpu[median]:N2} s CPU per GB"));
     }
 }

@@ -34,7 +34,8 @@ internal static class TransactionBenchmark
             Console.WriteLine($"  run {run + 1} of {Runs}: {without[run]:N0} records/s, in transactions {with[run]:N0}");
         }
 
-        Console.WriteLine($"  medians: {Median(without):N0} records/s, in transactions {Median(with):N0}: {Median(with) / Median(without):P0}");
+        Console.WriteLine(
+            $"  medians: {Median(without):N0} records/s, in transactions {Median(with):N0}: {Median(with) / Median(without):P0}");
         await system.Terminate();
         await Peer.StopAsync(node);
         return 0;

@@ -14,7 +14,12 @@ public class CodecBenchmarks
     private const short FetchVersion = 12;
     private readonly ProduceResponse _written = new()
     {
-        Responses = [new() { Name = "orders", PartitionResponses = [new() { Index = 3, BaseOffset = 123_456, LogAppendTimeMs = -1, LogStartOffset = 0 }] }],
+        Responses =
+            [new()
+            {
+                Name = "orders",
+                PartitionResponses = [new() { Index = 3, BaseOffset = 123_456, LogAppendTimeMs = -1, LogStartOffset = 0 }],
+            }],
     };
 
     private readonly WireWriter _writer = new();
@@ -41,11 +46,17 @@ public class CodecBenchmarks
             MaxWaitMs = 500,
             MinBytes = 1,
             MaxBytes = 50_000_000,
-            Topics = [new() { Topic = "orders", Partitions = [new() { Partition = 3, FetchOffset = 123_456, PartitionMaxBytes = 1_000_000 }] }],
+            Topics =
+                [new() { Topic = "orders", Partitions = [new() { Partition = 3, FetchOffset = 123_456, PartitionMaxBytes = 1_000_000 }] }],
         });
         _read = new FetchResponse
         {
-            Responses = [new() { Topic = "orders", Partitions = [new() { PartitionIndex = 3, HighWatermark = 123_457, LastStableOffset = 123_457, Records = batch }] }],
+            Responses =
+                [new()
+                {
+                    Topic = "orders",
+                    Partitions = [new() { PartitionIndex = 3, HighWatermark = 123_457, LastStableOffset = 123_457, Records = batch }],
+                }],
         };
     }
 

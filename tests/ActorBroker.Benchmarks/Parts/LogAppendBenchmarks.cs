@@ -25,7 +25,9 @@ public class LogAppendBenchmarks
     public void Open()
     {
         _batches = [.. Enumerable.Range(0, Together).Select(_ => Batches.OfSize(BatchBytes))];
-        _log = PartitionLog.Open(new DiskFiles(), Path.Combine(_folder, "appended"), LogSettings.Default with { SegmentBytes = SegmentBytes }, TimeProvider.System);
+        _log = PartitionLog.Open(
+            new DiskFiles(), Path.Combine(_folder, "appended"), LogSettings.Default with { SegmentBytes = SegmentBytes },
+            TimeProvider.System);
     }
 
     [GlobalCleanup]

@@ -33,7 +33,8 @@ internal static class SegmentsBenchmark
             log.Offsets.Committed(log.Offsets.End);
             log.Close();
             var before = GC.GetTotalMemory(forceFullCollection: true);
-            log = Timed($"open {count:N0} segments after a clean close", () => PartitionLog.Open(files, folder, settings, TimeProvider.System));
+            log = Timed(
+                $"open {count:N0} segments after a clean close", () => PartitionLog.Open(files, folder, settings, TimeProvider.System));
             Console.WriteLine($"memory: {(GC.GetTotalMemory(forceFullCollection: true) - before) / count} bytes a segment");
             Search(log, count);
             var last = new BatchWriter();
@@ -60,12 +61,18 @@ internal static class SegmentsBenchmark
         {
             var started = Stopwatch.GetTimestamp();
             var time = random.Next(count);
-            if (log.FindByTimestamp(FirstTime + (time * 1000L), log.Offsets.End)?.Offset.Value != time) throw new InvalidOperationException($"time {time} is not found");
+            if (log.FindByTimestamp(FirstTime + (time * 1000L), log.Offsets.End)?.Offset.Value != time)
+            {
+                throw new InvalidOperationException($"time {time} is not found");
+            }
+
             times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
         }
 
         times.Sort();
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"find a time: median {times[Searches / 2]:N2} ms, p99 {times[Searches * 99 / 100]:N2} ms"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture, $"find a time: median {times[Searches / 2]:N2} ms, p99 {times[Searches * 99 / 100]:N2} ms"));
     }
 
     private static T Timed<T>(string what, Func<T> work)
@@ -73,7 +80,8 @@ internal static class SegmentsBenchmark
         var (started, cpu) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         var result = work();
         var (time, used) = (Stopwatch.GetElapsedTime(started), Environment.CpuUsage.TotalTime - cpu);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what}: {time.TotalMilliseconds:N1} ms, {used.TotalMilliseconds:N1} ms of CPU"));
+        Console.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"{what}: {time.TotalMilliseconds:N1} ms, {used.TotalMilliseconds:N1} ms of CPU"));
         return result;
     }
 }

@@ -9,7 +9,8 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Sleep;
 
-/// <summary>The cost of very many partitions on one node process: when created, idle, used once and idle again, and after a restart and a crash.</summary>
+/// <summary>The cost of very many partitions on one node process: when created, idle, used once and idle again, and after a restart and a
+/// crash.</summary>
 internal sealed class PartitionsBenchmark(int partitions, string[] settings) : IDisposable
 {
     private const int PartitionsPerTopic = 1000;
@@ -78,7 +79,8 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         _node?.Dispose();
         _node = new NodeProcess(
             [
-                "--data", Path.Combine(_folder.FullName, "data"), "--http-port", "-1", "--akka-port", Text(_akkaPort), "--kafka-port", Text(_kafkaPort),
+                "--data", Path.Combine(_folder.FullName, "data"), "--http-port", "-1", "--akka-port", Text(_akkaPort), "--kafka-port",
+                Text(_kafkaPort),
                 .. settings.SelectMany(setting => new[] { "--set", setting }),
             ],
             Path.Combine(_folder.FullName, "node.log"));
@@ -91,7 +93,8 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         using var admin = new BrokerAdmin($"127.0.0.1:{_kafkaPort}");
         for (var first = 0; first < partitions; first += PartitionsPerTopic)
         {
-            await admin.CreateTopicAsync(new NewTopic(TopicOf(first), Math.Min(PartitionsPerTopic, partitions - first)), timeout: TimeSpan.FromMinutes(1), ct: end);
+            await admin.CreateTopicAsync(
+                new NewTopic(TopicOf(first), Math.Min(PartitionsPerTopic, partitions - first)), timeout: TimeSpan.FromMinutes(1), ct: end);
         }
     }
 
@@ -109,7 +112,13 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
             {
                 Acks = -1,
                 TimeoutMs = 60_000,
-                TopicData = [new() { Name = TopicOf(first), PartitionData = [.. numbers.Select(number => new ProduceRequest.PartitionProduceData { Index = number, Records = records })] }],
+                TopicData =
+                    [new()
+                    {
+                        Name = TopicOf(first),
+                        PartitionData =
+                            [.. numbers.Select(number => new ProduceRequest.PartitionProduceData { Index = number, Records = records })],
+                    }],
             };
             var response = await client.AskAsync<ProduceResponse>(request, end);
             foreach (var partition in response.Responses[0].PartitionResponses)

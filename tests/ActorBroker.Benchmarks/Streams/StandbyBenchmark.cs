@@ -7,7 +7,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Streams;
 
-/// <summary>The failover time to a standby when the active member is killed, with gigabytes of state on disk. The broker and the members run in separate processes.</summary>
+/// <summary>The failover time to a standby when the active member is killed, with gigabytes of state on disk. The broker and the members
+/// run in separate processes.</summary>
 internal static class StandbyBenchmark
 {
     private const int ValueBytes = 10_000;
@@ -77,9 +78,11 @@ internal static class StandbyBenchmark
         var words = (await Console.In.ReadLineAsync())!.Split(' ');
         using var system = Connect(words[0]);
         var topology = new Topology(Name);
-        topology.Stream<int, int>("in").Aggregate("large", Array.Empty<byte>(), (_, value) => Make(value)).ToStream().Select(e => BitConverter.ToInt32(e.Value)).To("out");
+        topology.Stream<int, int>("in").Aggregate("large", Array.Empty<byte>(), (_, value) => Make(value)).ToStream()
+            .Select(e => BitConverter.ToInt32(e.Value)).To("out");
         using var stop = new CancellationTokenSource();
-        var running = topology.RunAsync(system, new StreamOptions { StateFolder = words[1], IsStandby = true, InstanceId = Path.GetFileName(words[1]) }, stop.Token);
+        var running = topology.RunAsync(
+            system, new StreamOptions { StateFolder = words[1], IsStandby = true, InstanceId = Path.GetFileName(words[1]) }, stop.Token);
         await Task.WhenAny(running, Console.In.ReadLineAsync());
         await stop.CancelAsync();
         await running;
@@ -115,5 +118,6 @@ internal static class StandbyBenchmark
         return members.FindIndex(member => owner.ClientId == member.Id.ToString(CultureInfo.InvariantCulture));
     }
 
-    private static double Size(string folder) => new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length) / 1e9;
+    private static double Size(string folder) =>
+        new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length) / 1e9;
 }

@@ -10,7 +10,8 @@ using Streamiz.Kafka.Net.Table;
 
 namespace ActorBroker.Benchmarks.Streams;
 
-/// <summary>The throughput of topologies on a backlog: copying a topic, and counting by key with a changelog, compared with Streamiz in the same run. The node runs in a separate process.</summary>
+/// <summary>The throughput of topologies on a backlog: copying a topic, and counting by key with a changelog, compared with Streamiz in the
+/// same run. The node runs in a separate process.</summary>
 /// <remarks>The first half of the records is a warm-up, because the JIT compiler takes a core for seconds.</remarks>
 internal static class StreamsBenchmark
 {
@@ -43,11 +44,19 @@ internal static class StreamsBenchmark
         var folder = Directory.CreateTempSubdirectory("actorbroker-state-").FullName;
         foreach (var (what, run) in ((string, Func<Task>)[])
         [
-            ("copy", () => RunAsync(system, "copy", topology => topology.Stream<byte[], byte[]>("in").Where(e => e.Value.Length > 0).To("out"))),
+            ("copy", () =>
+                RunAsync(system, "copy", topology => topology.Stream<byte[], byte[]>("in").Where(e => e.Value.Length > 0).To("out"))),
             ("count", () => RunAsync(system, "count", topology => topology.Stream<int, byte[]>("in").Count("counted"))),
-            ("count-once", () => RunAsync(system, "count-once", topology => topology.ExactlyOnce().Stream<int, byte[]>("in").Count("counted"))),
-            ("count-disk", () => RunAsync(system, "count-disk", topology => topology.Stream<int, byte[]>("in").Count("counted"), new() { StateFolder = Path.Combine(folder, "cached") })),
-            ("count-uncached", () => RunAsync(system, "count-uncached", topology => topology.Stream<int, byte[]>("in").Count("counted"), new() { StateFolder = Path.Combine(folder, "uncached"), StateCacheBytes = 0 })),
+            ("count-once", () =>
+                RunAsync(system, "count-once", topology => topology.ExactlyOnce().Stream<int, byte[]>("in").Count("counted"))),
+            ("count-disk", () =>
+                RunAsync(
+                    system, "count-disk", topology => topology.Stream<int, byte[]>("in").Count("counted"),
+                    new() { StateFolder = Path.Combine(folder, "cached") })),
+            ("count-uncached", () =>
+                RunAsync(
+                    system, "count-uncached", topology => topology.Stream<int, byte[]>("in").Count("counted"),
+                    new() { StateFolder = Path.Combine(folder, "uncached"), StateCacheBytes = 0 })),
             ("streamiz", () => StreamizAsync(client, words[0], folder)),
         ])
         {
@@ -87,8 +96,11 @@ internal static class StreamsBenchmark
         }
 
         var (first, last) = (await before, await after);
-        var added = first.Zip(last, (one, other) => Stopwatch.GetElapsedTime(one, other).TotalMilliseconds).Skip(PerSecond * Seconds / 3).Order().ToArray();
-        Console.WriteLine($"  latency added at {PerSecond} records/s: median {added[added.Length / 2]:F1} ms, p99 {added[added.Length * 99 / 100]:F1} ms");
+        var added = first.Zip(last, (one, other) => Stopwatch.GetElapsedTime(one, other).TotalMilliseconds).Skip(PerSecond * Seconds / 3)
+            .Order().ToArray();
+        Console.WriteLine(
+            $"  latency added at {PerSecond} records/s: median {added[added.Length / 2]:F1} ms, p99 "
+                + $"{added[added.Length * 99 / 100]:F1} ms");
         await stop.CancelAsync();
         await running;
 

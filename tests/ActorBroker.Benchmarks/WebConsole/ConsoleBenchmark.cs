@@ -12,7 +12,8 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.WebConsole;
 
-/// <summary>The latency of the web console's requests and searches, on one node process with very many topics and groups and one large topic.</summary>
+/// <summary>The latency of the web console's requests and searches, on one node process with very many topics and groups and one large
+/// topic.</summary>
 internal sealed class ConsoleBenchmark : IDisposable
 {
     private const string Large = "large";
@@ -30,7 +31,11 @@ internal sealed class ConsoleBenchmark : IDisposable
     private ConsoleBenchmark(CancellationToken end)
     {
         var httpPort = FreePorts.Take();
-        string[] arguments = ["--data", Path.Combine(_folder.FullName, "data"), "--akka-port", "0", "--kafka-port", $"{_kafkaPort}", "--http-port", $"{httpPort}"];
+        string[] arguments =
+        [
+            "--data", Path.Combine(_folder.FullName, "data"), "--akka-port", "0", "--kafka-port", $"{_kafkaPort}", "--http-port",
+            $"{httpPort}",
+        ];
         _node = new NodeProcess(arguments, Path.Combine(_folder.FullName, "node.log"));
         _admin = new BrokerAdmin($"127.0.0.1:{_kafkaPort}");
         _http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}/api/v1/") };
@@ -45,7 +50,8 @@ internal sealed class ConsoleBenchmark : IDisposable
         await benchmark.MeasureAsync(Option("--topics", 10_000), Option("--groups", 1000), Option("--millions", 100));
         return 0;
 
-        int Option(string name, int otherwise) => options[name].Select(text => int.Parse(text, CultureInfo.InvariantCulture)).LastOrDefault(otherwise);
+        int Option(string name, int otherwise) =>
+            options[name].Select(text => int.Parse(text, CultureInfo.InvariantCulture)).LastOrDefault(otherwise);
     }
 
     public void Dispose()
@@ -67,7 +73,9 @@ internal sealed class ConsoleBenchmark : IDisposable
         await CreateTopicsAsync(topics);
         await CreateGroupsAsync(groups, topics);
         await FillAsync(millions);
-        Console.WriteLine($"| {topics:N0} topics, {groups:N0} groups, {millions} million records | first | median | slowest | the node's processor, each |");
+        Console.WriteLine(
+            $"| {topics:N0} topics, {groups:N0} groups, {millions} million records | first | median | slowest | the node's processor, "
+                + "each |");
         Console.WriteLine("| --- | --- | --- | --- | --- |");
         string[] pages =
         [
@@ -83,7 +91,9 @@ internal sealed class ConsoleBenchmark : IDisposable
         var began = Stopwatch.GetTimestamp();
         var lines = await FindAsync(new { text = "nowhere" }, wanted: 0);
         var end = lines[^1]["end"]!;
-        Console.WriteLine($"\nA search that finds nothing scans {(long)end["progress"]!["records"]!:N0} records in {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, "
+        Console.WriteLine(
+            $"\nA search that finds nothing scans {(long)end["progress"]!["records"]!:N0} records in "
+                + $"{Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, "
             + $"reports its progress {lines.Length - 1} times, and stops for: {end["stop"]}.");
     }
 
@@ -98,7 +108,9 @@ internal sealed class ConsoleBenchmark : IDisposable
         }
 
         double[] later = [.. times.Skip(1).Order()];
-        Console.WriteLine($"| {what} | {times[0]:0} ms | {later[rounds / 2]:0} ms | {later[^1]:0} ms | {(_node.Cpu - cpu).TotalMilliseconds / times.Count:0} ms |");
+        Console.WriteLine(
+            $"| {what} | {times[0]:0} ms | {later[rounds / 2]:0} ms | {later[^1]:0} ms | "
+                + $"{(_node.Cpu - cpu).TotalMilliseconds / times.Count:0} ms |");
     }
 
     private async Task<JsonNode[]> FindAsync(object query, int wanted)
@@ -106,7 +118,9 @@ internal sealed class ConsoleBenchmark : IDisposable
         using var response = await _http.PostAsJsonAsync($"topics/{Large}/search", query, _end);
         var text = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(_end);
         JsonNode[] lines = [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
-        return lines.Count(line => line["record"] is not null) == wanted ? lines : throw new InvalidOperationException($"{query} has not found {wanted}: {lines[^1]}");
+        return lines.Count(line => line["record"] is not null) == wanted
+            ? lines
+            : throw new InvalidOperationException($"{query} has not found {wanted}: {lines[^1]}");
     }
 
     private async Task CreateTopicsAsync(int count)
@@ -117,10 +131,16 @@ internal sealed class ConsoleBenchmark : IDisposable
             var request = new CreateTopicsRequest
             {
                 TimeoutMs = 60_000,
-                Topics = [.. numbers.Select(number => new CreateTopicsRequest.CreatableTopic { Name = $"topic-{number}", NumPartitions = 1, ReplicationFactor = 1 })],
+                Topics =
+                    [.. numbers.Select(
+                        number =>
+                            new CreateTopicsRequest.CreatableTopic { Name = $"topic-{number}", NumPartitions = 1, ReplicationFactor = 1 })],
             };
             var response = await client.AskAsync<CreateTopicsResponse>(request, _end);
-            if (response.Topics.Find(topic => topic.ErrorCode != 0) is { } refused) throw new InvalidOperationException(refused.ErrorMessage);
+            if (response.Topics.Find(topic => topic.ErrorCode != 0) is { } refused)
+            {
+                throw new InvalidOperationException(refused.ErrorMessage);
+            }
         }
 
         await _admin.CreateTopicAsync(new NewTopic(Large, Partitions), ct: _end);
@@ -137,14 +157,18 @@ internal sealed class ConsoleBenchmark : IDisposable
         }
     }
 
-    /// <summary>Writes records of 100 bytes in batches of 16 KB, the producer default. The record to search for is a million before the end.</summary>
+    /// <summary>Writes records of 100 bytes in batches of 16 KB, the producer default. The record to search for is a million before the
+    /// end.</summary>
     private async Task FillAsync(int millions)
     {
-        var partitions = Enumerable.Range(0, Partitions).Select(number => new PartitionBatches(_admin, new TopicPartition(Large, number))).ToArray();
+        var partitions = Enumerable.Range(0, Partitions).Select(number => new PartitionBatches(_admin, new TopicPartition(Large, number)))
+            .ToArray();
         var (batch, timeMs) = (new BatchWriter(), DateTimeOffset.UtcNow.AddDays(-1).ToUnixTimeMilliseconds());
         var records = Enumerable.Range(0, BatchRecords).Select(i => (
             Key: Encoding.UTF8.GetBytes($"key-{100_000 + i}"),
-            Value: Encoding.UTF8.GetBytes($$"""{"id":{{Million + (7919 * i)}},"customer":"customer-{{1000 + i}}","item":"green tea","quantity":{{i % 9}},"state":"shipped"}"""))).ToArray();
+            Value: Encoding.UTF8.GetBytes(
+                $$"""{"id":{{Million + (7919 * i)}},"customer":"customer-{{1000 + i}}","item":"green """
+                    + $$"""tea","quantity":{{i % 9}},"state":"shipped"}"""))).ToArray();
         await WriteAsync((long)(millions - 1) * Million);
         await partitions[0].AppendAsync([BatchOf([("needle"u8.ToArray(), "in a haystack"u8.ToArray())])], ct: _end);
         await WriteAsync(Million);

@@ -3,7 +3,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Chaos.Checks;
 
-/// <summary>Finds log lines that would puzzle an operator: warnings and errors that the injected faults do not explain, and output that is not in the log format.</summary>
+/// <summary>Finds log lines that would puzzle an operator: warnings and errors that the injected faults do not explain, and output that is
+/// not in the log format.</summary>
 internal static partial class NodeLogs
 {
     private const int ShownMax = 40;
@@ -24,10 +25,13 @@ internal static partial class NodeLogs
     }
 
     /// <summary>Routine node output, and the harness's notes about the processes.</summary>
-    [GeneratedRegex("^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^expelled: begins again$|^the node was isolated from its cluster; restarting to rejoin$")]
+    [GeneratedRegex(
+        "^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^expelled: begins again$|^the node was isolated from its cluster; "
+            + "restarting to rejoin$")]
     private static partial Regex Calm();
 
-    /// <summary>Messages expected from an unreachable node, a full disk, a process killed during a write, or an overloaded machine.</summary>
+    /// <summary>Messages expected from an unreachable node, a full disk, a process killed during a write, or an overloaded
+    /// machine.</summary>
     [GeneratedRegex(
         """
         (cannot\ be\ reached|was\ unreachable\ for\ too\ long|No\ contact\ with\ the\ metadata\ leader

@@ -29,7 +29,9 @@ internal sealed record NodeUsage(string Node, int Files, int Threads, int Megaby
     {
         foreach (var (before, after) in first.Zip(last))
         {
-            output.WriteLine($"{before.Node}: {before.Files} open files, {before.Threads} threads, {before.Megabytes} MB at first; {after.Files}, {after.Threads}, {after.Megabytes} MB at last");
+            output.WriteLine(
+                $"{before.Node}: {before.Files} open files, {before.Threads} threads, {before.Megabytes} MB at first; {after.Files}, "
+                    + $"{after.Threads}, {after.Megabytes} MB at last");
         }
 
         Assert.All(first.Zip(last), pair =>
@@ -47,7 +49,8 @@ internal sealed record NodeUsage(string Node, int Files, int Threads, int Megaby
         return int.Parse(line[field.Length..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Whether the node opened the descriptor itself. .NET opens nothing inheritable, but librdkafka does, so a restarted node inherits the pipes of all clients in this process.</summary>
+    /// <summary>Whether the node opened the descriptor itself. .NET opens nothing inheritable, but librdkafka does, so a restarted node
+    /// inherits the pipes of all clients in this process.</summary>
     private static bool IsOwn(string descriptor)
     {
         try

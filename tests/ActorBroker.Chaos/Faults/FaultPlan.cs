@@ -14,7 +14,8 @@ internal sealed class FaultPlan(NodeCluster cluster, SmallDisk? disk, int seed, 
     /// <summary>The other nodes run the real node program, which uses the system clock and runs connectors.</summary>
     public static readonly int[] NodesWithSteppedClocks = [3, 4];
 
-    /// <summary>This node is killed only together with all others, and not late in the run, so that its resource usage reveals leaks.</summary>
+    /// <summary>This node is killed only together with all others, and not late in the run, so that its resource usage reveals
+    /// leaks.</summary>
     public const int LastingNode = 5;
 
     /// <summary>Longer than the 15 s after which an unreachable node is removed from the cluster and restarts itself.</summary>
@@ -64,11 +65,15 @@ internal sealed class FaultPlan(NodeCluster cluster, SmallDisk? disk, int seed, 
 
     private Fault Restart(int id) => new($"node {id} stopped in order", Time(5), () => cluster.StopAsync(id), () => cluster.StartAsync(id));
 
-    private Fault Freeze(int id) => new($"node {id} frozen", Time(LongSeconds), () => Do(() => cluster.Pause(id)), () => Do(() => cluster.Resume(id)));
+    private Fault Freeze(int id) =>
+        new($"node {id} frozen", Time(LongSeconds), () => Do(() => cluster.Pause(id)), () => Do(() => cluster.Resume(id)));
 
-    private Fault CutOff(int[] ids) => new($"{Names(ids)} cut off", Time(LongSeconds), () => Do(() => cluster.CutOff(ids)), () => Do(() => cluster.Rejoin(ids)));
+    private Fault CutOff(int[] ids) =>
+        new($"{Names(ids)} cut off", Time(LongSeconds), () => Do(() => cluster.CutOff(ids)), () => Do(() => cluster.Rejoin(ids)));
 
-    private Fault Worsen(int id) => new($"node {id} behind a bad line", Time(LongSeconds), () => Do(() => SetLinks(id, Bad)), () => Do(() => SetLinks(id, LinkFault.None)));
+    private Fault Worsen(int id) =>
+        new($"node {id} behind a bad line", Time(LongSeconds), () => Do(() => SetLinks(id, Bad)), () =>
+            Do(() => SetLinks(id, LinkFault.None)));
 
     private Fault FillDisk(SmallDisk full) => new(
         $"the disk of node {NodeWithSmallDisk} full",
@@ -83,7 +88,9 @@ internal sealed class FaultPlan(NodeCluster cluster, SmallDisk? disk, int seed, 
     private Fault MoveClock(int id)
     {
         var step = TimeSpan.FromMinutes(_random.Next(-60, 60));
-        return new($"the clock of node {id} moved by {step.TotalMinutes} min", Time(LongSeconds), () => cluster[id].StepClockAsync(step), () => cluster[id].StepClockAsync(TimeSpan.Zero));
+        return new(
+            $"the clock of node {id} moved by {step.TotalMinutes} min", Time(LongSeconds), () => cluster[id].StepClockAsync(step),
+            () => cluster[id].StepClockAsync(TimeSpan.Zero));
     }
 
     private void SetLinks(int id, LinkFault fault)

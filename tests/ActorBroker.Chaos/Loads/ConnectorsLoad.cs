@@ -9,7 +9,8 @@ using Microsoft.Data.Sqlite;
 
 namespace ActorBroker.Chaos.Loads;
 
-/// <summary>Appends numbered lines to a rotating file. Connectors on the nodes copy them to a topic, and from there to a table and a lake.</summary>
+/// <summary>Appends numbered lines to a rotating file. Connectors on the nodes copy them to a topic, and from there to a table and a
+/// lake.</summary>
 /// <param name="client">An administrator's client.</param>
 /// <param name="folder">A folder that the workers can access.</param>
 internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, int slowdown) : IChaosLoad
@@ -28,9 +29,14 @@ internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, 
     {
         await File.WriteAllTextAsync(Growing, "", end);
         var catalog = new ConnectorCatalog(client);
-        await catalog.PutAsync(new("file", "files", new Dictionary<string, string> { ["from"] = "lines.jsonl", ["topic"] = Topic, ["key"] = "number", ["last-line"] = "wait" }), end);
+        await catalog.PutAsync(
+            new("file", "files",
+                new Dictionary<string, string> { ["from"] = "lines.jsonl", ["topic"] = Topic, ["key"] = "number", ["last-line"] = "wait" }),
+                    end);
         await catalog.PutAsync(new("table", "sql", new Dictionary<string, string> { ["topics"] = Topic, ["to"] = "sqlite:lines.db" }), end);
-        await catalog.PutAsync(new("lake", "lake", new Dictionary<string, string> { ["topics"] = Topic, ["to"] = "lake", ["format"] = "jsonl", ["interval"] = "5s" }), end);
+        await catalog.PutAsync(
+            new("lake", "lake",
+                new Dictionary<string, string> { ["topics"] = Topic, ["to"] = "lake", ["format"] = "jsonl", ["interval"] = "5s" }), end);
     }
 
     private string Growing => Path.Combine(folder.Path, "lines.jsonl");
@@ -39,7 +45,8 @@ internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, 
     {
         while (!enough.IsCancellationRequested)
         {
-            await File.AppendAllTextAsync(Growing, string.Create(CultureInfo.InvariantCulture, $"{{\"number\":{_written}}}\n"), CancellationToken.None);
+            await File.AppendAllTextAsync(
+                Growing, string.Create(CultureInfo.InvariantCulture, $"{{\"number\":{_written}}}\n"), CancellationToken.None);
             if (++_written % FileLines == 0)
             {
                 File.Move(Growing, string.Create(CultureInfo.InvariantCulture, $"{Growing}.{_written / FileLines}"));
@@ -51,11 +58,15 @@ internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, 
 
     public async Task<string> VerifyAsync(CancellationToken end)
     {
-        await Eventually.TrueAsync(() => InLake().Count >= _written && InTable().Count >= _written, TimeLimit, "the lake and the table have all lines");
+        await Eventually.TrueAsync(
+            () => InLake().Count >= _written && InTable().Count >= _written, TimeLimit, "the lake and the table have all lines");
         var inTopic = new List<int>();
-        await TopicReader.ReadAsync(client, Topic, Partitions, (_, _, value) => inTopic.Add(NumberOf(JsonSerializer.Deserialize<JsonElement>(value))), end);
+        await TopicReader.ReadAsync(
+            client, Topic, Partitions, (_, _, value) => inTopic.Add(NumberOf(JsonSerializer.Deserialize<JsonElement>(value))), end);
         Assert.All((List<int>[])[inTopic, InTable(), InLake()], found => Assert.Equal(Enumerable.Range(0, _written), found.Order()));
-        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {_written:N0} lines of {(_written / FileLines) + 1} files, each once in the topic, in a table and in a lake");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Topic}: {_written:N0} lines of {(_written / FileLines) + 1} files, each once in the topic, in a table and in a lake");
     }
 
     private static int NumberOf(JsonElement line) => line.GetProperty("number").GetInt32();

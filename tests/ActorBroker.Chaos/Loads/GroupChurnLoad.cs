@@ -6,7 +6,8 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Chaos.Loads;
 
-/// <summary>A group whose members join and leave, using both the classic and the consumer protocol. Together they must read all orders.</summary>
+/// <summary>A group whose members join and leave, using both the classic and the consumer protocol. Together they must read all
+/// orders.</summary>
 internal sealed class GroupChurnLoad(SecuredCluster closed, OrdersLoad orders, int seed) : IChaosLoad
 {
     private const string Group = "visitors";
@@ -57,13 +58,16 @@ internal sealed class GroupChurnLoad(SecuredCluster closed, OrdersLoad orders, i
         }
 
         await LeaveAsync(last);
-        return string.Create(CultureInfo.InvariantCulture, $"{Group}: {_members:N0} members came and went, and have read all orders, {_again:N0} of them again");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Group}: {_members:N0} members came and went, and have read all orders, {_again:N0} of them again");
     }
 
     private ConfluentMember Join()
     {
         _members++;
-        return new ConfluentMember(closed.KafkaSettings(), Group, OrdersLoad.Topic, _random.Next(2) == 0 ? null : PartitionAssignmentStrategy.CooperativeSticky);
+        return new ConfluentMember(
+            closed.KafkaSettings(), Group, OrdersLoad.Topic, _random.Next(2) == 0 ? null : PartitionAssignmentStrategy.CooperativeSticky);
     }
 
     private async Task LeaveAsync(ConfluentMember member)

@@ -41,7 +41,10 @@ internal sealed class OrdersLoad : IChaosLoad, IAsyncDisposable
         Assert.Equal((0, 0), (count.Lost, count.Repeated));
         Assert.Empty(_follower.Errors);
         Assert.Equal(0, _follower.Count.Lost);
-        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {count.Read:N0} records of a native producer, each there once, in order; its follower had all, and {_follower.Count.Repeated:N0} again");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Topic}: {count.Read:N0} records of a native producer, each there once, in order; its follower had all, and "
+                + $"{_follower.Count.Repeated:N0} again");
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();

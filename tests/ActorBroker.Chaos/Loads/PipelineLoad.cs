@@ -6,7 +6,8 @@ using Copied = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
 
 namespace ActorBroker.Chaos.Loads;
 
-/// <summary>Copies all orders, and commits their offsets, in librdkafka transactions. Instances occasionally crash in the middle of a transaction.</summary>
+/// <summary>Copies all orders, and commits their offsets, in librdkafka transactions. Instances occasionally crash in the middle of a
+/// transaction.</summary>
 internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, OrdersLoad orders) : IChaosLoad
 {
     public const string Topic = "copies";
@@ -40,7 +41,10 @@ internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, O
         await TopicReader.ReadAsync(client, Topic, OrdersLoad.Partitions, (partition, _, value) => count.Take(partition, value), end);
         count.End();
         Assert.Equal((0, 0), (count.Lost, count.Repeated));
-        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {count.Read:N0} orders copied exactly once by {_instances + 1:N0} instances, {_failures:N0} of which could not go on, and {_stuck:N0} hung in librdkafka");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Topic}: {count.Read:N0} orders copied exactly once by {_instances + 1:N0} instances, {_failures:N0} of which could not go "
+                + $"on, and {_stuck:N0} hung in librdkafka");
     }
 
     /// <summary>Runs one instance.</summary>
@@ -56,7 +60,8 @@ internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, O
             SessionTimeoutMs = 10_000,
             ReconnectBackoffMaxMs = 500,
         }).SetLogHandler(Drop).Build();
-        var producer = new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig(closed.KafkaSettings()) { TransactionalId = Name, ReconnectBackoffMaxMs = 500 })
+        var producer = new ProducerBuilder<byte[]?, byte[]?>(
+            new ProducerConfig(closed.KafkaSettings()) { TransactionalId = Name, ReconnectBackoffMaxMs = 500 })
             .SetLogHandler(Drop).Build();
         var isStuck = false;
         try
@@ -75,7 +80,8 @@ internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, O
                 producer.BeginTransaction();
                 foreach (var record in read)
                 {
-                    producer.Produce(new TopicPartition(Topic, record.Partition), new Message<byte[]?, byte[]?> { Value = record.Message.Value });
+                    producer.Produce(
+                        new TopicPartition(Topic, record.Partition), new Message<byte[]?, byte[]?> { Value = record.Message.Value });
                 }
 
                 copied += read.Count;
@@ -85,7 +91,8 @@ internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, O
                     return false;    // simulates a crash: the next instance aborts the transaction
                 }
 
-                var positions = read.GroupBy(record => record.TopicPartition).Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
+                var positions = read.GroupBy(record => record.TopicPartition)
+                    .Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
                 var member = consumer.ConsumerGroupMetadata;
                 if (!Returns(() => producer.SendOffsetsToTransaction(positions, member, TimeLimit)))
                 {
@@ -116,7 +123,8 @@ internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, O
         }
     }
 
-    /// <summary>librdkafka may stay in send_offsets_to_transaction beyond its timeout when the group's coordinator was away: its issue 5511.</summary>
+    /// <summary>librdkafka may stay in send_offsets_to_transaction beyond its timeout when the group's coordinator was away: its issue
+    /// 5511.</summary>
     private static bool Returns(Action call)
     {
         var calling = Task.Run(call);

@@ -9,7 +9,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Chaos.Loads;
 
-/// <summary>In each round, one client creates a topic and writes to it, and another reads it in a new group. The records are compared and the topic is deleted.</summary>
+/// <summary>In each round, one client creates a topic and writes to it, and another reads it in a new group. The records are compared and
+/// the topic is deleted.</summary>
 internal sealed class RoundsLoad(
     string brokers, ClientDriver writer, IReadOnlyList<ClientDriver> readers, int seed, ITestOutputHelper output, int slowdown) : IChaosLoad
 {
@@ -57,9 +58,13 @@ internal sealed class RoundsLoad(
         using var admin = new BrokerAdmin(new AdminOptions(brokers.Split(',')));
 
         // A client's late request can auto-create a deleted topic again, with one partition.
-        var left = (await admin.ListTopicsAsync(ct: end)).Where(topic => topic.Name.StartsWith(writer.Name, StringComparison.Ordinal) && topic.Partitions.Length == Partitions);
+        var left = (await admin.ListTopicsAsync(ct: end))
+            .Where(topic => topic.Name.StartsWith(writer.Name, StringComparison.Ordinal) && topic.Partitions.Length == Partitions);
         Assert.Empty(left);
-        return string.Create(CultureInfo.InvariantCulture, $"{writer.Name}: {_rounds:N0} topics created, written, read by others, and deleted; {_rounds * Records:N0} records. {_failedReads:N0} readers had to be started again");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{writer.Name}: {_rounds:N0} topics created, written, read by others, and deleted; {_rounds * Records:N0} records. "
+                + $"{_failedReads:N0} readers had to be started again");
     }
 
     private static async Task CreateAsync(BrokerAdmin admin, string topic)
@@ -84,7 +89,9 @@ internal sealed class RoundsLoad(
 
     private async Task RunAsync(string topic, ClientDriver reader)
     {
-        KafkaRecord[] sent = [.. Enumerable.Range(0, Records).Select(i => KafkaRecord.ToSend(topic, i % Partitions, null, Encoding.UTF8.GetBytes($"{topic} {i}")))];
+        KafkaRecord[] sent =
+            [.. Enumerable.Range(0, Records)
+                .Select(i => KafkaRecord.ToSend(topic, i % Partitions, null, Encoding.UTF8.GetBytes($"{topic} {i}")))];
         var acks = new AckLog();
 
         // kafka-python's producer is not idempotent: what it sends again may be there twice.
@@ -109,12 +116,15 @@ internal sealed class RoundsLoad(
         {
             try
             {
-                return inGroup ? await reader.ConsumeInGroupAsync(brokers, $"{topic}-{attempt}", topic, Records) : await reader.ConsumeAsync(brokers, [topic], Records);
+                return inGroup
+                    ? await reader.ConsumeInGroupAsync(brokers, $"{topic}-{attempt}", topic, Records)
+                    : await reader.ConsumeAsync(brokers, [topic], Records);
             }
             catch (Exception failed) when (attempt < AttemptsMax)
             {
                 _failedReads++;
-                output.WriteLine($"{topic}: {reader.Name} is started again: {failed.GetType().Name}, {failed.Message.Split('\n').FirstOrDefault(line => line.Contains("rror", StringComparison.Ordinal)) ?? failed.Message}");
+                var cause = failed.Message.Split('\n').FirstOrDefault(line => line.Contains("rror", StringComparison.Ordinal));
+                output.WriteLine($"{topic}: {reader.Name} is started again: {failed.GetType().Name}, {cause ?? failed.Message}");
                 await Pause.ForAsync(RestartPause, CancellationToken.None);
             }
         }

@@ -58,6 +58,8 @@ internal sealed class StateLoad(BrokerClient client, int slowdown) : IChaosLoad
             },
             end);
         Assert.Equal(_written, found);
-        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {_written.Max():N0} values written for {Keys} keys, {records:N0} left, the last one of each key among them");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Topic}: {_written.Max():N0} values written for {Keys} keys, {records:N0} left, the last one of each key among them");
     }
 }

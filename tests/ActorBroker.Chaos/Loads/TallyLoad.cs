@@ -7,7 +7,8 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Chaos.Loads;
 
-/// <summary>A topology that counts all orders exactly once, by the last digit of their numbers. One instance keeps running, and the other joins and leaves.</summary>
+/// <summary>A topology that counts all orders exactly once, by the last digit of their numbers. One instance keeps running, and the other
+/// joins and leaves.</summary>
 internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : IChaosLoad
 {
     public const string Topic = "tallies";
@@ -22,10 +23,12 @@ internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : I
     public async Task<string> VerifyAsync(CancellationToken end)
     {
         // Each partition's numbers start at 0.
-        var expected = Enumerable.Range(0, Keys).Select(key => orders.Writer.Written.Sum(written => (written + Keys - 1 - key) / Keys)).ToArray();
+        var expected = Enumerable.Range(0, Keys).Select(key => orders.Writer.Written.Sum(written => (written + Keys - 1 - key) / Keys))
+            .ToArray();
         using var caughtUp = CancellationTokenSource.CreateLinkedTokenSource(end);
         var counting = CountAsync(caughtUp.Token);
-        for (var began = Stopwatch.GetTimestamp(); (await ReadAsync(end)).Sum() < expected.Sum() && Stopwatch.GetElapsedTime(began) < TimeLimit;)
+        for (var began = Stopwatch.GetTimestamp();
+            (await ReadAsync(end)).Sum() < expected.Sum() && Stopwatch.GetElapsedTime(began) < TimeLimit;)
         {
             await Pause.ForAsync(TimeSpan.FromSeconds(1), end);
         }
@@ -61,7 +64,9 @@ internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : I
     private async Task<long[]> ReadAsync(CancellationToken end)
     {
         var counts = new long[Keys];
-        await TopicReader.ReadAsync(application.Client, Topic, Partitions, (_, key, value) => counts[BinaryPrimitives.ReadInt32BigEndian(key)] = BinaryPrimitives.ReadInt64BigEndian(value), end);
+        await TopicReader.ReadAsync(
+            application.Client, Topic, Partitions,
+            (_, key, value) => counts[BinaryPrimitives.ReadInt32BigEndian(key)] = BinaryPrimitives.ReadInt64BigEndian(value), end);
         return counts;
     }
 }

@@ -12,7 +12,8 @@ internal static class TopicReader
     public static async Task ReadAsync(BrokerClient client, string topic, int partitions, TakeRecord take, CancellationToken end)
     {
         var all = Enumerable.Range(0, partitions).Select(number => new TopicPartition(topic, number)).ToArray();
-        var consumer = client.CreateConsumer(new ConsumerOptions<byte[]?, ReadOnlyMemory<byte>> { IsolationLevel = IsolationLevel.ReadCommitted });
+        var consumer = client.CreateConsumer(
+            new ConsumerOptions<byte[]?, ReadOnlyMemory<byte>> { IsolationLevel = IsolationLevel.ReadCommitted });
         await using (consumer)
         {
             var ends = await consumer.EndOffsetsAsync(all, end);

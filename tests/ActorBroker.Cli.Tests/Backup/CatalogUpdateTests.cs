@@ -70,7 +70,8 @@ public sealed class CatalogUpdateTests
     {
         var orders = Update(Topic("orders", First, (0, 9)));
         var update = new CatalogUpdate(_catalog, default, _notices.Add);
-        update.Groups(Offsets(("billing", "orders", 1), ("audit", "orders", 2), ("old", "orders", 3)), [orders], new NameFilter("--groups", null));
+        update.Groups(
+            Offsets(("billing", "orders", 1), ("audit", "orders", 2), ("old", "orders", 3)), [orders], new NameFilter("--groups", null));
         var pay = Update(Topic("pay", Second, (0, 9)), "orders");
 
         update.Groups(Offsets(("billing", "pay", 4), ("billing", "orders", 5)), [pay], new NameFilter("--groups", null));
@@ -82,12 +83,17 @@ public sealed class CatalogUpdateTests
 
     private static SourceTopic Topic(string name, Guid id, params (long Start, long End)[] partitions) => new(name, id, 1, partitions);
 
-    private BackedUpTopic Update(SourceTopic topic, params string[] others) => new CatalogUpdate(_catalog, DateTimeOffset.UnixEpoch, _notices.Add)
+    private BackedUpTopic Update(SourceTopic topic, params string[] others) =>
+        new CatalogUpdate(_catalog, DateTimeOffset.UnixEpoch, _notices.Add)
         .Topics(new SourceCluster("one", new HashSet<string>([topic.Name, .. others]), [topic], Offsets([]))).Single().Entry;
 
-    private static Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> Offsets(params (string Group, string Topic, long Offset)[] offsets) =>
-        offsets.GroupBy(each => each.Group).ToDictionary(group => group.Key, IReadOnlyDictionary<TopicPartition, CommittedOffset> (group) => group.ToDictionary(
+    private static Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> Offsets(
+        params (string Group, string Topic, long Offset)[] offsets) =>
+        offsets.GroupBy(each => each.Group)
+            .ToDictionary(group => group.Key, IReadOnlyDictionary<TopicPartition, CommittedOffset> (group) => group.ToDictionary(
             each => new TopicPartition(each.Topic, 0), each => new CommittedOffset(new Offset(each.Offset), LeaderEpoch.None, "")));
 
-    private string[] Offsets() => [.. _catalog.Groups.SelectMany(group => group.Positions.Select(topic => $"{group.Name} {topic.Key} {topic.Value[0].Offset}")).Order(StringComparer.Ordinal)];
+    private string[] Offsets() =>
+        [.. _catalog.Groups.SelectMany(group => group.Positions.Select(topic => $"{group.Name} {topic.Key} {topic.Value[0].Offset}"))
+            .Order(StringComparer.Ordinal)];
 }

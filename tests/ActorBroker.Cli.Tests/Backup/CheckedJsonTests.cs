@@ -23,7 +23,9 @@ public sealed class CheckedJsonTests
             var bad = good.ToArray();
             bad[at] ^= 1;
             File.WriteAllBytes(path, bad);
-            Assert.Contains("is damaged", Assert.Throws<BackupException>(() => CheckedJson.Read(path, BackupJson.Default.BackupCatalog)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "is damaged", Assert.Throws<BackupException>(() => CheckedJson.Read(path, BackupJson.Default.BackupCatalog)).Message,
+                StringComparison.Ordinal);
         }
     }
 }

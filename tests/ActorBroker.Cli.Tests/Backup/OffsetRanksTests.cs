@@ -37,7 +37,8 @@ public sealed class OffsetRanksTests
         bytes[(bytes.Length / 3 * 2) + 7] ^= 64;    // the third batch's offset
         await File.WriteAllBytesAsync(stored.FileOf(0), bytes);
 
-        await Assert.ThrowsAsync<DamagedBackupException>(() => OffsetRanks.OfAsync(stored.Folder, stored.Partition, [1], CancellationToken.None));
+        await Assert.ThrowsAsync<DamagedBackupException>(
+            () => OffsetRanks.OfAsync(stored.Folder, stored.Partition, [1], CancellationToken.None));
     }
 
     [Fact]

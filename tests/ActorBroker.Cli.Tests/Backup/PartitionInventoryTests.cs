@@ -34,7 +34,8 @@ public sealed class PartitionInventoryTests : IDisposable
     [Fact]
     public async Task Unknown_files_are_adopted_up_to_the_first_torn_one()
     {
-        await _stored.WriteAsync(1, StoredFiles.Batch(0, ["a"]), StoredFiles.Batch(1, ["b"]), StoredFiles.Batch(2, ["c"]), StoredFiles.Batch(3, ["d"]));
+        await _stored.WriteAsync(
+            1, StoredFiles.Batch(0, ["a"]), StoredFiles.Batch(1, ["b"]), StoredFiles.Batch(2, ["c"]), StoredFiles.Batch(3, ["d"]));
         var torn = new FileInfo(_stored.FileOf(2)).Length - 1 + new FileInfo(_stored.FileOf(3)).Length;
         await using (var file = new FileStream(_stored.FileOf(2), FileMode.Open)) file.SetLength(file.Length - 1);
         _stored.ForgetSince(new BackedUpPartition());
@@ -93,10 +94,14 @@ public sealed class PartitionInventoryTests : IDisposable
         await _stored.WriteAsync(1, StoredFiles.Batch(0, ["a"]), StoredFiles.Batch(1, ["b"]), StoredFiles.Batch(2, ["c"]));
         var (middle, last) = (_stored.FileOf(1), _stored.FileOf(2));
         File.Delete(middle);
-        Assert.Contains($"'{middle}'", (await Assert.ThrowsAsync<DamagedBackupException>(() => _stored.TakeInventoryAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"'{middle}'", (await Assert.ThrowsAsync<DamagedBackupException>(() => _stored.TakeInventoryAsync())).Message,
+            StringComparison.Ordinal);
 
         await File.WriteAllBytesAsync(middle, StoredFiles.Batch(1, ["b"]));
         await File.WriteAllBytesAsync(last, []);
-        Assert.Contains($"'{last}'", (await Assert.ThrowsAsync<DamagedBackupException>(() => _stored.TakeInventoryAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"'{last}'", (await Assert.ThrowsAsync<DamagedBackupException>(() => _stored.TakeInventoryAsync())).Message,
+            StringComparison.Ordinal);
     }
 }

@@ -28,7 +28,14 @@ public sealed class RestoredSettingsTests
         var settings = new RestoredSettings(Topic, [], replicas: 3);
 
         Assert.Equal(
-            new Dictionary<string, string> { ["segment.ms"] = "77", ["min.insync.replicas"] = "2", ["retention.ms"] = "-1", ["retention.bytes"] = "-1", ["max.message.bytes"] = "5000000" },
+            new Dictionary<string, string>
+            {
+                ["segment.ms"] = "77",
+                ["min.insync.replicas"] = "2",
+                ["retention.ms"] = "-1",
+                ["retention.bytes"] = "-1",
+                ["max.message.bytes"] = "5000000",
+            },
             settings.WhileWritten);
         Assert.Equal(["max.message.bytes", "retention.bytes"], settings.Reset.Order());
         Assert.Equal(("LogAppendTime", "5000"), (settings.Final["message.timestamp.type"], settings.Final["retention.ms"]));

@@ -18,7 +18,9 @@ public sealed class BenchBatchTests
         Assert.Equal(BatchError.None, BatchView.Read(batch.Bytes.Span, batchBytes, out var view));
         Assert.Equal(batch.Records, view.RecordCount);
         Assert.Equal(Time.ToUnixTimeMilliseconds(), view.MaxTimestamp);
-        Assert.True(view.SizeInBytes + ((recordBytes + 20) * (1 + (batch.Records * 20 / (recordBytes + 20)))) > batchBytes, $"{view.SizeInBytes} bytes");
+        Assert.True(
+            view.SizeInBytes + ((recordBytes + 20) * (1 + (batch.Records * 20 / (recordBytes + 20)))) > batchBytes,
+            $"{view.SizeInBytes} bytes");
         using var records = new RecordReader(view);
         var count = 0;
         while (records.MoveNext())

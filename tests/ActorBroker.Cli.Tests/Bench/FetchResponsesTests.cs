@@ -24,14 +24,18 @@ public sealed class FetchResponsesTests
 
     [Fact]
     public void Response_with_another_correlation_id_is_rejected() =>
-        Assert.Contains("has correlation ID 6", Assert.Throws<ConnectionException>(() => Read(Respond(correlationId: 6), correlationId: 5)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "has correlation ID 6", Assert.Throws<ConnectionException>(() => Read(Respond(correlationId: 6), correlationId: 5)).Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public void Truncated_response_is_rejected()
     {
         var response = Respond(correlationId: 5);
 
-        Assert.All(Enumerable.Range(0, response.Length), length => Assert.Throws<ConnectionException>(() => Read(response[..length], correlationId: 5)));
+        Assert.All(
+            Enumerable.Range(0, response.Length),
+            length => Assert.Throws<ConnectionException>(() => Read(response[..length], correlationId: 5)));
     }
 
     [Theory]
@@ -45,7 +49,8 @@ public sealed class FetchResponsesTests
         Assert.Contains(ErrorText.NameOf(whole == ErrorCode.None ? partition : whole), ErrorText.Of(failure), StringComparison.Ordinal);
     }
 
-    private static FetchResponse Read(ReadOnlyMemory<byte> frame, int correlationId) => FetchResponses.Read(frame, Version, correlationId, "orders", Broker);
+    private static FetchResponse Read(ReadOnlyMemory<byte> frame, int correlationId) =>
+        FetchResponses.Read(frame, Version, correlationId, "orders", Broker);
 
     private static ReadOnlyMemory<byte> Respond(int correlationId, ErrorCode whole = ErrorCode.None, ErrorCode partition = ErrorCode.None)
     {
@@ -53,7 +58,12 @@ public sealed class FetchResponsesTests
         ResponseEncoder.Encode(writer, ApiKey.Fetch, Version, correlationId, new FetchResponse
         {
             ErrorCode = (short)whole,
-            Responses = [new() { Topic = "orders", Partitions = [new() { PartitionIndex = 3, ErrorCode = (short)partition, Records = new byte[] { 1, 2, 3 } }] }],
+            Responses =
+                [new()
+                {
+                    Topic = "orders",
+                    Partitions = [new() { PartitionIndex = 3, ErrorCode = (short)partition, Records = new byte[] { 1, 2, 3 } }],
+                }],
         });
         return writer.ToArray().AsMemory(FrameReader.LengthBytes);
     }

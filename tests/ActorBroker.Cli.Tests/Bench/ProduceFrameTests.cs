@@ -14,7 +14,8 @@ public sealed class ProduceFrameTests
 {
     private static readonly BrokerAddress Broker = new("127.0.0.1", 9092);
 
-    public static TheoryData<short> Versions => [.. Enumerable.Range(0, ApiVersions.Known(ApiKey.Produce)!.Value.Max + 1).Select(version => (short)version)];
+    public static TheoryData<short> Versions =>
+        [.. Enumerable.Range(0, ApiVersions.Known(ApiKey.Produce)!.Value.Max + 1).Select(version => (short)version)];
 
     [Theory]
     [MemberData(nameof(Versions))]
@@ -31,7 +32,8 @@ public sealed class ProduceFrameTests
         var reader = new WireReader(copy.AsMemory(FrameReader.LengthBytes));
         Assert.True(RequestHeader.TryRead(ref reader, out var header));
         Assert.Equal((ApiKey.Produce, version, 0x01020304), (header.Key, header.Version, header.CorrelationId));
-        var data = Assert.Single(Assert.Single(Assert.IsType<ProduceRequest>(RequestDecoder.Decode(header, ref reader)).TopicData).PartitionData);
+        var data = Assert.Single(
+            Assert.Single(Assert.IsType<ProduceRequest>(RequestDecoder.Decode(header, ref reader)).TopicData).PartitionData);
         Assert.Equal((12_345, WireError.None), (data.Index, reader.Error));
         Assert.Equal(batch.Bytes.ToArray(), data.Records!.Value.ToArray());
     }
@@ -47,7 +49,8 @@ public sealed class ProduceFrameTests
     {
         var response = Respond(version, correlationId: 5, ErrorCode.MessageTooLarge);
 
-        var failure = Assert.ThrowsAny<BrokerException>(() => ProduceFrame.ThrowIfRefused(response, version, correlationId: 5, "orders", Broker));
+        var failure = Assert.ThrowsAny<BrokerException>(
+            () => ProduceFrame.ThrowIfRefused(response, version, correlationId: 5, "orders", Broker));
 
         Assert.Equal(SessionError.BatchTooLarge, failure.Error);
         Assert.StartsWith("topic 'orders' partition 3: ", ErrorText.Of(failure), StringComparison.Ordinal);
@@ -67,7 +70,8 @@ public sealed class ProduceFrameTests
         var response = Respond(version: 9, correlationId: 5, ErrorCode.None);
 
         Assert.All(Enumerable.Range(0, 20), length =>
-            Assert.Throws<ConnectionException>(() => ProduceFrame.ThrowIfRefused(response[..length], version: 9, correlationId: 5, "orders", Broker)));
+            Assert.Throws<ConnectionException>(
+                () => ProduceFrame.ThrowIfRefused(response[..length], version: 9, correlationId: 5, "orders", Broker)));
     }
 
     private static ReadOnlyMemory<byte> Respond(short version, int correlationId, ErrorCode error)

@@ -46,7 +46,8 @@ public sealed class RawConnectionTests : IDisposable
     {
         _broker.Dispose();
 
-        Assert.Contains("it closed the connection", Assert.Throws<ConnectionException>(() => _connection.Receive()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "it closed the connection", Assert.Throws<ConnectionException>(() => _connection.Receive()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -54,13 +55,15 @@ public sealed class RawConnectionTests : IDisposable
     {
         _broker.Send([0xff, 0, 0, 0]);
 
-        Assert.Contains("is it a Kafka listener?", Assert.Throws<ConnectionException>(() => _connection.Receive()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is it a Kafka listener?", Assert.Throws<ConnectionException>(() => _connection.Receive()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Disposal_ends_a_blocked_receive()
     {
-        var blocked = Task.Factory.StartNew(() => _connection.Receive(), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var blocked = Task.Factory.StartNew(
+            () => _connection.Receive(), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
         _connection.Dispose();
 
@@ -78,7 +81,8 @@ public sealed class RawConnectionTests : IDisposable
         Assert.All(waiting, socket => Record.Exception(() => socket.Connect(address.Host, address.Port)));
         var options = new AdminOptions { ConnectTimeout = TimeSpan.FromMilliseconds(200) };
 
-        var failure = Assert.Throws<ConnectionException>(() => RawConnection.Open(address, new BrokerVersions(), options, CancellationToken.None));
+        var failure = Assert.Throws<ConnectionException>(
+            () => RawConnection.Open(address, new BrokerVersions(), options, CancellationToken.None));
 
         Assert.Contains("no connection within 0.2 s", failure.Message, StringComparison.Ordinal);
         Assert.All(waiting, socket => socket.Dispose());

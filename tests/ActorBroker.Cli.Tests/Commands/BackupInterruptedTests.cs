@@ -18,7 +18,11 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     {
         _bed = await BackupFixture.StartAsync();
         await _bed.CreateAsync("large", 1);
-        for (var i = 0; i < Batches; i++) await _bed.AppendAsync("large", 0, CompressionCodec.None, $"{i}{new string('x', 450_000)}", $"{i} end");
+        for (var i = 0; i < Batches; i++)
+        {
+            await _bed.AppendAsync("large", 0, CompressionCodec.None, $"{i}{new string('x', 450_000)}", $"{i} end");
+        }
+
         await _bed.Admin.AlterGroupOffsetsAsync("reader", new Dictionary<TopicPartition, Offset> { [new("large", 0)] = new(11) });
     }
 
@@ -39,8 +43,10 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
 
         var next = (await _bed.BackUpAsync()).Ok();
 
-        Assert.Matches("large-0: cut off .* that an interrupted backup had half written", next.Error);    // 65 B, or more if it was killed while it wrote
-        Assert.Contains($"{2 * Batches} records", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok().Output, StringComparison.Ordinal);
+        // 65 B, or more if it was killed while it wrote.
+        Assert.Matches("large-0: cut off .* that an interrupted backup had half written", next.Error);
+        Assert.Contains(
+            $"{2 * Batches} records", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok().Output, StringComparison.Ordinal);
         (await _bed.RestoreAsync()).Ok();
         await _bed.AssertSameAsync("large");
     }
@@ -60,7 +66,9 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
         }
 
         (await _bed.BackUpAsync("--topics", "large")).Ok();
-        Assert.Contains("left topics out (away)", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "left topics out (away)", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).FailedWith(1).Error,
+            StringComparison.Ordinal);
         Assert.Contains("left topics out (away)", (await _bed.RestoreAsync()).Ok().Error, StringComparison.Ordinal);
         await _bed.AssertSameAsync("large");
         Assert.Equal(["old"], await _bed.RestoredValuesAsync("away"));
@@ -110,14 +118,18 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     {
         using (HoldSecond(_bed.Source, ApiKey.Fetch, isResponseLost: false, out var second))
         {
-            Assert.Contains("error: interrupted; what was copied is in", await InterruptAsync(second, "backup", _bed.Folder, "--bootstrap", _bed.Source.Bootstrap), StringComparison.Ordinal);
+            Assert.Contains(
+                "error: interrupted; what was copied is in",
+                await InterruptAsync(second, "backup", _bed.Folder, "--bootstrap", _bed.Source.Bootstrap), StringComparison.Ordinal);
         }
 
         _bed.Source.Faults.CutConnections();
         (await _bed.BackUpAsync()).Ok();
         using (HoldSecond(_bed.Target, ApiKey.Produce, isResponseLost: true, out var second))
         {
-            Assert.Contains("error: interrupted; the same command resumes", await InterruptAsync(second, "restore", _bed.Folder, "--bootstrap", _bed.Target.Bootstrap), StringComparison.Ordinal);
+            Assert.Contains(
+                "error: interrupted; the same command resumes",
+                await InterruptAsync(second, "restore", _bed.Folder, "--bootstrap", _bed.Target.Bootstrap), StringComparison.Ordinal);
         }
 
         (await _bed.RestoreAsync()).Ok();
@@ -176,7 +188,8 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
         using var interrupt = new CancellationTokenSource();
         using var error = new StringWriter();
         using var output = new MemoryStream();
-        var run = CommandLine.RunAsync(args, new CliIo(Stream.Null, output, error, IsInteractive: false, TimeProvider.System), interrupt.Token);
+        var run = CommandLine.RunAsync(
+            args, new CliIo(Stream.Null, output, error, IsInteractive: false, TimeProvider.System), interrupt.Token);
         await Eventually.TrueAsync(() => held.Felt > 0);
         await interrupt.CancelAsync();
         Assert.Equal(1, await run);

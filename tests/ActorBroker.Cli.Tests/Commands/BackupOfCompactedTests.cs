@@ -7,7 +7,11 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly FakeCluster _cluster = new() { Partitions = { [("stock", 0)] = 1 }, TopicSettings = { new() { Name = "cleanup.policy", Value = "compact", ConfigSource = 5 } } };
+    private readonly FakeCluster _cluster = new()
+    {
+        Partitions = { [("stock", 0)] = 1 },
+        TopicSettings = { new() { Name = "cleanup.policy", Value = "compact", ConfigSource = 5 } },
+    };
     private BrokerNode _node = null!;
 
     private string Topic => Path.Combine(_folder.Name, "topics", "stock@1");
@@ -34,7 +38,9 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
 
         (await BackUpAsync()).Ok();
 
-        Assert.Contains("is whole: 1 topic, 2 records", (await CliRun.OfAsync("backup", _folder.Name, "--check")).Ok().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "is whole: 1 topic, 2 records", (await CliRun.OfAsync("backup", _folder.Name, "--check")).Ok().Output,
+            StringComparison.Ordinal);
         Assert.Single(Directory.GetDirectories(Topic));
         Assert.Contains(": 0 records", (await BackUpAsync()).Ok().Output, StringComparison.Ordinal);    // nothing new: nothing to copy
         Assert.Equal(["stays", "new"], await RestoredAsync());

@@ -15,7 +15,8 @@ public sealed class BackupOfRetriesTests
         await bed.Admin.SetRetriesAsync("billing", RetrySettings.After("1h"));
         await bed.CreateAsync("orders", 1);
         await bed.AppendAsync(DeadLetters, 0, CompressionCodec.None, "deleted", "a", "b", "c", "d");
-        await bed.Admin.ReplayDeadLettersAsync(DeadLetters, new() { Ids = [new(0, new Offset(0)), new(0, new Offset(2)), new(0, new Offset(3))] }, "orders");
+        await bed.Admin.ReplayDeadLettersAsync(
+            DeadLetters, new() { Ids = [new(0, new Offset(0)), new(0, new Offset(2)), new(0, new Offset(3))] }, "orders");
         await bed.Admin.DeleteRecordsAsync(new(DeadLetters, 0), new Offset(1));
         (await CliRun.WithInputAsync("x\ny\n", "produce", "billing.retry", "-b", bed.Source.Bootstrap)).Ok();
 
@@ -23,13 +24,18 @@ public sealed class BackupOfRetriesTests
         var alone = await bed.RestoreAsync("--topics", "billing.retry");
 
         Assert.DoesNotContain("warning", backup.Error, StringComparison.Ordinal);
-        Assert.Contains("nothing was written: billing.retry is a retry topic, and needs billing.dead-letters", alone.FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "nothing was written: billing.retry is a retry topic, and needs billing.dead-letters", alone.FailedWith(1).Error,
+            StringComparison.Ordinal);
         Assert.Empty(await bed.TargetAdmin.ListTopicsAsync());
 
         (await bed.RestoreAsync()).Ok();
 
         await Eventually.GetAsync(
-            () => ActorBroker.Backup.PendingDelayedRecords.CountAsync(bed.TargetAdmin, default), pending => pending.ByTopic?.GetValueOrDefault("billing.retry") == 2);
-        Assert.Equal(["a"u8.ToArray(), "d"u8.ToArray()], await bed.TargetAdmin.ReadDeadLettersAsync(DeadLetters).Select(letter => letter.Value).ToArrayAsync());
+            () => ActorBroker.Backup.PendingDelayedRecords.CountAsync(bed.TargetAdmin, default),
+            pending => pending.ByTopic?.GetValueOrDefault("billing.retry") == 2);
+        Assert.Equal(
+            ["a"u8.ToArray(), "d"u8.ToArray()],
+            await bed.TargetAdmin.ReadDeadLettersAsync(DeadLetters).Select(letter => letter.Value).ToArrayAsync());
     }
 }

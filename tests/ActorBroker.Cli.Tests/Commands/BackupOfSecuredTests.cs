@@ -19,7 +19,8 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         (await CliRun.OfAsync("security", "init", _folder["closed"])).Ok();
-        var common = File.ReadLines(_folder["closed", "client.properties"]).Where(line => line.Split('=')[0] is not ("sasl.username" or "sasl.password"));
+        var common = File.ReadLines(_folder["closed", "client.properties"])
+            .Where(line => line.Split('=')[0] is not ("sasl.username" or "sasl.password"));
         File.WriteAllLines(_folder["night.properties"], [.. common, "sasl.username=night", $"sasl.password={Password}"]);
         _source = await StartAsync("source");
         (await AsAdminAsync(_source, "users set night", Password)).Ok();
@@ -84,8 +85,10 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
         (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
 
-        Assert.Contains("ACLs are not backed up: that needs Describe", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
-        Assert.Contains("needs Write on a topic", (await AsNightAsync("restore FOLDER --prefix old-")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "ACLs are not backed up: that needs Describe", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "needs Write on a topic", (await AsNightAsync("restore FOLDER --prefix old-")).FailedWith(1).Error, StringComparison.Ordinal);
 
         (await AsAdminAsync(_source, "access allow night describe --cluster")).Ok();
         var described = (await AsNightAsync("backup FOLDER")).Ok();
@@ -121,7 +124,8 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
     {
         (await AsAdminAsync(_source, "topics create linked --config link.source=seed")).Ok();
         (await AsAdminAsync(_source, "access allow night write --topic linked")).Ok();
-        using var night = new BrokerAdmin(new AdminOptions(_source.Bootstrap) { Security = ClientConfigFile.Read(_folder["night.properties"]).Security });
+        using var night = new BrokerAdmin(
+            new AdminOptions(_source.Bootstrap) { Security = ClientConfigFile.Read(_folder["night.properties"]).Security });
 
         var refused = await Assert.ThrowsAnyAsync<BrokerException>(
             () => new CopyTarget(night, new("linked", 0), "seed").WriteAsync(new(default, 0, 5), 0, default));
@@ -145,7 +149,9 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(1, pruned.ExitCode);
         Assert.Contains("error: NOT backed up, as this user may not describe them: payments.", pruned.Error, StringComparison.Ordinal);
-        Assert.Contains("left topics out (payments)", (await CliRun.OfAsync("backup", Backup, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "left topics out (payments)", (await CliRun.OfAsync("backup", Backup, "--check")).FailedWith(1).Error,
+            StringComparison.Ordinal);
         Assert.Contains("warning: group billing is NOT backed up", pruned.Error, StringComparison.Ordinal);
         Assert.Contains("topic old is gone", pruned.Error, StringComparison.Ordinal);
         Assert.Equal(1, (await AsNightAsync("backup FOLDER --topics orders --json")).Ok().Json[^1].GetProperty("groups").GetInt32());
@@ -169,8 +175,12 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
 
         (await AsAdminAsync(_source, "backup FOLDER --topics payments")).Ok();
 
-        Assert.Contains("as of 2020-01-02 03:04 UTC", (await AsAdminAsync(_source, "restore FOLDER --topics orders --prefix one-")).Ok().Error, StringComparison.Ordinal);
-        Assert.Contains("as of 2020-01-02 03:04 to 20", (await AsAdminAsync(_source, "restore FOLDER --prefix all-")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "as of 2020-01-02 03:04 UTC", (await AsAdminAsync(_source, "restore FOLDER --topics orders --prefix one-")).Ok().Error,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "as of 2020-01-02 03:04 to 20", (await AsAdminAsync(_source, "restore FOLDER --prefix all-")).Ok().Error,
+            StringComparison.Ordinal);
     }
 
     public async Task DisposeAsync() => await _source.DisposeAsync();
@@ -186,10 +196,12 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         HttpPort = -1,
     });
 
-    private Task<CliRun> AsAdminAsync(BrokerNode node, string line, string input = "") => RunAsync(node, _folder["closed", "client.properties"], line, input);
+    private Task<CliRun> AsAdminAsync(BrokerNode node, string line, string input = "") =>
+        RunAsync(node, _folder["closed", "client.properties"], line, input);
 
     private Task<CliRun> AsNightAsync(string line) => RunAsync(_source, _folder["night.properties"], line, "");
 
     private Task<CliRun> RunAsync(BrokerNode node, string client, string line, string input) =>
-        CliRun.WithInputAsync(input, [.. line.Split(' ').Select(word => word == "FOLDER" ? Backup : word), "-b", node.Bootstrap, "-F", client]);
+        CliRun.WithInputAsync(
+            input, [.. line.Split(' ').Select(word => word == "FOLDER" ? Backup : word), "-b", node.Bootstrap, "-F", client]);
 }

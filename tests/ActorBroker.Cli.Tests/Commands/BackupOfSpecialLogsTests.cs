@@ -19,7 +19,8 @@ public sealed class BackupOfSpecialLogsTests
     {
         byte[][] batches =
         [
-            Batch(0, Aborting, "lost"), Batch(1, Committing, "kept"), Marker(2, Aborting, isCommit: false), Marker(3, Committing, isCommit: true),
+            Batch(0, Aborting, "lost"), Batch(1, Committing, "kept"), Marker(2, Aborting, isCommit: false),
+            Marker(3, Committing, isCommit: true),
             StoredFiles.Batch(4, ["left", "over"], offsets: [5, 8]), Batch(9, -1, "plain"), Marker(10, Aborting, isCommit: true),
         ];
         await using var cluster = new FakeCluster
@@ -45,7 +46,8 @@ public sealed class BackupOfSpecialLogsTests
         await using var cluster = new FakeCluster
         {
             Partitions = { [("orders", 0)] = 1 },
-            Records = ([.. ControlBatch(0), .. Restored(1, 0, "a", "b"), .. ControlBatch(3), .. ControlBatch(4), .. Restored(5, 2, "c", "d"), .. ControlBatch(7)], 8),
+            Records = ([.. ControlBatch(0), .. Restored(1, 0, "a", "b"), .. ControlBatch(3), .. ControlBatch(4),
+                .. Restored(5, 2, "c", "d"), .. ControlBatch(7)], 8),
         };
         using var admin = new BrokerAdmin(cluster.Bootstrap);
         var target = new TargetPartition(admin, new TopicPartition("orders", 0), producer);
@@ -54,9 +56,16 @@ public sealed class BackupOfSpecialLogsTests
 
         Assert.Equal((4, new Offset(7)), (target.Records, target.End));
         long[] offsets = [1, 2, 5, 6, 7];
-        for (var rank = 0; rank < offsets.Length; rank++) Assert.Equal(offsets[rank], await target.OffsetOfAsync(rank, CancellationToken.None));
+        for (var rank = 0; rank < offsets.Length; rank++)
+        {
+            Assert.Equal(offsets[rank], await target.OffsetOfAsync(rank, CancellationToken.None));
+        }
+
         var other = new TargetPartition(admin, new TopicPartition("orders", 0), new ProducerIdentity(6, 0));
-        Assert.Contains("has records at offset 6 that this restore has not written", (await Assert.ThrowsAsync<BackupException>(() => other.ReadProgressAsync(CancellationToken.None))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "has records at offset 6 that this restore has not written",
+            (await Assert.ThrowsAsync<BackupException>(() => other.ReadProgressAsync(CancellationToken.None))).Message,
+            StringComparison.Ordinal);
 
         byte[] Restored(long offset, int rank, params string[] values)
         {
@@ -79,7 +88,9 @@ public sealed class BackupOfSpecialLogsTests
         using var replicas = new BrokerAdmin(first.Bootstrap);
         await replicas.CreateTopicAsync(new NewTopic("orders", 1, 3));
         await new PartitionBatches(replicas, new TopicPartition("orders", 0)).AppendAsync([StoredFiles.Batch(0, ["a", "b", "c"])]);
-        var offset = (await replicas.OffsetsAsync([new TopicPartition("orders", 0)], OffsetSpec.Latest))[new TopicPartition("orders", 0)].Offset.Value - 1;
+        var offset =
+            (await replicas.OffsetsAsync([new TopicPartition("orders", 0)], OffsetSpec.Latest))[new TopicPartition(
+                "orders", 0)].Offset.Value - 1;
         await replicas.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(offset) });
         var folder = $"{bed.Folder}-3";
 
@@ -103,7 +114,14 @@ public sealed class BackupOfSpecialLogsTests
 
     private static byte[] Batch(long offset, long producer, string value)
     {
-        var batch = new BatchWriter { BaseOffset = new Offset(offset), ProducerId = producer, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = producer >= 0 };
+        var batch = new BatchWriter
+        {
+            BaseOffset = new Offset(offset),
+            ProducerId = producer,
+            ProducerEpoch = 0,
+            BaseSequence = 0,
+            IsTransactional = producer >= 0,
+        };
         batch.Add(1000, (byte[]?)null, System.Text.Encoding.UTF8.GetBytes(value));
         return batch.ToArray();
     }
@@ -112,7 +130,14 @@ public sealed class BackupOfSpecialLogsTests
 
     private static byte[] Marker(long offset, long producer, bool isCommit)
     {
-        var batch = new BatchWriter { BaseOffset = new Offset(offset), ProducerId = producer, ProducerEpoch = 0, IsTransactional = true, IsControl = true };
+        var batch = new BatchWriter
+        {
+            BaseOffset = new Offset(offset),
+            ProducerId = producer,
+            ProducerEpoch = 0,
+            IsTransactional = true,
+            IsControl = true,
+        };
         batch.Add(1000, new byte[] { 0, 0, 0, (byte)(isCommit ? 1 : 0) }, new byte[6]);
         return batch.ToArray();
     }

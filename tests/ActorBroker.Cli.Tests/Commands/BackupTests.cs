@@ -18,7 +18,8 @@ public sealed class BackupTests : IAsyncLifetime
     [Fact]
     public async Task Records_settings_and_committed_offsets_are_restored()
     {
-        await _bed.Admin.CreateTopicAsync(new NewTopic("orders", 3, Configs: new Dictionary<string, string> { ["segment.ms"] = "7654321" }));
+        await _bed.Admin.CreateTopicAsync(
+            new NewTopic("orders", 3, Configs: new Dictionary<string, string> { ["segment.ms"] = "7654321" }));
         await _bed.CreateAsync("empty", 2);
         await _bed.AppendAsync("orders", 0, CompressionCodec.None, "a", "b");
         await _bed.AppendAsync("orders", 0, CompressionCodec.Lz4, "c", "d", "e");
@@ -32,14 +33,17 @@ public sealed class BackupTests : IAsyncLifetime
         var backup = (await _bed.BackUpAsync("--json")).Ok();
         Assert.Equal((2, 1, 6), (Number(backup, "topics"), Number(backup, "groups"), Number(backup, "records")));
         Assert.Contains("2 topics with 5 partitions", backup.Error, StringComparison.Ordinal);
-        Assert.Matches(@"is whole: 2 topics, 6 records.*; its last run began \d{4}-", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok().Output);
+        Assert.Matches(
+            @"is whole: 2 topics, 6 records.*; its last run began \d{4}-",
+            (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok().Output);
 
         var restore = (await _bed.RestoreAsync("--config", "retention.ms=-1")).Ok();
 
         Assert.Contains("restored 2 topics and the committed offsets of 1 group: 6 records", restore.Output, StringComparison.Ordinal);
         await _bed.AssertSameAsync("orders");
         await _bed.AssertSameAsync("empty");
-        var settings = (await _bed.TargetAdmin.DescribeConfigsAsync("orders")).Where(setting => !setting.IsDefault).Select(setting => $"{setting.Name}={setting.Value}");
+        var settings = (await _bed.TargetAdmin.DescribeConfigsAsync("orders")).Where(setting => !setting.IsDefault)
+            .Select(setting => $"{setting.Name}={setting.Value}");
         Assert.Equal(["retention.ms=-1", "segment.ms=7654321"], settings);
         var committed = await _bed.TargetAdmin.GroupOffsetsAsync("billing");
         Assert.Equal((new Offset(3), "kept"), (committed[new("orders", 0)].Offset, committed[new("orders", 0)].Metadata));
@@ -63,9 +67,13 @@ public sealed class BackupTests : IAsyncLifetime
         (await _bed.RestoreAsync($"--renumber={renumbers}")).Ok();
 
         Assert.Equal(["c", "d", "e", "f"], await _bed.RestoredValuesAsync("late"));
-        Assert.Equal((start, start + 1, start + 4), (await _bed.Target.CommittedAsync("before", "late"), await _bed.Target.CommittedAsync("within", "late"), await _bed.Target.CommittedAsync("end", "late")));
+        Assert.Equal(
+            (start, start + 1, start + 4),
+            (await _bed.Target.CommittedAsync("before", "late"), await _bed.Target.CommittedAsync("within", "late"),
+                await _bed.Target.CommittedAsync("end", "late")));
 
-        Task CommitAsync(string group, long offset) => _bed.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, Offset> { [new("late", 0)] = new(offset) });
+        Task CommitAsync(string group, long offset) =>
+            _bed.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, Offset> { [new("late", 0)] = new(offset) });
     }
 
     [Fact]
@@ -123,7 +131,9 @@ public sealed class BackupTests : IAsyncLifetime
 
         var pruned = (await _bed.BackUpAsync("--topics", "kept,old", "--prune")).Ok();
 
-        Assert.Equal(["kept@1", "mistake@1"], Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["kept@1", "mistake@1"],
+            Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.Contains("deleted from the backup: topic old@1", pruned.Error, StringComparison.Ordinal);
         Assert.Contains("is kept as mistake@1", pruned.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("is kept as old@1", pruned.Error, StringComparison.Ordinal);
@@ -145,23 +155,34 @@ public sealed class BackupTests : IAsyncLifetime
         var pruned = (await _bed.BackUpAsync("--prune")).Ok();
 
         Assert.Contains("it has lost records: its earlier backup is kept as short@1", pruned.Error, StringComparison.Ordinal);
-        Assert.Equal(["short@1", "short@2"], Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["short@1", "short@2"],
+            Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 
     [Fact]
     public async Task Only_the_chosen_topics_and_groups_are_copied()
     {
         foreach (var topic in (string[])["pay-in", "pay-out", "orders", "other"]) await _bed.CreateAsync(topic, 1, topic);
-        foreach (var group in (string[])["g1", "g2"]) await _bed.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(1), [new("other", 0)] = new(1) });
+        foreach (var group in (string[])["g1", "g2"])
+        {
+            await _bed.Admin.AlterGroupOffsetsAsync(
+                group, new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(1), [new("other", 0)] = new(1) });
+        }
 
         (await _bed.BackUpAsync("--topics", "pay*,orders", "--groups", "g1")).Ok();
         (await _bed.RestoreAsync("--topics", "pay-in,orders")).Ok();
 
-        Assert.Equal(["orders", "pay-in"], _bed.Target.Topics.Keys.Where(topic => !topic.StartsWith("__", StringComparison.Ordinal)).Order());
+        Assert.Equal(
+            ["orders", "pay-in"], _bed.Target.Topics.Keys.Where(topic => !topic.StartsWith("__", StringComparison.Ordinal)).Order());
         Assert.Equal(1, await _bed.Target.CommittedAsync("g1", "orders"));
         Assert.Equal(["g1"], (await _bed.TargetAdmin.ListGroupsAsync()).Select(group => group.GroupId));
-        Assert.Contains("--topics 'pray*' is no topic of the cluster", (await _bed.BackUpAsync("--topics", "pray*")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("--groups 'g2' is no group of the backup", (await _bed.RestoreAsync("--groups", "g2")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "--topics 'pray*' is no topic of the cluster", (await _bed.BackUpAsync("--topics", "pray*")).FailedWith(1).Error,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "--groups 'g2' is no group of the backup", (await _bed.RestoreAsync("--groups", "g2")).FailedWith(1).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -191,11 +212,19 @@ public sealed class BackupTests : IAsyncLifetime
         await File.WriteAllTextAsync(folder["holiday.jpg"], "");
 
         Assert.Contains("has a backup of cluster ", other.Error, StringComparison.Ordinal);
-        Assert.Contains("holds other files, and no backup", (await CliRun.OfAsync("backup", folder.Name, "--bootstrap", _bed.Source.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "holds other files, and no backup", (await CliRun.OfAsync("backup", folder.Name, "--bootstrap", _bed.Source.Bootstrap))
+                .FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Equal([folder["holiday.jpg"]], Directory.GetFiles(folder.Name));
-        Assert.Contains("there is no backup in", (await CliRun.OfAsync("restore", folder.Name, "--bootstrap", _bed.Source.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("there is no backup in", (await CliRun.OfAsync("backup", folder.Name, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("cannot be written", (await CliRun.OfAsync("backup", folder["holiday.jpg"], "--bootstrap", _bed.Source.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "there is no backup in", (await CliRun.OfAsync("restore", folder.Name, "--bootstrap", _bed.Source.Bootstrap))
+                .FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "there is no backup in", (await CliRun.OfAsync("backup", folder.Name, "--check")).FailedWith(1).Error,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be written", (await CliRun.OfAsync("backup", folder["holiday.jpg"], "--bootstrap", _bed.Source.Bootstrap))
+                .FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -228,12 +257,15 @@ public sealed class BackupTests : IAsyncLifetime
     {
         await _bed.CreateAsync("a", 1, "1");
         (await _bed.BackUpAsync()).Ok();
-        using (_bed.Target.Faults.Refuse(ApiKey.Produce, ErrorCode.InvalidRecord, times: 1)) Assert.Equal(1, (await _bed.RestoreAsync()).ExitCode);
+        using (_bed.Target.Faults.Refuse(ApiKey.Produce, ErrorCode.InvalidRecord, times: 1)) Assert.Equal(
+            1, (await _bed.RestoreAsync()).ExitCode);
         var file = Directory.GetFiles(Path.Combine(_bed.Folder, "topics"), "*.log", SearchOption.AllDirectories).Single();
         var whole = await File.ReadAllBytesAsync(file);
         await File.WriteAllBytesAsync(file, [.. whole[..^1], (byte)(whole[^1] ^ 1)]);
 
-        Assert.Contains("Unfinished in the cluster: a: repeat the command when that is fixed, or delete them", (await _bed.RestoreAsync()).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "Unfinished in the cluster: a: repeat the command when that is fixed, or delete them", (await _bed.RestoreAsync()).Error,
+            StringComparison.Ordinal);
 
         await File.WriteAllBytesAsync(file, whole);
         (await _bed.RestoreAsync()).Ok();
@@ -305,7 +337,8 @@ public sealed class BackupTests : IAsyncLifetime
         await _bed.Admin.AlterGroupOffsetsAsync("reader", new Dictionary<TopicPartition, Offset> { [new("a", 0)] = new(1) });
         (await _bed.BackUpAsync()).Ok();
         _bed.Target.Faults.Delay(ApiKey.IncrementalAlterConfigs, TimeSpan.FromMilliseconds(1), times: 1);    // the first opens the topic
-        using (_bed.Target.Faults.Refuse(ApiKey.IncrementalAlterConfigs, ErrorCode.PolicyViolation, times: 1)) Assert.Equal(1, (await _bed.RestoreAsync()).ExitCode);
+        using (_bed.Target.Faults.Refuse(ApiKey.IncrementalAlterConfigs, ErrorCode.PolicyViolation, times: 1)) Assert.Equal(
+            1, (await _bed.RestoreAsync()).ExitCode);
         await _bed.TargetAdmin.DeleteRecordsAsync(new("a", 0), Offset.None);
         await _bed.TargetAdmin.AlterGroupOffsetsAsync("reader", new Dictionary<TopicPartition, Offset> { [new("a", 0)] = new(2) });
 
@@ -313,7 +346,8 @@ public sealed class BackupTests : IAsyncLifetime
 
         Assert.Empty(await _bed.RestoredValuesAsync("a"));
         Assert.Equal(2, await _bed.Target.CommittedAsync("reader", "a"));
-        Assert.Equal("123456789", (await _bed.TargetAdmin.DescribeConfigsAsync("a")).Single(setting => setting.Name == "retention.ms").Value);
+        Assert.Equal(
+            "123456789", (await _bed.TargetAdmin.DescribeConfigsAsync("a")).Single(setting => setting.Name == "retention.ms").Value);
     }
 
     [Fact]
@@ -322,13 +356,16 @@ public sealed class BackupTests : IAsyncLifetime
         await _bed.CreateAsync("a", 1, "1");
         await _bed.Admin.AlterGroupOffsetsAsync("busy", new Dictionary<TopicPartition, Offset> { [new("a", 0)] = new(1) });
         (await _bed.BackUpAsync()).Ok();
-        using (_bed.Target.Faults.Refuse(ApiKey.OffsetCommit, ErrorCode.UnknownMemberId, times: 1)) Assert.Equal(1, (await _bed.RestoreAsync()).ExitCode);
+        using (_bed.Target.Faults.Refuse(ApiKey.OffsetCommit, ErrorCode.UnknownMemberId, times: 1)) Assert.Equal(
+            1, (await _bed.RestoreAsync()).ExitCode);
         await _bed.Admin.DeleteRecordsAsync(new("a", 0), Offset.None);
         (await _bed.BackUpAsync("--prune")).Ok();
         await _bed.AppendAsync("a", 0, CompressionCodec.None, "2");
         (await _bed.BackUpAsync()).Ok();
 
-        Assert.Contains("has lost its oldest records, or was copied again, since its restore began: delete topic a", (await _bed.RestoreAsync()).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "has lost its oldest records, or was copied again, since its restore began: delete topic a",
+            (await _bed.RestoreAsync()).FailedWith(1).Error, StringComparison.Ordinal);
 
         await _bed.TargetAdmin.DeleteTopicAsync("a");
         (await _bed.RestoreAsync()).Ok();

@@ -22,7 +22,8 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [Fact]
     public async Task Each_run_and_the_medians_are_lines_of_JSON()
     {
-        var lines = (await RunAsync($"bench suite --loads one-in-flight,requests --runs 3 --json {Small} --bootstrap {broker.Bootstrap}")).Ok().Json;
+        var lines = (await RunAsync($"bench suite --loads one-in-flight,requests --runs 3 --json {Small} --bootstrap {broker.Bootstrap}"))
+            .Ok().Json;
 
         Assert.Equal(["requests", "one-in-flight"], lines.Select(line => line.GetProperty("load").GetString()).Distinct());
         Assert.All(lines, line => Assert.Equal("broker", line.GetProperty("broker").GetString()));
@@ -36,7 +37,10 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [Fact]
     public async Task Each_run_names_the_broker_that_preceded_it()
     {
-        var lines = (await RunAsync($"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --loads one-in-flight --runs 2 --json {Small}")).Ok().Json;
+        var lines =
+            (await RunAsync(
+                $"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --loads one-in-flight --runs 2 --json {Small}"))
+                    .Ok().Json;
 
         Assert.Equal(["a 1 ", "a 2 b", "b 1 a", "b 2 b"], lines.Where(line => line.TryGetProperty("run", out _))
             .Select(line => $"{line.GetProperty("broker")} {line.GetProperty("run")} {line.GetProperty("after")}"));
@@ -44,7 +48,9 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
 
     [Fact]
     public async Task Unreachable_broker_ends_the_suite() =>
-        Assert.Contains("no broker answers", (await RunAsync($"bench suite --peer x=127.0.0.1:1 {Small}")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "no broker answers", (await RunAsync($"bench suite --peer x=127.0.0.1:1 {Small}")).FailedWith(1).Error,
+            StringComparison.Ordinal);
 
     [Theory]
     [InlineData("--bootstrap ")]
@@ -82,10 +88,12 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [Fact]
     public async Task The_brokers_process_is_metered()
     {
-        var run = (await RunAsync($"bench produce --records 2000 --pid {Environment.ProcessId} --json --bootstrap {broker.Bootstrap}")).Ok().Json[0];
+        var run = (await RunAsync($"bench produce --records 2000 --pid {Environment.ProcessId} --json --bootstrap {broker.Bootstrap}"))
+            .Ok().Json[0];
 
         Assert.True(run.GetProperty("brokerCpuSecondsPerGigabyte").GetDouble() >= 0);
-        Assert.InRange(run.GetProperty("brokerResidentMegabytes").GetDouble(), 1, run.GetProperty("brokerPeakResidentMegabytes").GetDouble() + 100);
+        Assert.InRange(
+            run.GetProperty("brokerResidentMegabytes").GetDouble(), 1, run.GetProperty("brokerPeakResidentMegabytes").GetDouble() + 100);
     }
 
     [Fact]
@@ -102,5 +110,6 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     private static double Rate(JsonElement metrics) => metrics.GetProperty("requestsPerSecond").GetDouble();
 
     private async Task<string[]> BenchTopicsAsync() =>
-        [.. (await broker.RunAsync("topics", "list", "--json")).Ok().Json.Select(topic => topic.GetProperty("topic").GetString()!).Where(name => name.StartsWith("bench-", StringComparison.Ordinal))];
+        [.. (await broker.RunAsync("topics", "list", "--json")).Ok().Json.Select(topic => topic.GetProperty("topic").GetString()!)
+            .Where(name => name.StartsWith("bench-", StringComparison.Ordinal))];
 }

@@ -14,7 +14,10 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     {
         var topic = await broker.NewTopicAsync(partitions: 3);
 
-        var run = (await RunAsync($"bench produce --topic {topic} --records 1003 --record-size 100 --batch-size 2k --connections 2 --acks {acks} --json")).Ok().Json[0];
+        var run =
+            (await RunAsync(
+                $"bench produce --topic {topic} --records 1003 --record-size 100 --batch-size 2k --connections 2 --acks {acks} --json"))
+                    .Ok().Json[0];
 
         Assert.Equal((topic, 1003), (run.GetProperty("topic").GetString(), run.GetProperty("records").GetInt64()));
         Assert.True(run.GetProperty("maxMs").GetDouble() >= run.GetProperty("p99Ms").GetDouble());
@@ -56,7 +59,8 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     [Fact]
     public async Task A_topic_is_kept_when_asked()
     {
-        var topic = (await RunAsync("bench produce --records 10 --partitions 2 --keep --json")).Ok().Json[0].GetProperty("topic").GetString()!;
+        var topic = (await RunAsync("bench produce --records 10 --partitions 2 --keep --json")).Ok().Json[0].GetProperty("topic")
+            .GetString()!;
 
         Assert.StartsWith("bench-", topic, StringComparison.Ordinal);
         Assert.Equal(10, await OffsetsInUseAsync(topic));
@@ -81,7 +85,8 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     public async Task Consume_reads_a_topic_that_is_there_and_refuses_an_empty_one()
     {
         var topic = await broker.NewTopicAsync(partitions: 2);
-        Assert.Contains($"topic '{topic}' is empty", (await RunAsync($"bench consume --topic {topic}")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"topic '{topic}' is empty", (await RunAsync($"bench consume --topic {topic}")).FailedWith(1).Error, StringComparison.Ordinal);
         (await broker.RunAsync("a\nb\nc\n", ["produce", topic])).Ok();
 
         Assert.Equal(3, (await RunAsync($"bench consume --topic {topic} --json")).Ok().Json[0].GetProperty("records").GetInt64());
@@ -105,7 +110,8 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     {
         var run = (await RunAsync("bench connections --connections 20 --duration 0 --json")).Ok().Json[0];
 
-        Assert.Equal((20, 0, 0), (run.GetProperty("opened").GetInt32(), run.GetProperty("failed").GetInt32(), run.GetProperty("lost").GetInt32()));
+        Assert.Equal(
+            (20, 0, 0), (run.GetProperty("opened").GetInt32(), run.GetProperty("failed").GetInt32(), run.GetProperty("lost").GetInt32()));
         Assert.True(run.GetProperty("p50Ms").GetDouble() > 0);
     }
 
@@ -115,7 +121,8 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
         await using var proxy = new CuttingProxy(response => response % 4 == 0);
         proxy.Forward(int.Parse(broker.Bootstrap.Split(':')[1]));
 
-        var run = await CliRun.OfAsync([.. "bench connections --connections 20 --duration 0 --json --bootstrap".Split(' '), proxy.Bootstrap]);
+        var run = await CliRun.OfAsync(
+            [.. "bench connections --connections 20 --duration 0 --json --bootstrap".Split(' '), proxy.Bootstrap]);
 
         var counts = run.Ok().Json[0];
         Assert.Equal((15, 5), (counts.GetProperty("opened").GetInt32(), counts.GetProperty("failed").GetInt32()));
@@ -157,7 +164,8 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     private Task<CliRun> RunAsync(string line) => broker.RunAsync(line.Split(' '));
 
     private async Task<string[]> BenchTopicsAsync() =>
-        [.. (await RunAsync("topics list --json")).Ok().Json.Select(topic => topic.GetProperty("topic").GetString()!).Where(name => name.StartsWith("bench-", StringComparison.Ordinal))];
+        [.. (await RunAsync("topics list --json")).Ok().Json.Select(topic => topic.GetProperty("topic").GetString()!)
+            .Where(name => name.StartsWith("bench-", StringComparison.Ordinal))];
 
     private async Task<long> OffsetsInUseAsync(string topic)
     {

@@ -58,9 +58,12 @@ public sealed class ClusterTests
 
         var text = (await cluster.RunAsync("cluster describe")).Ok().Output;
 
-        Assert.StartsWith("cluster fake: 3 nodes, metadata leader 1\n2 topics, 4 partitions: 1 offline, 1 under-replicated, 1 moving\n", text, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "cluster fake: 3 nodes, metadata leader 1\n2 topics, 4 partitions: 1 offline, 1 under-replicated, 1 moving\n", text,
+            StringComparison.Ordinal);
         Assert.Contains("metadata log: epoch 7, committed before 41\n", text, StringComparison.Ordinal);
-        Assert.Contains("   1  leader         42    0\n   2  voter          40    2\n   3  observer       12   30\n", text, StringComparison.Ordinal);
+        Assert.Contains(
+            "   1  leader         42    0\n   2  voter          40    2\n   3  observer       12   30\n", text, StringComparison.Ordinal);
         Assert.Contains("\norders-2                  3\n", text, StringComparison.Ordinal);
         Assert.Contains("\norders-0                         1  1,2             1\n", text, StringComparison.Ordinal);
         Assert.Contains("\norders-1             2   1\n", text, StringComparison.Ordinal);
@@ -77,17 +80,26 @@ public sealed class ClusterTests
         var json = (await cluster.RunAsync("cluster describe --json")).Ok().Json.Single();
 
         Assert.Contains(
-            " 0 moving\n1 partition cannot reach the replication factor with the available nodes: start another node\n3 partitions with one replica: offline while its node is down\n", text, StringComparison.Ordinal);
+            " 0 moving\n1 partition cannot reach the replication factor with the available nodes: start another node\n3 partitions with "
+                + "one replica: offline while its node is down\n", text, StringComparison.Ordinal);
         Assert.Contains(
             "\nstart node 3; if one does not come back, `actorbroker cluster decommission 3` reassigns its replicas, "
             + "and discards data only with --accept-loss\n", text, StringComparison.Ordinal);
-        Assert.Equal((1, 3, 0), (json.GetProperty("lackingNodes").GetArrayLength(), json.GetProperty("singleReplicas").GetInt32(), json.GetProperty("moves").GetArrayLength()));
+        Assert.Equal(
+            (1, 3, 0),
+            (json.GetProperty("lackingNodes").GetArrayLength(), json.GetProperty("singleReplicas").GetInt32(),
+                json.GetProperty("moves").GetArrayLength()));
     }
 
     [Fact]
     public async Task Topic_is_described_when_a_partition_does_not_respond()
     {
-        await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 1, [("orders", 1)] = 1, [("orders", 2)] = 3 }, Silent = { ("orders", 1) }, Records = ([], 5) };
+        await using var cluster = new FakeCluster
+        {
+            Partitions = { [("orders", 0)] = 1, [("orders", 1)] = 1, [("orders", 2)] = 3 },
+            Silent = { ("orders", 1) },
+            Records = ([], 5),
+        };
 
         var run = (await cluster.RunAsync("topics describe orders")).Ok();
 
@@ -102,7 +114,9 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         cluster.Loss = "1 partition restarts empty (orders-2)";
-        Assert.Equal("removing node 3; without it, 1 partition restarts empty (orders-2)\n", (await cluster.RunAsync("cluster remove 3 --accept-loss")).Ok().Output);
+        Assert.Equal(
+            "removing node 3; without it, 1 partition restarts empty (orders-2)\n",
+            (await cluster.RunAsync("cluster remove 3 --accept-loss")).Ok().Output);
 
         var run = (await cluster.RunAsync("topics elect --accept-loss")).FailedWith(1);
         Assert.Equal("1 partition continues from one surviving replica, which may lack the latest records: orders-0\n", run.Output);
@@ -119,8 +133,11 @@ public sealed class ClusterTests
         var json = (await cluster.RunAsync("cluster describe --json")).Ok().Json.Single();
 
         Assert.Equal(("fake", 1, 2, 4), (
-            json.GetProperty("clusterId").GetString(), json.GetProperty("controller").GetInt32(), json.GetProperty("topics").GetInt32(), json.GetProperty("partitions").GetInt32()));
-        Assert.Equal(["1 0", "2 2"], json.GetProperty("voters").EnumerateArray().Select(voter => $"{voter.GetProperty("node")} {voter.GetProperty("lag")}"));
+            json.GetProperty("clusterId").GetString(), json.GetProperty("controller").GetInt32(), json.GetProperty("topics").GetInt32(),
+                json.GetProperty("partitions").GetInt32()));
+        Assert.Equal(
+            ["1 0", "2 2"],
+            json.GetProperty("voters").EnumerateArray().Select(voter => $"{voter.GetProperty("node")} {voter.GetProperty("lag")}"));
         Assert.Equal(30, json.GetProperty("observers")[0].GetProperty("lag").GetInt64());
         Assert.Equal(2, json.GetProperty("offline")[0].GetProperty("partition").GetInt32());
         Assert.Equal("[1,2]", json.GetProperty("underReplicated").EnumerateArray().Single().GetProperty("replicas").ToString());
@@ -132,10 +149,14 @@ public sealed class ClusterTests
     public async Task Broker_without_quorum_reassignment_and_cluster_APIs_is_still_described()
     {
         await using var cluster = Orders();
-        cluster.Missing.UnionWith([ApiKey.DescribeQuorum, ApiKey.ListPartitionReassignments, ApiKey.AlterPartitionReassignments, ApiKey.DescribeCluster, ApiKey.DescribeConfigs]);
+        cluster.Missing.UnionWith(
+            [ApiKey.DescribeQuorum, ApiKey.ListPartitionReassignments, ApiKey.AlterPartitionReassignments, ApiKey.DescribeCluster,
+                ApiKey.DescribeConfigs]);
 
         Assert.StartsWith("cluster fake: 2 nodes", (await cluster.RunAsync("cluster describe")).Ok().Output, StringComparison.Ordinal);
-        Assert.Contains("does not support partition reassignment", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "does not support partition reassignment", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -152,7 +173,9 @@ public sealed class ClusterTests
         Assert.DoesNotContain("segment.bytes", text, StringComparison.Ordinal);
         var orders = json.GetProperty("topics")[0];
         Assert.Equal("5", orders.GetProperty("configs").GetProperty("retention.ms").GetString());
-        Assert.Equal(["1", "2", "-1"], orders.GetProperty("partitions").EnumerateArray().Select(partition => partition.GetProperty("leader").ToString()));
+        Assert.Equal(
+            ["1", "2", "-1"],
+            orders.GetProperty("partitions").EnumerateArray().Select(partition => partition.GetProperty("leader").ToString()));
         Assert.Equal("[2]", orders.GetProperty("partitions")[0].GetProperty("movesTo").ToString());
         Assert.Equal("offline", json.GetProperty("nodes")[2].GetProperty("status").GetString());
     }
@@ -198,7 +221,9 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         cluster.Refusal = (ErrorCode.InvalidRequest, "there is no other node");
-        Assert.Contains("could not drain node 2: there is no other node", (await cluster.RunAsync("cluster drain 2")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "could not drain node 2: there is no other node", (await cluster.RunAsync("cluster drain 2")).FailedWith(1).Error,
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -216,14 +241,18 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         cluster.Refusal = (ErrorCode.InvalidRequest, "Without node 3, 1 partition restarts empty (orders-2)");
-        Assert.Contains("could not remove node 3: Without node 3, 1 partition restarts empty", (await cluster.RunAsync("cluster remove 3")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "could not remove node 3: Without node 3, 1 partition restarts empty",
+            (await cluster.RunAsync("cluster remove 3")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Preferred_leaders_are_elected_and_those_that_cannot_be_are_named()
     {
         await using var cluster = Orders();
-        Assert.Contains("orders-2 has no new leader: node 3 is offline", (await cluster.RunAsync("topics elect")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "orders-2 has no new leader: node 3 is offline", (await cluster.RunAsync("topics elect")).FailedWith(1).Error,
+            StringComparison.Ordinal);
         cluster.Partitions[("orders", 2)] = 2;
         Assert.Equal("elected: orders-0\n", (await cluster.RunAsync("topics elect orders")).Ok().Output);
         cluster.Partitions[("orders", 0)] = 2;
@@ -251,21 +280,28 @@ public sealed class ClusterTests
     public async Task Replication_factor_changes_and_a_reassignment_must_name_all_replicas()
     {
         await using var cluster = Orders();
-        Assert.Equal("changed topic orders: replication factor 2\n", (await cluster.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok().Output);
+        Assert.Equal(
+            "changed topic orders: replication factor 2\n",
+            (await cluster.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok().Output);
         Assert.Equal([[-1, -1], [-1, -1], [-1, -1]], cluster.Replicated.Values);
 
         Assert.Contains(
-            "orders-0 has 2 replicas, and --to names 1 node", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
+            "orders-0 has 2 replicas, and --to names 1 node", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error,
+            StringComparison.Ordinal);
         Assert.Equal("moved to nodes 2, 1: orders-0\n", (await cluster.RunAsync("topics move orders-0 --to 2,1 --wait")).Ok().Output);
         Assert.Equal([2, 1], cluster.Replicated[("orders", 0)]);
-        Assert.Contains("--to 1,x is not a node ID", (await cluster.RunAsync("topics move orders --to 1,x")).FailedWith(2).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "--to 1,x is not a node ID", (await cluster.RunAsync("topics move orders --to 1,x")).FailedWith(2).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Drained_node_keeps_partitions_that_all_other_nodes_have()
     {
         await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 2 }, Replicated = { [("orders", 0)] = [2, 1] } };
-        Assert.Equal("drained node 2: it leads nothing, and keeps 1 partition that every other node has as well\n", (await cluster.RunAsync("cluster drain 2 --wait")).Ok().Output);
+        Assert.Equal(
+            "drained node 2: it leads nothing, and keeps 1 partition that every other node has as well\n",
+            (await cluster.RunAsync("cluster drain 2 --wait")).Ok().Output);
     }
 
     [Fact]
@@ -273,7 +309,9 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         var json = (await cluster.RunAsync("topics move orders-1 --to 1 --json")).Ok().Json.Single();
-        Assert.Equal(("orders-1", "[0]", 1), (json.GetProperty("topic").GetString(), json.GetProperty("partitions").ToString(), json.GetProperty("to").GetInt32()));
+        Assert.Equal(
+            ("orders-1", "[0]", 1),
+            (json.GetProperty("topic").GetString(), json.GetProperty("partitions").ToString(), json.GetProperty("to").GetInt32()));
     }
 
     [Fact]
@@ -285,9 +323,15 @@ public sealed class ClusterTests
             (await cluster.RunAsync("topics move orders-1 --to 2")).Ok().Output);
         Assert.Equal("moving to node 3: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --to 3")).Ok().Output);
         Assert.Equal([("orders", 1)], cluster.Reassignments.Keys);
-        Assert.Equal("returned to automatic placement: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --cancel")).Ok().Output);
-        Assert.Contains("'orders-1' has no partition 1: it has 1", (await cluster.RunAsync("topics move orders-1 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("topic 'orders-2' does not exist", (await cluster.RunAsync("topics move orders-2 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Equal(
+            "returned to automatic placement: orders-1\n",
+            (await cluster.RunAsync("topics move orders --partition 1 --cancel")).Ok().Output);
+        Assert.Contains(
+            "'orders-1' has no partition 1: it has 1",
+            (await cluster.RunAsync("topics move orders-1 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "topic 'orders-2' does not exist", (await cluster.RunAsync("topics move orders-2 --partition 1 --to 1")).FailedWith(1).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -295,7 +339,9 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         cluster.LosesReassignments = true;
-        Assert.Contains("not moved to node 2: orders-0", (await cluster.RunAsync("topics move orders-0 --to 2 --wait")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "not moved to node 2: orders-0", (await cluster.RunAsync("topics move orders-0 --to 2 --wait")).FailedWith(1).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -305,19 +351,28 @@ public sealed class ClusterTests
         cluster.Reassignments[("orders", 2)] = 1;
         Assert.Equal("returned to automatic placement: orders-2\n", (await cluster.RunAsync("topics move orders --cancel")).Ok().Output);
         Assert.Empty(cluster.Reassignments);
-        Assert.Contains("topic 'orders' has no reassignment in progress", (await cluster.RunAsync("topics move orders --cancel")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "topic 'orders' has no reassignment in progress", (await cluster.RunAsync("topics move orders --cancel")).FailedWith(1).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Invalid_reassignment_is_reported()
     {
         await using var cluster = Orders();
-        Assert.Contains("topic 'nowhere' does not exist", (await cluster.RunAsync("topics move nowhere --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("'nowhere-3' does not exist", (await cluster.RunAsync("topics move nowhere-3 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("'orders' has no partition 9", (await cluster.RunAsync("topics move orders-9 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "topic 'nowhere' does not exist", (await cluster.RunAsync("topics move nowhere --to 1")).FailedWith(1).Error,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "'nowhere-3' does not exist", (await cluster.RunAsync("topics move nowhere-3 --to 1")).FailedWith(1).Error,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "'orders' has no partition 9", (await cluster.RunAsync("topics move orders-9 --to 1")).FailedWith(1).Error,
+            StringComparison.Ordinal);
         cluster.Refusal = (ErrorCode.InvalidReplicaAssignment, "there is no node 7");
         Assert.Contains(
-            "orders-0 was not started, nor that of orders-1, orders-2: there is no node 7", (await cluster.RunAsync("topics move orders --to 7")).FailedWith(1).Error, StringComparison.Ordinal);
+            "orders-0 was not started, nor that of orders-1, orders-2: there is no node 7",
+            (await cluster.RunAsync("topics move orders --to 7")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     private static FakeCluster Orders() =>

@@ -83,7 +83,9 @@ public sealed class FollowTests(BrokerFixture broker) : IClassFixture<BrokerFixt
             await using var records = member.GetAsyncEnumerator();
             Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
 
-            Assert.Contains("group 'busy' has members", (await broker.RunAsync("consume", topic, "--group", "busy")).FailedWith(1).Error, StringComparison.Ordinal);
+            Assert.Contains(
+                "group 'busy' has members", (await broker.RunAsync("consume", topic, "--group", "busy")).FailedWith(1).Error,
+                StringComparison.Ordinal);
         }
 
         await client.System.Terminate();

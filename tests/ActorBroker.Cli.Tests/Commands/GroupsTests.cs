@@ -20,9 +20,14 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         Assert.Equal((1, 3), await ResetAsync("--to", "end", "--topic", topic));
         Assert.Equal("b\n", (await broker.RunAsync("consume", topic, "--group", "resets", "--count", "1")).Ok().Output);
 
-        Assert.Contains("give one of them", (await broker.RunAsync("groups", "reset-offsets", "resets")).FailedWith(2).Error, StringComparison.Ordinal);
-        Assert.Contains("--to '-5' is not", (await broker.RunAsync("groups", "reset-offsets", "resets", "--to", "-5")).FailedWith(2).Error, StringComparison.Ordinal);
-        Assert.Contains("has committed no offsets", (await broker.RunAsync("groups", "reset-offsets", "nobody", "--to", "end")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "give one of them", (await broker.RunAsync("groups", "reset-offsets", "resets")).FailedWith(2).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "--to '-5' is not", (await broker.RunAsync("groups", "reset-offsets", "resets", "--to", "-5")).FailedWith(2).Error,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "has committed no offsets", (await broker.RunAsync("groups", "reset-offsets", "nobody", "--to", "end")).FailedWith(1).Error,
+            StringComparison.Ordinal);
 
         async Task<(long, long)> ResetAsync(params string[] args)
         {
@@ -41,21 +46,31 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
             Committed = { [("orders", 0)] = 2, [("orders", 1)] = 4 },
         };
 
-        var offsets = (await cluster.RunAsync("groups describe billing --json")).Ok().Json.Single().GetProperty("offsets").EnumerateArray().ToArray();
+        var offsets = (await cluster.RunAsync("groups describe billing --json")).Ok().Json.Single().GetProperty("offsets").EnumerateArray()
+            .ToArray();
         Assert.Equal((3, JsonValueKind.Null), (offsets[0].GetProperty("lag").GetInt64(), offsets[1].GetProperty("lag").ValueKind));
 
-        Assert.Contains("orders/1 does not respond: its offset is unchanged", (await cluster.RunAsync("groups reset-offsets billing --to end --execute")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "orders/1 does not respond: its offset is unchanged",
+            (await cluster.RunAsync("groups reset-offsets billing --to end --execute")).Ok().Error, StringComparison.Ordinal);
         Assert.Equal((5, 4), (cluster.Committed[("orders", 0)], cluster.Committed[("orders", 1)]));
     }
 
     [Fact]
     public async Task Static_members_that_may_be_stopped_already_are_named()
     {
-        await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 1 }, Records = ([], 5), Committed = { [("orders", 0)] = 2 }, Members = { "billing-2", "billing-1" } };
+        await using var cluster = new FakeCluster
+        {
+            Partitions = { [("orders", 0)] = 1 },
+            Records = ([], 5),
+            Committed = { [("orders", 0)] = 2 },
+            Members = { "billing-2", "billing-1" },
+        };
 
         Assert.Contains("billing-1 (static)", (await cluster.RunAsync("groups describe billing")).Ok().Output, StringComparison.Ordinal);
         Assert.Contains(
-            "has 2 members: stop them first. Static members count until their session times out, also when they are stopped: billing-1, billing-2",
+            "has 2 members: stop them first. Static members count until their session times out, also when they are stopped: billing-1, "
+                + "billing-2",
             (await cluster.RunAsync("groups reset-offsets billing --to end --execute")).FailedWith(1).Error,
             StringComparison.Ordinal);
     }
@@ -70,7 +85,8 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         Assert.Equal("deleted group leaves\n", (await broker.RunAsync("groups", "delete", "leaves")).Ok().Output);
 
         (await broker.RunAsync("groups", "describe", "leaves")).FailedWith(1);
-        Assert.Contains("no such group", (await broker.RunAsync("groups", "delete", "leaves")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "no such group", (await broker.RunAsync("groups", "delete", "leaves")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -81,22 +97,29 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         var (topic, group) = (await broker.NewTopicAsync(2), $"shown-{type}");
         (await broker.RunAsync("a\n", ["produce", topic, "--partition", "1"])).Ok();
         using var system = ActorSystem.Create("reader", $"""actorbroker.client.contact-points = ["{broker.Bootstrap}"]""");
-        await using var consumer = BrokerClient.Get(system).CreateConsumer<string, string>(new() { GroupId = group, GroupProtocol = protocol, CommitMode = CommitMode.Manual });
+        await using var consumer = BrokerClient.Get(system)
+            .CreateConsumer<string, string>(new() { GroupId = group, GroupProtocol = protocol, CommitMode = CommitMode.Manual });
         consumer.Subscribe(topic);
         await using var records = consumer.GetAsyncEnumerator();
         Assert.True(await records.MoveNextAsync());
 
         Assert.Contains($"{group} {type} consumer Stable", Rows(await broker.RunAsync("groups", "list")));
         var rows = Rows(await broker.RunAsync("groups", "describe", group));
-        var member = Assert.Single((await broker.RunAsync("groups", "describe", group, "--json")).Ok().Json.Single().GetProperty("members").EnumerateArray()).GetProperty("member");
+        var member = Assert.Single(
+            (await broker.RunAsync("groups", "describe", group, "--json")).Ok().Json.Single().GetProperty("members").EnumerateArray())
+                .GetProperty("member");
         Assert.Equal("TOPIC PARTITION COMMITTED END LAG MEMBER CLIENT HOST", rows[1]);
         Assert.StartsWith($"{topic} 0 - 0 - {member} reader ", rows[2], StringComparison.Ordinal);
         Assert.StartsWith($"{topic} 1 - 1 - {member} reader ", rows[3], StringComparison.Ordinal);
 
         string[] reset = ["groups", "reset-offsets", group, "--topic", topic, "--to", "end"];
-        Assert.EndsWith("--execute applies them, once its 1 member is stopped:", (await broker.RunAsync(reset)).Ok().Lines[0], StringComparison.Ordinal);
-        Assert.Contains("has 1 member: stop it first", (await broker.RunAsync([.. reset, "--execute"])).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "--execute applies them, once its 1 member is stopped:", (await broker.RunAsync(reset)).Ok().Lines[0],
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "has 1 member: stop it first", (await broker.RunAsync([.. reset, "--execute"])).FailedWith(1).Error, StringComparison.Ordinal);
 
-        static string[] Rows(CliRun run) => [.. run.Ok().Lines.Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))];
+        static string[] Rows(CliRun run) =>
+            [.. run.Ok().Lines.Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))];
     }
 }

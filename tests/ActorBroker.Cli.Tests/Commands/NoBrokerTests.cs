@@ -48,7 +48,8 @@ public sealed class NoBrokerTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
 
-        var run = (await CliRun.OfAsync("topics", "list", "--bootstrap", $"127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}")).FailedWith(1);
+        var run = (await CliRun.OfAsync("topics", "list", "--bootstrap", $"127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}"))
+            .FailedWith(1);
 
         Assert.Contains("is it a Kafka broker, without TLS?", run.Error, StringComparison.Ordinal);
     }
@@ -60,7 +61,8 @@ public sealed class NoBrokerTests
         listener.Start();
         var greeting = GreetAsync(listener);
 
-        var run = (await CliRun.OfAsync("topics", "list", "--bootstrap", $"127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}")).FailedWith(1);
+        var run = (await CliRun.OfAsync("topics", "list", "--bootstrap", $"127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}"))
+            .FailedWith(1);
 
         Assert.Contains("is it a Kafka listener?", run.Error, StringComparison.Ordinal);
         (await greeting).Dispose();

@@ -23,7 +23,8 @@ public sealed class OkToStopTests
     [InlineData("12", "1", 1, false, "it would lose its majority: of 2 replicas, none would be in sync")]
     [InlineData("1", "1", 1, true, "it would lose its majority: of 1 replica, none would be in sync")]
     [InlineData("123", "123", 3, true, "it would refuse acks=all: min.insync.replicas is 3, and only nodes 2, 3 would be in sync")]
-    public void Partition_that_would_be_unavailable_is_named(string replicas, string inSync, int minInSync, bool isByDesign, string reason) =>
+    public void Partition_that_would_be_unavailable_is_named(
+        string replicas, string inSync, int minInSync, bool isByDesign, string reason) =>
         Assert.Equal(new StopObstacle("orders-0", reason, isByDesign), StopCheck.OfPartition(One, Partition(replicas, inSync, minInSync)));
 
     [Fact]

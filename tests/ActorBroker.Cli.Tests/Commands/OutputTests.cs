@@ -13,7 +13,8 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         if (OperatingSystem.IsWindows()) return;
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("seen\n", ["produce", topic])).Ok();
-        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), "consume", topic, "--follow", "--bootstrap", broker.Bootstrap];
+        string[] arguments =
+            [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), "consume", topic, "--follow", "--bootstrap", broker.Bootstrap];
         using var following = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
         try
         {
@@ -41,7 +42,11 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         if (OperatingSystem.IsWindows()) return;
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("a\n", ["produce", topic])).Ok();
-        string[] arguments = ["-c", $"exec dotnet \"$@\" {closed}", "sh", Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), command, topic, "--bootstrap", broker.Bootstrap];
+        string[] arguments =
+        [
+            "-c", $"exec dotnet \"$@\" {closed}", "sh", Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), command, topic,
+            "--bootstrap", broker.Bootstrap,
+        ];
         using var program = Process.Start(new ProcessStartInfo("sh", arguments))!;
         try
         {
@@ -66,7 +71,8 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         using var full = new FullStream();
 
         var exitCode = await CommandLine.RunAsync(
-            [.. line.Split(' '), "--bootstrap", broker.Bootstrap], new CliIo(Stream.Null, full, error, IsInteractive: false, TimeProvider.System));
+            [.. line.Split(' '), "--bootstrap", broker.Bootstrap],
+            new CliIo(Stream.Null, full, error, IsInteractive: false, TimeProvider.System));
 
         Assert.Equal((CommandLine.Failed, "error: the disk is full\n"), (exitCode, error.ToString()));
     }
@@ -75,6 +81,7 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     {
         public override void Write(ReadOnlySpan<byte> buffer) => throw new IOException("the disk is full");
 
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => throw new IOException("the disk is full");
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            throw new IOException("the disk is full");
     }
 }

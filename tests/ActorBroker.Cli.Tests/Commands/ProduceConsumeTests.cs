@@ -78,7 +78,9 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     public async Task Keys_nulls_and_headers_are_kept()
     {
         var topic = await broker.NewTopicAsync();
-        (await broker.RunAsync("k1:v1\nk2:NULL\n", ["produce", topic, "--key-separator", ":", "--null-value", "NULL", "--header", "a=1", "--header", "b=2=3"])).Ok();
+        (await broker.RunAsync(
+            "k1:v1\nk2:NULL\n", ["produce", topic, "--key-separator", ":", "--null-value", "NULL", "--header", "a=1", "--header", "b=2=3"]))
+                .Ok();
 
         var run = (await broker.RunAsync("consume", topic, "--format", @"%t %p %o %k %v %s %h\n")).Ok();
 
@@ -99,7 +101,8 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
         foreach (var key in records.GroupBy(record => record.GetProperty("key").GetString()))
         {
             Assert.Single(key.Select(record => record.GetProperty("partition").GetInt32()).Distinct());
-            var values = key.Select(record => int.Parse(record.GetProperty("value").GetString()!, System.Globalization.CultureInfo.InvariantCulture)).ToArray();
+            var values = key.Select(
+                record => int.Parse(record.GetProperty("value").GetString()!, System.Globalization.CultureInfo.InvariantCulture)).ToArray();
             Assert.Equal(values.Order(), values);
         }
     }
@@ -113,7 +116,8 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     public async Task A_file_goes_through_every_codec_and_every_acks(string codec, string acks)
     {
         var topic = await broker.NewTopicAsync();
-        var content = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, 20_000).Select(i => $"line {i} of a file that compresses well\n")));
+        var content = Encoding.UTF8.GetBytes(
+            string.Concat(Enumerable.Range(0, 20_000).Select(i => $"line {i} of a file that compresses well\n")));
         using var file = new TemporaryFile(content);
 
         (await broker.RunAsync("produce", topic, "--file", file.Name, "--compression", codec, "--acks", acks, "--batch-bytes", "16k")).Ok();
@@ -131,7 +135,8 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
 
         var batches = json.Take(json.Count - 1).ToArray();
         Assert.All(batches, batch => Assert.Equal(1, batch.GetProperty("partition").GetInt32()));
-        Assert.Equal(0, batches.Min(batch => batch.GetProperty("baseOffset").GetInt64()));    // the lines of different batches come in any order
+        // The lines of different batches come in any order.
+        Assert.Equal(0, batches.Min(batch => batch.GetProperty("baseOffset").GetInt64()));
         Assert.Equal(3, batches.Sum(batch => batch.GetProperty("count").GetInt32()));
         Assert.Equal(3, json[^1].GetProperty("records").GetInt64());
     }
@@ -165,7 +170,8 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("a\nb\n", ["produce", topic])).Ok();
-        var timestamps = (await broker.RunAsync("consume", topic, "--json")).Ok().Json.Select(record => record.GetProperty("timestamp").GetInt64()).ToArray();
+        var timestamps = (await broker.RunAsync("consume", topic, "--json"))
+            .Ok().Json.Select(record => record.GetProperty("timestamp").GetInt64()).ToArray();
 
         Assert.Equal("a\nb\n", (await broker.RunAsync("consume", topic, "--timestamp", $"{timestamps[0]}")).Ok().Output);
         Assert.Equal("a\nb\n", (await broker.RunAsync("consume", topic, "--timestamp", "2000-01-01T00:00:00Z")).Ok().Output);
@@ -196,7 +202,9 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     public async Task A_file_that_is_not_there_is_named()
     {
         var topic = await broker.NewTopicAsync();
-        Assert.Contains("no-such-file", (await broker.RunAsync("produce", topic, "--file", "no-such-file")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "no-such-file", (await broker.RunAsync("produce", topic, "--file", "no-such-file")).FailedWith(1).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]

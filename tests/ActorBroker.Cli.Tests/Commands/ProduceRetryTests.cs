@@ -15,7 +15,8 @@ public sealed class ProduceRetryTests
         var expected = Enumerable.Range(0, 20_000).Select(i => i.ToString(CultureInfo.InvariantCulture)).ToArray();
         var input = string.Concat(expected.Select(value => $"{int.Parse(value, CultureInfo.InvariantCulture) % 2}:{value}\n"));
 
-        (await CliRun.WithInputAsync(input, "produce", "lossy", "--key-separator", ":", "--batch-bytes", "2k", "--bootstrap", proxy.Bootstrap)).Ok();
+        (await CliRun.WithInputAsync(
+            input, "produce", "lossy", "--key-separator", ":", "--batch-bytes", "2k", "--bootstrap", proxy.Bootstrap)).Ok();
 
         Assert.True(proxy.Cuts >= 4, $"{proxy.Cuts} cuts");
         var records = (await CliRun.OfAsync("consume", "lossy", "--json", "--bootstrap", node.Bootstrap)).Ok().Json;
@@ -37,7 +38,8 @@ public sealed class ProduceRetryTests
         (await CliRun.OfAsync("topics", "create", "silent", "--bootstrap", node.Bootstrap)).Ok();
         responsesLeft = 6;    // two responses on each of three connections; the first batch gets none
 
-        var run = (await CliRun.WithInputAsync("a\n", "produce", "silent", "--delivery-timeout", "1", "--bootstrap", proxy.Bootstrap)).FailedWith(1);
+        var run = (await CliRun.WithInputAsync("a\n", "produce", "silent", "--delivery-timeout", "1", "--bootstrap", proxy.Bootstrap))
+            .FailedWith(1);
 
         Assert.Contains("topic 'silent' partition 0: 1 record not acknowledged within 1 s", run.Error, StringComparison.Ordinal);
         Assert.Contains("records written: 0 of 1", run.Error, StringComparison.Ordinal);

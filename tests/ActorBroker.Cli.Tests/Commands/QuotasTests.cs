@@ -7,14 +7,18 @@ public sealed class QuotasTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     [Fact]
     public async Task Quotas_are_set_listed_and_removed()
     {
-        Assert.Equal("quota of client-id=etl: producer_byte_rate=1000000, consumer_byte_rate=2.5\n", (await RunAsync("set client-id=etl producer_byte_rate=1e6 consumer_byte_rate=2.5")).Ok().Output);
+        Assert.Equal(
+            "quota of client-id=etl: producer_byte_rate=1000000, consumer_byte_rate=2.5\n",
+            (await RunAsync("set client-id=etl producer_byte_rate=1e6 consumer_byte_rate=2.5")).Ok().Output);
         (await RunAsync("set client-id request_percentage=200")).Ok();
 
         Assert.Equal(
-            ["CLIENT LIMIT VALUE", "client-id request_percentage 200", "client-id=etl consumer_byte_rate 2.5", "client-id=etl producer_byte_rate 1000000"],
+            ["CLIENT LIMIT VALUE", "client-id request_percentage 200", "client-id=etl consumer_byte_rate 2.5",
+                "client-id=etl producer_byte_rate 1000000"],
             (await RunAsync("list")).Ok().Lines.Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
         Assert.Equal(
-            ["""{"client":{"client-id":null},"limits":{"request_percentage":200}}""", """{"client":{"client-id":"etl"},"limits":{"consumer_byte_rate":2.5,"producer_byte_rate":1000000}}"""],
+            ["""{"client":{"client-id":null},"limits":{"request_percentage":200}}""",
+                """{"client":{"client-id":"etl"},"limits":{"consumer_byte_rate":2.5,"producer_byte_rate":1000000}}"""],
             (await RunAsync("list --json")).Ok().Lines);
 
         (await RunAsync("remove client-id=etl consumer_byte_rate")).Ok();

@@ -19,12 +19,16 @@ public sealed class SecuredClusterTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        var made = (await CliRun.OfAsync("security", "init", _folder["closed"], "--node", "127.0.0.1", "--node", "127.0.0.1", "--node", "127.0.0.1", "--json")).Ok().Json[0];
+        var made =
+            (await CliRun.OfAsync(
+                "security", "init", _folder["closed"], "--node", "127.0.0.1", "--node", "127.0.0.1", "--node", "127.0.0.1", "--json"))
+                    .Ok().Json[0];
         _files = [.. made.GetProperty("nodes").EnumerateArray().Select(file => file.GetString()!)];
         _client = made.GetProperty("client").GetString()!;
     }
 
-    /// <summary>A node with an expired certificate cannot join, and does not disturb the others. It joins by itself once it has a new one.</summary>
+    /// <summary>A node with an expired certificate cannot join, and does not disturb the others. It joins by itself once it has a new
+    /// one.</summary>
     [Fact]
     public async Task Three_nodes_keep_their_records_and_an_expired_certificate_affects_only_its_node()
     {
@@ -32,7 +36,8 @@ public sealed class SecuredClusterTests : IAsyncLifetime, IDisposable
         await StartAsync(1);
         var place = Path.GetDirectoryName(_files[2])!;
         var good = (File.ReadAllText(Path.Combine(place, "node.crt")), File.ReadAllText(Path.Combine(place, "node.key")));
-        using (var authority = PrivateCertificateAuthority.Read(File.ReadAllText(_folder["closed/authority.crt"]), File.ReadAllText(_folder["closed/authority.key"]), DateTimeOffset.UtcNow))
+        using (var authority = PrivateCertificateAuthority.Read(
+            File.ReadAllText(_folder["closed/authority.crt"]), File.ReadAllText(_folder["closed/authority.key"]), DateTimeOffset.UtcNow))
         {
             Write(authority.Issue("node-3", TimeSpan.FromHours(-1), "127.0.0.1"));
         }
@@ -114,7 +119,11 @@ public sealed class SecuredClusterTests : IAsyncLifetime, IDisposable
         (await CliRun.WithInputAsync("open\n", "produce", "t", "-b", _nodes[0].Bootstrap)).Ok();
         await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
 
-        _nodes.AddRange(await Task.WhenAll(open.Select((options, i) => BrokerNode.StartAsync(options with { ConfigFile = _files[i], Config = "akka.cluster.seed-nodes = []" }))));
+        _nodes.AddRange(
+            await Task.WhenAll(
+                open.Select(
+                    (options, i) =>
+                        BrokerNode.StartAsync(options with { ConfigFile = _files[i], Config = "akka.cluster.seed-nodes = []" }))));
 
         (await RunAsync("closed\n", "produce", "t")).Ok();
         Assert.Equal(["open", "closed"], (await RunAsync("", "consume", "t")).Ok().Lines);
@@ -143,5 +152,7 @@ public sealed class SecuredClusterTests : IAsyncLifetime, IDisposable
     }
 
     private Task<CliRun> RunAsync(string input, params string[] args) =>
-        CliRun.WithInputAsync(input, [.. args, "-b", string.Join(',', _nodes.Where(node => !node.Ended.IsCompleted).Select(node => node.Bootstrap)), "-F", _client]);
+        CliRun.WithInputAsync(
+            input,
+            [.. args, "-b", string.Join(',', _nodes.Where(node => !node.Ended.IsCompleted).Select(node => node.Bootstrap)), "-F", _client]);
 }

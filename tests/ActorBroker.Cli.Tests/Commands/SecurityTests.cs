@@ -32,7 +32,8 @@ public sealed class SecurityTests : IDisposable
             HttpPort = -1,
         });
 
-        Assert.Matches("does it want TLS.*see --client-config", (await CliRun.OfAsync("cluster", "nodes", "-b", node.Bootstrap)).FailedWith(1).Error);
+        Assert.Matches(
+            "does it want TLS.*see --client-config", (await CliRun.OfAsync("cluster", "nodes", "-b", node.Bootstrap)).FailedWith(1).Error);
         (await RunAsync(administrator, "", "topics", "create", "orders")).Ok();
         (await RunAsync(administrator, "", "bench", "consume", "--records", "1000")).Ok();
         (await RunAsync(administrator, "open sesame\n", "users", "set", "shop")).Ok();
@@ -40,18 +41,23 @@ public sealed class SecurityTests : IDisposable
 
         var shop = Write("shop", "open sesame", administrator);
         var wrong = Write("wrong", "open barley", administrator);
-        Assert.Matches("^error: authentication failed at .*wrong user or password", (await RunAsync(wrong, "", "topics", "list")).FailedWith(1).Error);
+        Assert.Matches(
+            "^error: authentication failed at .*wrong user or password", (await RunAsync(wrong, "", "topics", "list")).FailedWith(1).Error);
         await File.WriteAllTextAsync(_folder["doubtful"], "security.protocol=SSL\n");
-        Assert.Contains("ssl.ca.location", (await RunAsync(_folder["doubtful"], "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "ssl.ca.location", (await RunAsync(_folder["doubtful"], "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Empty((await RunAsync(shop, "", "topics", "list", "--json")).Ok().Json);
-        Assert.Contains("TOPIC_AUTHORIZATION_FAILED", (await RunAsync(shop, "1\n", "produce", "orders")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "TOPIC_AUTHORIZATION_FAILED", (await RunAsync(shop, "1\n", "produce", "orders")).FailedWith(1).Error, StringComparison.Ordinal);
 
         (await RunAsync(administrator, "", "access", "allow", "shop", "writer", "--topic", "ord*")).Ok();
         (await RunAsync(shop, "1\n", "produce", "orders")).Ok();
         (await RunAsync(administrator, "reader\n", "users", "set", "reader")).Ok();
         (await RunAsync(administrator, "", "access", "allow", "reader", "reader", "--topic", "orders")).Ok();
         var reader = Write("reader", "reader", administrator, "reader");
-        Assert.Contains("IdempotentWrite", (await RunAsync(reader, "1\n", "produce", "orders")).FailedWith(1).Error, StringComparison.Ordinal);    // at once
+        // At once.
+        Assert.Contains(
+            "IdempotentWrite", (await RunAsync(reader, "1\n", "produce", "orders")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.NotEqual(0, (await RunAsync(shop, "", "consume", "orders")).ExitCode);
         Assert.Contains("orders", (await RunAsync(reader, "", "top")).Ok().Output, StringComparison.Ordinal);
         Assert.Contains("online", (await RunAsync(reader, "", "cluster", "nodes")).Ok().Output, StringComparison.Ordinal);
@@ -67,20 +73,25 @@ public sealed class SecurityTests : IDisposable
         (await RunAsync(administrator, "", "access", "remove", "shop", "all", "--topic", "orders", "--denied")).Ok();
         (await RunAsync(shop, "1\n", "produce", "orders")).Ok();
         Assert.Empty((await RunAsync(administrator, "", "access", "allow", "shop", "read", "--topic", "t")).Ok().Error);
-        Assert.Matches("no SCRAM user shpo", (await RunAsync(administrator, "", "access", "deny", "shpo", "all", "--topic", "t")).Ok().Error);
+        Assert.Matches(
+            "no SCRAM user shpo", (await RunAsync(administrator, "", "access", "deny", "shpo", "all", "--topic", "t")).Ok().Error);
         Assert.Matches("is a super-user", (await RunAsync(administrator, "", "access", "deny", "admin", "all", "--topic", "t")).Ok().Error);
         (await RunAsync(administrator, "", "users", "remove", "User:shop")).Ok();
-        Assert.Contains("wrong user or password", (await RunAsync(shop, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "wrong user or password", (await RunAsync(shop, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
 
         // Everything is in the audit log, without any password.
         var entries = (await RunAsync(administrator, "", "consume", "__audit")).Ok().Output;
         Assert.Matches("\"user\":\"shop\",\"address\":\"127.0.0.1\",[^}]*Topic orders\",\"allowed\":false", entries);
-        Assert.Contains("\"action\":\"AlterUserScramCredentials\",\"what\":\"shop: a new password for Sha256\",\"allowed\":true", entries, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"action\":\"AlterUserScramCredentials\",\"what\":\"shop: a new password for Sha256\",\"allowed\":true", entries,
+            StringComparison.Ordinal);
         Assert.Contains("wrong user or password", entries, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", entries, StringComparison.Ordinal);
         Assert.Empty(entries.Split('\n').Except(File.ReadAllText(Directory.EnumerateFiles(_folder["data/audit"]).Single()).Split('\n')));
 
-        Task<CliRun> RunAsync(string client, string input, params string[] args) => CliRun.WithInputAsync(input, [.. args, "-b", node.Bootstrap, "-F", client]);
+        Task<CliRun> RunAsync(string client, string input, params string[] args) =>
+            CliRun.WithInputAsync(input, [.. args, "-b", node.Bootstrap, "-F", client]);
     }
 
     [Fact]
@@ -97,16 +108,19 @@ public sealed class SecurityTests : IDisposable
     public async Task Invalid_input_is_rejected_and_no_file_is_overwritten()
     {
         (await CliRun.OfAsync("security", "init", _folder["closed"], "--node", "a.example.com", "--node", "b.example.com")).Ok();
-        Assert.Contains("is not empty", (await CliRun.OfAsync("security", "init", _folder["closed"])).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "is not empty", (await CliRun.OfAsync("security", "init", _folder["closed"])).FailedWith(1).Error, StringComparison.Ordinal);
         (await CliRun.OfAsync("security", "init", _folder["other"], "--node", "a.example.com:9092")).FailedWith(2);
         (await CliRun.OfAsync("access", "allow", "shop", "writer")).FailedWith(2);
         (await CliRun.OfAsync("access", "allow", "shop", "fly", "--topic", "t")).FailedWith(2);
         (await CliRun.OfAsync("access", "allow", "shop", "writer", "--group", "g")).FailedWith(2);
         File.WriteAllText(_folder["bad"], "sasl.password secret\n");
-        Assert.DoesNotContain("secret", (await CliRun.OfAsync("topics", "list", "-F", _folder["bad"])).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "secret", (await CliRun.OfAsync("topics", "list", "-F", _folder["bad"])).FailedWith(1).Error, StringComparison.Ordinal);
         if (!OperatingSystem.IsWindows())
         {
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Path.Combine(_folder["closed"], "authority.key")));
+            Assert.Equal(
+                UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Path.Combine(_folder["closed"], "authority.key")));
         }
     }
 
@@ -115,7 +129,9 @@ public sealed class SecurityTests : IDisposable
     /// <summary>Writes a copy of the administrator's client config with another user's credentials.</summary>
     private string Write(string name, string password, string administrator, string user = "shop")
     {
-        var lines = File.ReadLines(administrator).Where(line => !line.StartsWith("sasl.username", StringComparison.Ordinal) && !line.StartsWith("sasl.password", StringComparison.Ordinal));
+        var lines = File.ReadLines(administrator).Where(
+            line => !line.StartsWith("sasl.username", StringComparison.Ordinal)
+                && !line.StartsWith("sasl.password", StringComparison.Ordinal));
         File.WriteAllLines(_folder[name], [.. lines, $"sasl.username={user}", $"sasl.password={password}"]);
         return _folder[name];
     }

@@ -19,7 +19,8 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     {
         var environment = variables.Split(' ').Select(each => each.Split('=')).ToDictionary(each => each[0], each => each[1]);
 
-        Assert.Equal(isOn, Palette.Of(isTerminal && Screen.SupportsEscapes(environment.GetValueOrDefault), environment.GetValueOrDefault).IsOn);
+        Assert.Equal(
+            isOn, Palette.Of(isTerminal && Screen.SupportsEscapes(environment.GetValueOrDefault), environment.GetValueOrDefault).IsOn);
     }
 
     [Fact]
@@ -46,7 +47,8 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
         var printed = (await broker.RunAsync("top", "--json", "--match", "watched", "--timeout", "600")).Ok().Json.Single();
         var drawn = await OnScreenAsync(keys.Dequeue, "top");
 
-        Assert.Equal((2, 0), (printed.GetProperty("groups")[0].GetProperty("lag").GetInt64(), printed.GetProperty("topics").GetArrayLength()));
+        Assert.Equal(
+            (2, 0), (printed.GetProperty("groups")[0].GetProperty("lag").GetInt64(), printed.GetProperty("topics").GetArrayLength()));
         Assert.Equal(0, printed.GetProperty("nodes")[0].GetProperty("bytesInPerSecond").GetDouble());
         Assert.Matches($"(?s)^\e\\[\\?1049h.*watched +{topic}.*\e\\[\\?25h\e\\[\\?1049l$", drawn);
     }
@@ -76,7 +78,8 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
 
         var run = (await CliRun.OfAsync(["__complete", "-b", broker.Bootstrap, "--timeout", "600", .. words.Split(' ')])).Ok();
 
-        Assert.Equal(names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(), run.Lines.Select(line => line.Split('\t')[0]).Order());
+        Assert.Equal(
+            names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(), run.Lines.Select(line => line.Split('\t')[0]).Order());
     }
 
     [Fact]
@@ -90,7 +93,12 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     private async Task<string> OnScreenAsync(Func<char?> readKey, params string[] args)
     {
         using var output = new MemoryStream();
-        var io = new CliIo(Stream.Null, output, TextWriter.Null, true, TimeProvider.System) { Screen = new(() => (80, 24), readKey), OutputPalette = new(true) };
+        var io = new CliIo(
+            Stream.Null, output, TextWriter.Null, true, TimeProvider.System)
+        {
+            Screen = new(() => (80, 24), readKey),
+            OutputPalette = new(true),
+        };
         Assert.Equal(0, await CommandLine.RunAsync([.. args, "-b", broker.Bootstrap, "--timeout", "600"], io));
         return Encoding.UTF8.GetString(output.ToArray());
     }

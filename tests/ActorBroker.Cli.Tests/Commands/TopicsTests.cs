@@ -82,7 +82,8 @@ public sealed class TopicsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         var topic = await broker.NewTopicAsync();
 
         Assert.Contains(topic, (await broker.RunAsync("topics", "create", topic)).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("exists already", (await broker.RunAsync("topics", "create", topic, "--if-not-exists")).Ok().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "exists already", (await broker.RunAsync("topics", "create", topic, "--if-not-exists")).Ok().Output, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -116,5 +117,6 @@ public sealed class TopicsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     private async Task<string?> SettingAsync(string topic, string name) =>
-        (await broker.RunAsync("topics", "describe", topic, "--json")).Ok().Json.Single().GetProperty("configs").GetProperty(name).GetString();
+        (await broker.RunAsync("topics", "describe", topic, "--json")).Ok().Json.Single().GetProperty("configs").GetProperty(name)
+            .GetString();
 }

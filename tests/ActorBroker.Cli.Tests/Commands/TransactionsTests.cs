@@ -44,7 +44,11 @@ public sealed class TransactionsTests(BrokerFixture broker) : IClassFixture<Brok
             await system.Terminate();
         }
 
-        foreach (var lost in Directory.GetDirectories(folder.Name, "__transaction_state-*", SearchOption.AllDirectories)) Directory.Delete(lost, recursive: true);
+        foreach (var lost in Directory.GetDirectories(folder.Name, "__transaction_state-*", SearchOption.AllDirectories))
+        {
+            Directory.Delete(lost, recursive: true);
+        }
+
         await using var node = await BrokerNode.StartAsync(options);
         Assert.Equal(0, Assert.Single(await HangingAsync()).GetProperty("partition").GetInt32());
         Assert.True(Assert.Single(await HangingAsync("--abort")).GetProperty("aborted").GetBoolean());

@@ -78,7 +78,8 @@ public sealed class UsageTests
     [InlineData("1970-01-01T00:00:01Z", 1000)]
     [InlineData("1970-01-01T00:00:01", 1000)]
     [InlineData("1970-01-01T02:00:01.5+02:00", 1500)]
-    public void A_time_is_milliseconds_or_iso(string text, long expected) => Assert.Equal(expected, Times.Timestamp(text, DateTimeOffset.UnixEpoch));
+    public void A_time_is_milliseconds_or_iso(string text, long expected) =>
+        Assert.Equal(expected, Times.Timestamp(text, DateTimeOffset.UnixEpoch));
 
     [Theory]
     [InlineData("2h", 1_700_000_000_000)]

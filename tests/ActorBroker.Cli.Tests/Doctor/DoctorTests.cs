@@ -29,7 +29,11 @@ public sealed class DoctorTests
 
         Assert.Equal((1, ""), (unhealthy.ExitCode, unhealthy.Error));
         Assert.Equal(["problem no-dead-letter-topic", "problem min-in-sync-unreachable", "advice nobody-reads"], KindsOf(unhealthy));
-        foreach (var finding in FindingsOf(unhealthy)) (await CliRun.OfAsync(finding.GetProperty("command").GetString()!.Split(' ')[1..])).Ok();
+        foreach (var finding in FindingsOf(unhealthy))
+        {
+            (await CliRun.OfAsync(finding.GetProperty("command").GetString()!.Split(' ')[1..])).Ok();
+        }
+
         Assert.Empty(KindsOf((await RunAsync("doctor --json")).Ok()));
 
         await admin.AlterGroupOffsetsAsync("it's late", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = Offset.Zero });
@@ -38,12 +42,15 @@ public sealed class DoctorTests
         Assert.Equal(["warning records-missed", "warning dead-letters"], KindsOf((await RunAsync("doctor --json")).Ok()));
         Assert.Equal(1, (await RunAsync("doctor --strict")).ExitCode);
 
-        Task<CliRun> RunAsync(string line, string input = "") => CliRun.WithInputAsync(input, [.. line.Split(' '), "-b", node.Bootstrap, "--timeout", "600"]);
+        Task<CliRun> RunAsync(string line, string input = "") =>
+            CliRun.WithInputAsync(input, [.. line.Split(' '), "-b", node.Bootstrap, "--timeout", "600"]);
 
-        static string[] KindsOf(CliRun run) => [.. FindingsOf(run).Select(finding => $"{finding.GetProperty("severity")} {finding.GetProperty("check")}")];
+        static string[] KindsOf(CliRun run) =>
+            [.. FindingsOf(run).Select(finding => $"{finding.GetProperty("severity")} {finding.GetProperty("check")}")];
 
         // The test does not control how full this machine's disk is.
-        static IEnumerable<JsonElement> FindingsOf(CliRun run) => run.Json.Where(finding => finding.GetProperty("check").GetString() != "disk-nearly-full");
+        static IEnumerable<JsonElement> FindingsOf(CliRun run) =>
+            run.Json.Where(finding => finding.GetProperty("check").GetString() != "disk-nearly-full");
     }
 
     [Theory]
@@ -56,7 +63,8 @@ public sealed class DoctorTests
     [InlineData(1, "1", "1", 1, "few-replicas: topics alter t --replication-factor 3 --wait")]
     public void A_topic_is_judged_by_its_replicas(int leader, string replicas, string inSync, int minInSync, string found)
     {
-        var configs = new Dictionary<string, IReadOnlyList<ConfigEntry>> { ["t"] = [new("min.insync.replicas", $"{minInSync}", ConfigSource.Topic)] };
+        var configs =
+            new Dictionary<string, IReadOnlyList<ConfigEntry>> { ["t"] = [new("min.insync.replicas", $"{minInSync}", ConfigSource.Topic)] };
 
         Assert.Equal(found, Text(TopicChecks.Of(ClusterSamples.Of(ClusterSamples.Topic("t", leader, replicas, inSync)), configs)));
     }
@@ -78,7 +86,8 @@ public sealed class DoctorTests
     [Fact]
     public void No_election_is_advised_for_a_preferred_leader_with_a_full_disk()
     {
-        var load = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2)).With(new NodeFigures(new DiskFigures(1_000, 1, true), 0, [], []));
+        var load = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2))
+            .With(new NodeFigures(new DiskFigures(1_000, 1, true), 0, [], []));
 
         Assert.Empty(TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
     }
@@ -86,7 +95,9 @@ public sealed class DoctorTests
     [Fact]
     public void No_election_is_advised_for_a_preferred_leader_that_does_not_respond()
     {
-        var load = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2)) with { Unresponsive = new Dictionary<NodeId, string> { [new(1)] = "refused" } };
+        var load = ClusterSamples.Of(
+            ClusterSamples.Topic("t", leader: 2)) with
+        { Unresponsive = new Dictionary<NodeId, string> { [new(1)] = "refused" } };
 
         var findings = TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>());
 
@@ -105,10 +116,17 @@ public sealed class DoctorTests
     [Fact]
     public void Without_a_quorum_the_advice_is_to_start_the_unresponsive_nodes()
     {
-        var load = ClusterSamples.Of(ClusterSamples.Topic("t"), ClusterSamples.Topic("well", leader: 3, replicas: "3")) with { Unresponsive = new Dictionary<NodeId, string> { [new(1)] = "refused", [new(2)] = "refused" } };
+        var load = ClusterSamples.Of(
+            ClusterSamples.Topic("t"), ClusterSamples.Topic("well", leader: 3, replicas: "3")) with
+        {
+            Unresponsive = new Dictionary<NodeId, string> { [new(1)] = "refused", [new(2)] = "refused" },
+        };
         load = load with { State = load.State with { Cluster = load.State.Cluster with { Controller = NodeId.None } } };
 
-        Finding[] found = [NodeChecks.Of(load, ClientSecurity.None).First(), .. TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>())];
+        Finding[] found =
+        [
+            NodeChecks.Of(load, ClientSecurity.None).First(), .. TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>()),
+        ];
 
         Assert.Equal("no-metadata-leader: doctor; offline: topics describe t", Text(found));
         Assert.All(found, finding => Assert.StartsWith("start nodes 1, 2", finding.Remedy, StringComparison.Ordinal));
@@ -131,9 +149,14 @@ public sealed class DoctorTests
 
         Assert.Equal("", Check(healthy.With(Metrics(free: 500))));
         Assert.Equal("node-away: cluster decommission 3 --wait", Check(Among(nodes[0], nodes[1], nodes[2] with { IsFenced = true })));
-        Assert.Equal("two-nodes: cluster nodes; open-to-strangers: security init closed --node a --node 127.0.0.1", Check(Among(nodes[0] with { Host = "a" }, nodes[1])));
-        Assert.Equal("node-silent: cluster nodes", Check(healthy with { Unresponsive = new Dictionary<NodeId, string> { [new(2)] = "refused" } }));
-        Assert.Equal("node-drained: cluster drain 3 --undo", Check(healthy with { State = healthy.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));
+        Assert.Equal(
+            "two-nodes: cluster nodes; open-to-strangers: security init closed --node a --node 127.0.0.1",
+            Check(Among(nodes[0] with { Host = "a" }, nodes[1])));
+        Assert.Equal(
+            "node-silent: cluster nodes", Check(healthy with { Unresponsive = new Dictionary<NodeId, string> { [new(2)] = "refused" } }));
+        Assert.Equal(
+            "node-drained: cluster drain 3 --undo",
+            Check(healthy with { State = healthy.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));
         Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200", Check(healthy.With(Metrics(free: 99))));
         Assert.Equal("disk-full: cluster drain 1 --wait", Check(healthy.With(Metrics(free: 1, bytes: 10))));
         Assert.Equal("storage-error: cluster drain 1 --wait", Check(healthy.With(Metrics(free: 500, isFenced: true))));
@@ -144,7 +167,8 @@ public sealed class DoctorTests
         ReplicaFigures lost = new() { LostObject = "the object does not exist" };
         Assert.Equal("object-lost: doctor", Check(healthy.With(Metrics(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [lost])] })));
 
-        ClusterSample Among(params NodeDescription[] all) => healthy with { State = healthy.State with { Cluster = healthy.State.Cluster with { Nodes = [.. all] } } };
+        ClusterSample Among(params NodeDescription[] all) =>
+            healthy with { State = healthy.State with { Cluster = healthy.State.Cluster with { Nodes = [.. all] } } };
 
         static string Check(ClusterSample load) => Text(NodeChecks.Of(load, ClientSecurity.None));
 
@@ -157,7 +181,8 @@ public sealed class DoctorTests
     {
         GroupMember[] members = [new("a", "", "", "", ["t"], [new("t", 0)]), new("b", "", "", "", ["t"], [])];
 
-        var found = GroupChecks.OfMembers(new("x'; rm *", "Stable", "consumer", "", [.. members]), new Dictionary<string, int> { ["t"] = 1, ["x'; rm *.retry"] = 1 });
+        var found = GroupChecks.OfMembers(
+            new("x'; rm *", "Stable", "consumer", "", [.. members]), new Dictionary<string, int> { ["t"] = 1, ["x'; rm *.retry"] = 1 });
 
         Assert.Equal(@"retries-unread: groups describe 'x'\''; rm *'; idle-members: topics add-partitions t --total 2", Text(found));
     }

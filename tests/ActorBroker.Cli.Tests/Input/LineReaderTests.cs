@@ -12,7 +12,8 @@ public sealed class LineReaderTests
     [InlineData("a\n\nb", "[a][][b]")]
     [InlineData("\n", "[]")]
     [InlineData("a\r\nb\r", "[a\r][b\r]")]
-    public async Task Lines_end_at_line_feeds_only(string text, string expected) => Assert.Equal(expected, Join(await ReadAsync(Encoding.UTF8.GetBytes(text))));
+    public async Task Lines_end_at_line_feeds_only(string text, string expected) =>
+        Assert.Equal(expected, Join(await ReadAsync(Encoding.UTF8.GetBytes(text))));
 
     [Fact]
     public async Task Binary_lines_are_unchanged()

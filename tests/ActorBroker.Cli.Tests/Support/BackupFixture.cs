@@ -47,22 +47,35 @@ internal sealed class BackupFixture : IAsyncDisposable
     public async Task AppendAsync(string topic, int partition, CompressionCodec codec, params string[] values)
     {
         var batch = new BatchWriter { Codec = codec };
-        foreach (var value in values) batch.Add(1_700_000_000_000, Encoding.UTF8.GetBytes($"key of {value}"), Encoding.UTF8.GetBytes(value), [new RecordHeader("of", [7])]);
+        foreach (var value in values)
+        {
+            batch.Add(
+                1_700_000_000_000, Encoding.UTF8.GetBytes($"key of {value}"), Encoding.UTF8.GetBytes(value), [new RecordHeader("of", [7])]);
+        }
+
         await new PartitionBatches(Admin, new TopicPartition(topic, partition)).AppendAsync([batch.ToArray()]);
     }
 
     /// <summary>All records of a partition, without their offsets.</summary>
     public static async Task<string[]> RecordsAsync(BrokerNode node, string topic, int partition = 0) =>
-        [.. (await node.ReadAsync(topic, partition)).Select(record => $"{record.TimestampMs} {record.KeyText} {record.ValueText} {string.Join(',', record.Headers.Select(header => header.Name))}")];
+        [.. (await node.ReadAsync(topic, partition)).Select(
+            record =>
+                $"{record.TimestampMs} {record.KeyText} {record.ValueText} "
+                    + $"{string.Join(',', record.Headers.Select(header => header.Name))}")];
 
     /// <summary>Both clusters have the same records in each partition.</summary>
     public async Task AssertSameAsync(string topic)
     {
-        for (var partition = 0; partition < Source.Topics[topic]; partition++) Assert.Equal(await RecordsAsync(Source, topic, partition), await RecordsAsync(Target, topic, partition));
+        for (var partition = 0; partition < Source.Topics[topic]; partition++)
+        {
+            Assert.Equal(await RecordsAsync(Source, topic, partition), await RecordsAsync(Target, topic, partition));
+        }
+
         Assert.Equal(Source.Topics[topic], Target.Topics[topic]);
     }
 
-    public async Task<string[]> RestoredValuesAsync(string topic, int partition = 0) => [.. (await Target.ReadAsync(topic, partition)).Select(record => record.ValueText!)];
+    public async Task<string[]> RestoredValuesAsync(string topic, int partition = 0) =>
+        [.. (await Target.ReadAsync(topic, partition)).Select(record => record.ValueText!)];
 
     public async ValueTask DisposeAsync()
     {

@@ -10,7 +10,9 @@ internal static class ClusterSamples
 {
     /// <summary>Three nodes on this machine with nothing wrong.</summary>
     public static ClusterSample Of(params TopicDescription[] topics) => new(
-        new ClusterState(new("id", new(1), [.. Enumerable.Range(1, 3).Select(id => new NodeDescription(new(id), "127.0.0.1", 9091 + id, ""))]), topics, [], new HashSet<NodeId>()),
+        new ClusterState(
+            new("id", new(1), [.. Enumerable.Range(1, 3).Select(id => new NodeDescription(new(id), "127.0.0.1", 9091 + id, ""))]), topics,
+            [], new HashSet<NodeId>()),
         new Dictionary<NodeId, NodeFigures>(),
         new Dictionary<NodeId, string>(),
         new Dictionary<TopicPartition, long>(),
@@ -20,9 +22,11 @@ internal static class ClusterSamples
 
     /// <summary>A topic with one partition. Each digit is a node.</summary>
     public static TopicDescription Topic(string name, int leader = 1, string replicas = "123", string? inSync = null) =>
-        new(name, Guid.Empty, false, [new(0, new(leader), LeaderEpoch.None, [.. replicas.Select(IdOf)], [.. (inSync ?? replicas).Select(IdOf)])]);
+        new(name, Guid.Empty, false,
+            [new(0, new(leader), LeaderEpoch.None, [.. replicas.Select(IdOf)], [.. (inSync ?? replicas).Select(IdOf)])]);
 
-    public static ClusterSample With(this ClusterSample load, NodeFigures metrics) => load with { Metrics = new Dictionary<NodeId, NodeFigures> { [new(1)] = metrics } };
+    public static ClusterSample With(this ClusterSample load, NodeFigures metrics) =>
+        load with { Metrics = new Dictionary<NodeId, NodeFigures> { [new(1)] = metrics } };
 
     private static NodeId IdOf(char digit) => new(digit - '0');
 }

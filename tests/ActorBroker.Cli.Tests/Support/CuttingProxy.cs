@@ -4,7 +4,8 @@ using System.Net.Sockets;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>A proxy that drops chosen responses and closes their connection: the broker has executed the request, but the client cannot know.</summary>
+/// <summary>A proxy that drops chosen responses and closes their connection: the broker has executed the request, but the client cannot
+/// know.</summary>
 internal sealed class CuttingProxy : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -9,7 +9,8 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>A fake broker that describes three nodes: 1 is itself and the controller, and 3 is down. A reassignment completes after it has been polled twice.</summary>
+/// <summary>A fake broker that describes three nodes: 1 is itself and the controller, and 3 is down. A reassignment completes after it has
+/// been polled twice.</summary>
 internal sealed class FakeCluster : IAsyncDisposable
 {
     private const int PollsUntilReassigned = 2;
@@ -165,7 +166,11 @@ internal sealed class FakeCluster : IAsyncDisposable
                 FindCoordinatorRequest => new FindCoordinatorResponse { NodeId = 1, Host = "127.0.0.1", Port = Port },
                 OffsetFetchRequest => FetchCommitted(),
                 OffsetCommitRequest m => Commit(m),
-                ConsumerGroupDescribeRequest m => new ConsumerGroupDescribeResponse { Groups = [new() { GroupId = m.GroupIds[0], ErrorCode = (short)ErrorCode.GroupIdNotFound }] },
+                ConsumerGroupDescribeRequest m =>
+                    new ConsumerGroupDescribeResponse
+                    {
+                        Groups = [new() { GroupId = m.GroupIds[0], ErrorCode = (short)ErrorCode.GroupIdNotFound }],
+                    },
                 DescribeGroupsRequest m => Group(m),
                 DescribeUserScramCredentialsRequest => new DescribeUserScramCredentialsResponse(),
                 DescribeAclsRequest => new DescribeAclsResponse { ErrorCode = (short)ErrorCode.SecurityDisabled },
@@ -184,7 +189,10 @@ internal sealed class FakeCluster : IAsyncDisposable
     {
         var (first, isSingle) = (request.Upsertions[0], request.Upsertions.Count == 1);
         if (isSingle) Credentials.Add((first.Name, first.Mechanism));
-        return new() { Results = [new() { User = first.Name, ErrorCode = (short)(isSingle ? ErrorCode.None : ErrorCode.DuplicateResource) }] };
+        return new()
+        {
+            Results = [new() { User = first.Name, ErrorCode = (short)(isSingle ? ErrorCode.None : ErrorCode.DuplicateResource) }],
+        };
     }
 
     private ApiVersionsResponse Versions() => new()
@@ -205,7 +213,9 @@ internal sealed class FakeCluster : IAsyncDisposable
             Partitions = [.. topic.Partitions.Select(partition => new ListOffsetsResponse.ListOffsetsPartitionResponse
             {
                 PartitionIndex = partition.PartitionIndex,
-                ErrorCode = (short)(Silent.Contains((topic.Name, partition.PartitionIndex)) ? ErrorCode.NotLeaderOrFollower : ErrorCode.None),
+                ErrorCode = (short)(Silent.Contains((topic.Name, partition.PartitionIndex))
+                    ? ErrorCode.NotLeaderOrFollower
+                    : ErrorCode.None),
                 Offset = partition.Timestamp == -1 ? Records.End : 0,
             })],
         })],
@@ -232,13 +242,20 @@ internal sealed class FakeCluster : IAsyncDisposable
         Topics = [.. Committed.GroupBy(each => each.Key.Topic).Select(topic => new OffsetFetchResponse.OffsetFetchResponseTopic
         {
             Name = topic.Key,
-            Partitions = [.. topic.Select(each => new OffsetFetchResponse.OffsetFetchResponsePartition { PartitionIndex = each.Key.Partition, CommittedOffset = each.Value })],
+            Partitions =
+                [.. topic.Select(
+                    each => new OffsetFetchResponse.OffsetFetchResponsePartition
+                    {
+                        PartitionIndex = each.Key.Partition,
+                        CommittedOffset = each.Value,
+                    })],
         })],
     };
 
     private OffsetCommitResponse Commit(OffsetCommitRequest request)
     {
-        foreach (var (topic, partition) in request.Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (topic.Name, partition)))
+        foreach (var (topic, partition) in request.Topics.SelectMany(
+            topic => topic.Partitions, (topic, partition) => (topic.Name, partition)))
         {
             Committed[(topic, partition.PartitionIndex)] = partition.CommittedOffset;
         }
@@ -248,7 +265,9 @@ internal sealed class FakeCluster : IAsyncDisposable
             Topics = [.. request.Topics.Select(topic => new OffsetCommitResponse.OffsetCommitResponseTopic
             {
                 Name = topic.Name,
-                Partitions = [.. topic.Partitions.Select(partition => new OffsetCommitResponse.OffsetCommitResponsePartition { PartitionIndex = partition.PartitionIndex })],
+                Partitions =
+                    [.. topic.Partitions.Select(
+                        partition => new OffsetCommitResponse.OffsetCommitResponsePartition { PartitionIndex = partition.PartitionIndex })],
             })],
         };
     }
@@ -262,7 +281,15 @@ internal sealed class FakeCluster : IAsyncDisposable
                 GroupId = request.Groups[0],
                 GroupState = Members.Count > 0 ? "Stable" : "Empty",
                 ProtocolType = "consumer",
-                Members = [.. Members.Select((id, i) => new DescribeGroupsResponse.DescribedGroupMember { MemberId = $"member-{i}", GroupInstanceId = id, ClientId = "reader", ClientHost = "/host" })],
+                Members =
+                    [.. Members.Select(
+                        (id, i) => new DescribeGroupsResponse.DescribedGroupMember
+                        {
+                            MemberId = $"member-{i}",
+                            GroupInstanceId = id,
+                            ClientId = "reader",
+                            ClientHost = "/host",
+                        })],
             },
         ],
     };
@@ -275,7 +302,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             ClusterId = "fake",
             ControllerId = HasMajority ? 1 : -1,
-            Brokers = [new() { NodeId = 1, Host = "127.0.0.1", Port = Port }, new() { NodeId = 2, Host = "host-2", Port = 9092, Rack = "r2" }],
+            Brokers = [new() { NodeId = 1, Host = "127.0.0.1", Port = Port },
+                new() { NodeId = 2, Host = "host-2", Port = 9092, Rack = "r2" }],
             Topics = [.. names.Select(Topic)],
         };
     }
@@ -294,7 +322,9 @@ internal sealed class FakeCluster : IAsyncDisposable
                 LeaderId = partition.Value == 3 ? -1 : partition.Value,
                 LeaderEpoch = 4,
                 ErrorCode = (short)(partition.Value == 3 ? ErrorCode.LeaderNotAvailable : ErrorCode.None),
-                ReplicaNodes = Replicated.TryGetValue(partition.Key, out var nodes) ? [.. nodes.Select((node, i) => node < 0 ? i + 1 : node)] : Lagging.TryGetValue(partition.Key, out var follower) ? [partition.Value, follower] : [partition.Value],
+                ReplicaNodes = Replicated.TryGetValue(partition.Key, out var nodes)
+                    ? [.. nodes.Select((node, i) => node < 0 ? i + 1 : node)]
+                    : Lagging.TryGetValue(partition.Key, out var follower) ? [partition.Value, follower] : [partition.Value],
                 IsrNodes = partition.Value == 3 ? [] : [partition.Value],
                 OfflineReplicas = partition.Value == 3 ? [3] : [],
             })],
@@ -307,7 +337,9 @@ internal sealed class FakeCluster : IAsyncDisposable
         ControllerId = HasMajority ? 1 : -1,
         Brokers =
         [
-            .. Removed.ContainsKey(3) && Reassignments.Count == 0 ? Array.Empty<DescribeClusterResponse.DescribeClusterBroker>() : [new() { BrokerId = 3, Host = "host-3", Port = 9093, IsFenced = true }],
+            .. Removed.ContainsKey(3) && Reassignments.Count == 0
+                ? Array.Empty<DescribeClusterResponse.DescribeClusterBroker>()
+                : [new() { BrokerId = 3, Host = "host-3", Port = 9093, IsFenced = true }],
             new() { BrokerId = 1, Host = "127.0.0.1", Port = Port },
             new() { BrokerId = 2, Host = "host-2", Port = 9092, Rack = "r2" },
         ],
@@ -320,8 +352,14 @@ internal sealed class FakeCluster : IAsyncDisposable
             ResourceType = resource.ResourceType,
             ResourceName = resource.ResourceName,
             Configs = resource.ResourceType == 4 && !IsApacheKafka
-                ? [new() { Name = "broker.drain", Value = Draining.Contains(int.Parse(resource.ResourceName)) ? "true" : "false", ConfigSource = 2 }]
-                : [new() { Name = "retention.ms", Value = "5", ConfigSource = 1 }, new() { Name = "segment.bytes", Value = "9", ConfigSource = 5 }, .. TopicSettings],
+                ? [new()
+                {
+                    Name = "broker.drain",
+                    Value = Draining.Contains(int.Parse(resource.ResourceName)) ? "true" : "false",
+                    ConfigSource = 2,
+                }]
+                : [new() { Name = "retention.ms", Value = "5", ConfigSource = 1 },
+                    new() { Name = "segment.bytes", Value = "9", ConfigSource = 5 }, .. TopicSettings],
         })],
     };
 
@@ -358,7 +396,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         PassTime();
         return new ListPartitionReassignmentsResponse
         {
-            Topics = [.. Reassignments.GroupBy(move => move.Key.Topic).Select(topic => new ListPartitionReassignmentsResponse.OngoingTopicReassignment
+            Topics = [.. Reassignments.GroupBy(move => move.Key.Topic)
+                .Select(topic => new ListPartitionReassignmentsResponse.OngoingTopicReassignment
             {
                 Name = topic.Key,
                 Partitions = [.. topic.Select(move => new ListPartitionReassignmentsResponse.OngoingPartitionReassignment
@@ -382,9 +421,18 @@ internal sealed class FakeCluster : IAsyncDisposable
             foreach (var partition in topic.Partitions)
             {
                 var name = (topic.Name, partition.PartitionIndex);
-                var refusal = Refusal ?? (partition.Replicas is null && !Placed.Contains(name) && !Reassignments.ContainsKey(name) ? (ErrorCode.NoReassignmentInProgress, "it does not move") : null);
+                var refusal = Refusal
+                    ?? (partition.Replicas is null && !Placed.Contains(name) && !Reassignments.ContainsKey(name)
+                        ? (ErrorCode.NoReassignmentInProgress, "it does not move")
+                        : null);
                 if (IsApacheKafka && partition.Replicas is [-1, ..]) refusal = (ErrorCode.InvalidReplicaAssignment, "no broker -1");
-                responses.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)(refusal?.Error ?? 0), ErrorMessage = refusal?.Message });
+                responses.Partitions.Add(
+                    new()
+                    {
+                        PartitionIndex = partition.PartitionIndex,
+                        ErrorCode = (short)(refusal?.Error ?? 0),
+                        ErrorMessage = refusal?.Message,
+                    });
                 if (refusal is not null) continue;
                 if (partition.Replicas is null) Placed.Remove(name);
                 else Placed.Add(name);
@@ -407,7 +455,11 @@ internal sealed class FakeCluster : IAsyncDisposable
         if (Refusal is null && setting.Value == "true")
         {
             Draining.Add(node);
-            foreach (var partition in Partitions.Where(partition => partition.Value == node).Select(partition => partition.Key)) Reassignments[partition] = node == 1 ? 2 : 1;
+            foreach (var partition in Partitions.Where(partition => partition.Value == node).Select(partition => partition.Key))
+            {
+                Reassignments[partition] = node == 1 ? 2 : 1;
+            }
+
             _polls = 0;
         }
         else
@@ -417,7 +469,14 @@ internal sealed class FakeCluster : IAsyncDisposable
 
         return new IncrementalAlterConfigsResponse
         {
-            Responses = [new() { ResourceType = 4, ResourceName = resource.ResourceName, ErrorCode = (short)(Refusal?.Error ?? 0), ErrorMessage = Refusal?.Message }],
+            Responses =
+                [new()
+                {
+                    ResourceType = 4,
+                    ResourceName = resource.ResourceName,
+                    ErrorCode = (short)(Refusal?.Error ?? 0),
+                    ErrorMessage = Refusal?.Message,
+                }],
         };
     }
 
@@ -430,7 +489,11 @@ internal sealed class FakeCluster : IAsyncDisposable
         }
 
         Removed[request.BrokerId] = request.MayLoseData;
-        foreach (var partition in Partitions.Where(partition => partition.Value == request.BrokerId).Select(partition => partition.Key)) Reassignments[partition] = 2;
+        foreach (var partition in Partitions.Where(partition => partition.Value == request.BrokerId).Select(partition => partition.Key))
+        {
+            Reassignments[partition] = 2;
+        }
+
         _polls = 0;
         return new UnregisterBrokerResponse { ErrorMessage = Loss };
     }
@@ -438,14 +501,17 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>The election fails on node 3, succeeds on node 1, and is not needed on node 2.</summary>
     private ElectLeadersResponse Elect(ElectLeadersRequest request) => new()
     {
-        ReplicaElectionResults = [.. Partitions.Where(partition => request.TopicPartitions?.Any(topic => topic.Topic == partition.Key.Topic) != false).GroupBy(partition => partition.Key.Topic)
+        ReplicaElectionResults =
+            [.. Partitions.Where(partition => request.TopicPartitions?.Any(topic => topic.Topic == partition.Key.Topic) != false)
+                .GroupBy(partition => partition.Key.Topic)
             .Select(topic => new ElectLeadersResponse.ReplicaElectionResult
             {
                 Topic = topic.Key,
                 PartitionResult = [.. topic.Select(partition => new ElectLeadersResponse.PartitionResultData
                 {
                     PartitionId = partition.Key.Partition,
-                    ErrorCode = (short)(partition.Value == 3 ? ErrorCode.PreferredLeaderNotAvailable : partition.Value == 1 ? ErrorCode.None : ErrorCode.ElectionNotNeeded),
+                    ErrorCode = (short)(partition.Value == 3 ? ErrorCode.PreferredLeaderNotAvailable : partition.Value == 1 ? ErrorCode.None
+                        : ErrorCode.ElectionNotNeeded),
                     ErrorMessage = partition.Value == 3 ? "node 3 is offline" : null,
                 })],
             })],

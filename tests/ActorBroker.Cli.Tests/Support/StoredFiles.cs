@@ -62,7 +62,8 @@ internal sealed class StoredFiles : IDisposable
 
     public string FileOf(int number) => Path.Combine(Folder, PartitionInventory.FileName(Partition.Files[number].From));
 
-    public Task<long> TakeInventoryAsync(bool isThorough = false) => PartitionInventory.TakeAsync(Folder, Partition, isThorough, Notices.Add, CancellationToken.None);
+    public Task<long> TakeInventoryAsync(bool isThorough = false) =>
+        PartitionInventory.TakeAsync(Folder, Partition, isThorough, Notices.Add, CancellationToken.None);
 
     public void Dispose() => _folder.Dispose();
 }

@@ -41,7 +41,11 @@ public sealed class TopViewTests
     public void Internal_topics_and_their_partitions_are_not_counted()
     {
         var load = At(0, 1, 0);
-        load = load with { State = load.State with { Topics = [.. load.State.Topics, ClusterSamples.Topic("__consumer_offsets") with { IsInternal = true }] } };
+        load = load with
+        {
+            State =
+                load.State with { Topics = [.. load.State.Topics, ClusterSamples.Topic("__consumer_offsets") with { IsInternal = true }] },
+        };
 
         var lines = new TopText(default, 80).Lines(TopView.Of(load, null, null, TimeProvider.System), [], 100);
 
@@ -55,14 +59,20 @@ public sealed class TopViewTests
         var none = new Dictionary<NodeId, NodeFigures>();
 
         Assert.Equal(0, TopView.Of(At(2, written: 3, read: 0), now, null, TimeProvider.System).Total.RecordsIn);
-        Assert.Equal(new Traffic(300, null, null, null), TopView.Of(now with { Metrics = none }, before with { Metrics = none }, null, TimeProvider.System).Total);
+        Assert.Equal(
+            new Traffic(300, null, null, null),
+            TopView.Of(now with { Metrics = none }, before with { Metrics = none }, null, TimeProvider.System).Total);
     }
 
     [Fact]
     public void Many_topics_with_long_names_fit_the_screen_and_leave_room_for_groups()
     {
         var load = At(0, 1, 0);
-        load = load with { State = load.State with { Topics = [.. Enumerable.Range(0, 500).Select(i => ClusterSamples.Topic($"{new string('t', 200)}{i}"))] } };
+        load = load with
+        {
+            State =
+                load.State with { Topics = [.. Enumerable.Range(0, 500).Select(i => ClusterSamples.Topic($"{new string('t', 200)}{i}"))] },
+        };
 
         var lines = new TopText(default, 80).Lines(TopView.Of(load, null, null, TimeProvider.System), [], 23).ToArray();
 
@@ -72,11 +82,12 @@ public sealed class TopViewTests
         Assert.StartsWith("billing", lines[^1], StringComparison.Ordinal);
     }
 
-    private static ClusterSample At(int seconds, long written, long read) => ClusterSamples.Of(ClusterSamples.Topic("idle"), ClusterSamples.Topic("orders"))
+    private static ClusterSample At(int seconds, long written, long read) =>
+        ClusterSamples.Of(ClusterSamples.Topic("idle"), ClusterSamples.Topic("orders"))
         .With(new(new DiskFigures(1L << 32, 1L << 30, false), 5, [new("orders", written, written * 1024, read, read * 1024, [])], [])) with
-    {
-        Ends = new Dictionary<TopicPartition, long> { [Orders] = written },
-        CommittedOffsets = [new("billing", Orders, read)],
-        Timestamp = seconds * TimeProvider.System.TimestampFrequency,
-    };
+        {
+            Ends = new Dictionary<TopicPartition, long> { [Orders] = written },
+            CommittedOffsets = [new("billing", Orders, read)],
+            Timestamp = seconds * TimeProvider.System.TimestampFrequency,
+        };
 }

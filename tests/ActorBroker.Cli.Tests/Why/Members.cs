@@ -19,7 +19,8 @@ internal sealed class ClassicMember(KafkaClient client, string group) : IDisposa
 
     private int Generation { get; set; }
 
-    public static async Task<ClassicMember> ConnectAsync(BrokerNode node, string group, string name, string? instanceId = null, int rebalanceMs = 120_000) =>
+    public static async Task<ClassicMember> ConnectAsync(
+        BrokerNode node, string group, string name, string? instanceId = null, int rebalanceMs = 120_000) =>
         new(await WhyNode.ConnectAsync(node, name), group) { InstanceId = instanceId, RebalanceMs = rebalanceMs };
 
     /// <summary>Completes when all members have joined.</summary>
@@ -51,16 +52,24 @@ internal sealed class ClassicMember(KafkaClient client, string group) : IDisposa
             GroupId = group,
             GenerationId = Generation,
             MemberId = Id,
-            Assignments = [.. shares.Select(share => new SyncGroupRequest.SyncGroupRequestAssignment { MemberId = share.Member.Id, Assignment = Assignment(share.Partitions) })],
+            Assignments =
+                [.. shares.Select(
+                    share => new SyncGroupRequest.SyncGroupRequestAssignment
+                    {
+                        MemberId = share.Member.Id,
+                        Assignment = Assignment(share.Partitions),
+                    })],
         }, 2);
         Assert.Equal(0, synced.ErrorCode);
     }
 
     public Task AwaitRebalanceAsync() => Eventually.TrueAsync(async () =>
-        (await client.AskAsync<HeartbeatResponse>(new HeartbeatRequest { GroupId = group, GenerationId = Generation, MemberId = Id }, 2)).ErrorCode != 0);
+        (await client.AskAsync<HeartbeatResponse>(
+            new HeartbeatRequest { GroupId = group, GenerationId = Generation, MemberId = Id }, 2)).ErrorCode != 0);
 
     public Task LeaveAsync(string reason) =>
-        client.AskAsync<LeaveGroupResponse>(new LeaveGroupRequest { GroupId = group, Members = [new() { MemberId = Id, Reason = reason }] }, 5);
+        client.AskAsync<LeaveGroupResponse>(
+            new LeaveGroupRequest { GroupId = group, Members = [new() { MemberId = Id, Reason = reason }] }, 5);
 
     public void Dispose() => client.Dispose();
 
@@ -86,7 +95,8 @@ internal sealed class ConsumerProtocolMember(KafkaClient client, string group, s
 
     public int RebalanceMs { get; set; } = 120_000;
 
-    public static async Task<ConsumerProtocolMember> ConnectAsync(BrokerNode node, string group, string name, string topic = "orders") => new(await WhyNode.ConnectAsync(node, name), group, topic);
+    public static async Task<ConsumerProtocolMember> ConnectAsync(BrokerNode node, string group, string name, string topic = "orders") =>
+        new(await WhyNode.ConnectAsync(node, name), group, topic);
 
     /// <summary>Sends heartbeats until it owns this many partitions.</summary>
     public Task AwaitAsync(int partitions) => Eventually.TrueAsync(async () => await HeartbeatAsync(_epoch) == partitions);
@@ -108,7 +118,8 @@ internal sealed class ConsumerProtocolMember(KafkaClient client, string group, s
         Assert.Equal((0, null), (response.ErrorCode, response.ErrorMessage));
         _epoch = response.MemberEpoch;
         _owned = response.Assignment is null ? _owned
-            : [.. response.Assignment.TopicPartitions.Select(each => new ConsumerGroupHeartbeatRequest.TopicPartitionsData { TopicId = each.TopicId, Partitions = each.Partitions })];
+            : [.. response.Assignment.TopicPartitions.Select(
+                each => new ConsumerGroupHeartbeatRequest.TopicPartitionsData { TopicId = each.TopicId, Partitions = each.Partitions })];
         return _owned.Sum(each => each.Partitions.Count);
     }
 

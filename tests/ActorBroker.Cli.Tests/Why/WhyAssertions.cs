@@ -15,10 +15,15 @@ internal static class WhyAssertions
     /// <returns>All lines.</returns>
     public static Task<string[]> ExpectAsync(this BrokerNode node, string about, params string[] sentences)
     {
-        var lines = sentences.Select(sentence => Regex.Escape(sentence).Replace(@"\#", @"[\d.]+", StringComparison.Ordinal).Replace("…", ".*", StringComparison.Ordinal));
-        var wanted = new Regex(string.Join(@"\n(.*\n)*?", lines.Select(line => $@"^([\d-]{{10}} )?\d\d:\d\d:\d\d {line}( \(epoch \d+\))?$")), RegexOptions.Multiline);
+        var lines = sentences.Select(
+            sentence => Regex.Escape(sentence).Replace(@"\#", @"[\d.]+", StringComparison.Ordinal)
+                .Replace("…", ".*", StringComparison.Ordinal));
+        var wanted = new Regex(
+            string.Join(@"\n(.*\n)*?", lines.Select(line => $@"^([\d-]{{10}} )?\d\d:\d\d:\d\d {line}( \(epoch \d+\))?$")),
+            RegexOptions.Multiline);
         return Eventually.GetAsync(
-            async () => (await node.WhyAsync($"{about} --limit 1000")).Lines, found => wanted.IsMatch(string.Join('\n', found)), TimeLimit, $"why {about}", string.Join(" / ", sentences));
+            async () => (await node.WhyAsync($"{about} --limit 1000")).Lines, found => wanted.IsMatch(string.Join('\n', found)), TimeLimit,
+            $"why {about}", string.Join(" / ", sentences));
     }
 
     public static Task<CliRun> WhyAsync(this BrokerNode node, string about) => node.RunAsync($"why {about}");

@@ -35,11 +35,14 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     public async Task Client_above_its_quota_is_reported_as_throttled()
     {
         using var admin = new BrokerAdmin(Node.Bootstrap);
-        await admin.AlterQuotaAsync([new QuotaEntity("client-id", "etl")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 });
+        await admin.AlterQuotaAsync(
+            [new QuotaEntity("client-id", "etl")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 });
         await using var client = await WhyNode.ConnectAsync(Node, "etl");
         await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("orders", 0, KafkaRequests.Batch(new string('x', 100_000))), 9);
 
-        await Node.ExpectAsync("client etl", "node 1 throttled client etl at 127.0.0.1 for # s: it exceeds the quota producer_byte_rate = 1000 of client-id etl");
+        await Node.ExpectAsync(
+            "client etl",
+            "node 1 throttled client etl at 127.0.0.1 for # s: it exceeds the quota producer_byte_rate = 1000 of client-id etl");
     }
 
     [Fact]
@@ -47,7 +50,9 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     {
         await using var first = await WhyNode.ConnectAsync(Node, "pay-a");
         await using var second = await WhyNode.ConnectAsync(Node, "pay-b");
-        await Eventually.TrueAsync(async () => (await first.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "pay", KeyType = 1 }, 2)).ErrorCode == 0);
+        await Eventually.TrueAsync(
+            async () =>
+                (await first.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "pay", KeyType = 1 }, 2)).ErrorCode == 0);
         await OpenAsync(first, timeoutMs: 600_000, partition: 0);
         await OpenAsync(second, timeoutMs: 200, partition: 1);
 
@@ -60,7 +65,9 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         static async Task OpenAsync(KafkaClient client, int timeoutMs, int partition)
         {
             var producer = await Eventually.GetAsync(
-                () => client.AskAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = "pay", TransactionTimeoutMs = timeoutMs }, 4), begun => begun.ErrorCode == 0);
+                () => client.AskAsync<InitProducerIdResponse>(
+                    new InitProducerIdRequest { TransactionalId = "pay", TransactionTimeoutMs = timeoutMs }, 4),
+                        begun => begun.ErrorCode == 0);
             await client.AskAsync<AddPartitionsToTxnResponse>(new AddPartitionsToTxnRequest
             {
                 V3AndBelowTransactionalId = "pay",
@@ -78,7 +85,8 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await client.CreateTopicAsync("fragile");
         await client.ProduceAsync("fragile", 0, "kept");
         fixture.Files.Broken = "fragile";
-        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("fragile", 0, KafkaRequests.Batch("lost"))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("fragile", 0, KafkaRequests.Batch("lost"))).ErrorCode);
 
         await Node.ExpectAsync("partition fragile-0", "node 1 fenced fragile-0 against producers: …");
     }
@@ -90,7 +98,9 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await Eventually.TrueAsync(() => Node.Health().Disk is not null);
         fixture.Files.Room = (100L << 30, 50L << 30);
 
-        await Node.ExpectAsync("node 1", "node 1 refuses producers: its disk has 1 MiB left, and 1 GiB is the minimum", "node 1 serves producers again: its disk has 50 GiB left");
+        await Node.ExpectAsync(
+            "node 1", "node 1 refuses producers: its disk has 1 MiB left, and 1 GiB is the minimum",
+            "node 1 serves producers again: its disk has 50 GiB left");
     }
 
     [Fact]
@@ -103,9 +113,13 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
 
         Assert.DoesNotContain(CausalEvent.Topic, (await Node.RunAsync("topics list")).Ok().Output, StringComparison.Ordinal);
         (await Node.RunAsync($"topics delete {CausalEvent.Topic}")).FailedWith(1);
-        Assert.Contains("stays delete", (await Node.RunAsync($"topics alter {CausalEvent.Topic} --config cleanup.policy=compact")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "stays delete", (await Node.RunAsync($"topics alter {CausalEvent.Topic} --config cleanup.policy=compact")).FailedWith(1).Error,
+            StringComparison.Ordinal);
         (await Node.RunAsync($"topics alter {CausalEvent.Topic} --config retention.ms=86400000")).Ok();
-        Assert.Matches(@"cleanup\.policy\W+delete[^$]*retention\.bytes\W+33554432", (await Node.RunAsync($"topics describe {CausalEvent.Topic}")).Ok().Output);
+        Assert.Matches(
+            @"cleanup\.policy\W+delete[^$]*retention\.bytes\W+33554432",
+            (await Node.RunAsync($"topics describe {CausalEvent.Topic}")).Ok().Output);
     }
 
     [Fact]
@@ -116,8 +130,10 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         {
             Set =
             [
-                "broker.events.enabled=on", "broker.security.authorization=on", "broker.kafka.listeners.closed={ host = \"127.0.0.1\", protocol = sasl_plaintext }",
-                $"broker.security.administrators.root={hash}", "broker.groups.offsets-partitions=1", "broker.groups.consumer.session-timeout=10m", "akka.loglevel=OFF",
+                "broker.events.enabled=on", "broker.security.authorization=on",
+                "broker.kafka.listeners.closed={ host = \"127.0.0.1\", protocol = sasl_plaintext }",
+                $"broker.security.administrators.root={hash}", "broker.groups.offsets-partitions=1",
+                "broker.groups.consumer.session-timeout=10m", "akka.loglevel=OFF",
             ],
         });
         using var root = new BrokerAdmin(new AdminOptions([$"127.0.0.1:{node.Advertised[1].Port}"])
@@ -125,22 +141,29 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
             Security = new ClientSecurity { Mechanism = "SCRAM-SHA-256", User = "root", Password = "secret" },
         });
         await root.CreateTopicAsync(new NewTopic("orders"));
-        await root.AddAccessAsync([Rule(ResourceKind.Topic, AccessRule.Everything, AccessOperation.Read), Rule(ResourceKind.Group, AccessRule.Everything, AccessOperation.Read)]);
+        await root.AddAccessAsync(
+            [Rule(ResourceKind.Topic, AccessRule.Everything, AccessOperation.Read),
+                Rule(ResourceKind.Group, AccessRule.Everything, AccessOperation.Read)]);
         await WhyNode.AwaitCoordinatorsAsync(node);
         using var member = await ConsumerProtocolMember.ConnectAsync(node, "billing", "alice");
         await member.AwaitAsync(1);
         await Eventually.GetAsync(() => root.ReadEventsAsync(), events => events.Count == 3);
 
-        Assert.Contains($"requires Read on the topic {CausalEvent.Topic}", (await node.WhyAsync("group billing")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"requires Read on the topic {CausalEvent.Topic}", (await node.WhyAsync("group billing")).FailedWith(1).Error,
+            StringComparison.Ordinal);
         await root.AddAccessAsync([Rule(ResourceKind.Cluster, AccessRule.ClusterName, AccessOperation.Describe)]);
-        await node.ExpectAsync("", "billing gave orders-0 to member alice: member alice joined", "node 1 refused Fetch to client actorbroker at 127.0.0.1: …");
+        await node.ExpectAsync(
+            "", "billing gave orders-0 to member alice: member alice joined", "node 1 refused Fetch to client actorbroker at 127.0.0.1: …");
 
-        Assert.Equal([EventKinds.MemberJoined, EventKinds.Rebalance, EventKinds.PartitionsAssigned], await KindsForAsync("billing", "orders"));
+        Assert.Equal(
+            [EventKinds.MemberJoined, EventKinds.Rebalance, EventKinds.PartitionsAssigned], await KindsForAsync("billing", "orders"));
         Assert.Equal([EventKinds.MemberJoined, EventKinds.Rebalance], await KindsForAsync("billing"));
         Assert.Empty(await KindsForAsync("orders"));
         Assert.Equal([EventKinds.Refusal], (await KindsForAsync(AccessRule.ClusterName)).Distinct());
 
-        static AccessRule Rule(ResourceKind kind, string name, AccessOperation operation) => new(kind, name, false, "User:ANONYMOUS", AccessRule.Everything, operation, true);
+        static AccessRule Rule(ResourceKind kind, string name, AccessOperation operation) =>
+            new(kind, name, false, "User:ANONYMOUS", AccessRule.Everything, operation, true);
 
         async Task<IEnumerable<string>> KindsForAsync(params string[] names) =>
             (await root.ReadEventsAsync(new EventFilter { MayDescribe = (_, name) => names.Contains(name) })).Select(entry => entry.Kind);
@@ -153,7 +176,8 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
         {
             Files = files,
-            Set = ["broker.events.enabled=on", "broker.kafka.idle-timeout=1s", "broker.storage.free-bytes-min=0", "broker.storage.free-percent-min=0"],
+            Set = ["broker.events.enabled=on", "broker.kafka.idle-timeout=1s", "broker.storage.free-bytes-min=0",
+                "broker.storage.free-percent-min=0"],
         });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.ExpectClosedAsync();
@@ -162,6 +186,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         Assert.Equal(0, node.Health().Topics);
         files.Room = null;
 
-        await node.ExpectAsync("node 1", "node 1 closed the connection of a client at 127.0.0.1: it was idle for 1 s (broker.kafka.idle-timeout)");
+        await node.ExpectAsync(
+            "node 1", "node 1 closed the connection of a client at 127.0.0.1: it was idle for 1 s (broker.kafka.idle-timeout)");
     }
 }

@@ -21,7 +21,8 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await StartAsync(1);
         await Task.WhenAll(StartAsync(2), StartAsync(3));
         _admin = new BrokerAdmin(new AdminOptions([First.Bootstrap]) { RequestTimeout = TimeLimit });
-        await Eventually.TrueAsync(async () => (await _admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) == 3, TimeLimit);
+        await Eventually.TrueAsync(
+            async () => (await _admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) == 3, TimeLimit);
     }
 
     public async Task DisposeAsync()
@@ -50,27 +51,35 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
 
         // Repeats if a busy machine has caused an unplanned election in between.
         await Eventually.TrueAsync(DrainAndReturnAsync, TimeLimit);
-        await First.ExpectAsync("node 2", "node 2 is drained: an operator requested it", "node 2 is back in service: an operator requested it");
+        await First.ExpectAsync(
+            "node 2", "node 2 is drained: an operator requested it", "node 2 is back in service: an operator requested it");
 
         // A disk that fails all writes: a new replica never catches up, and an existing one falls behind.
         _files[2].Broken = "single";
         await WriteAsync("single", 3);
         await _admin.MovePartitionsAsync([new TopicPartition("single", 0)], [new NodeId(2)]);
-        await First.ExpectAsync("topic single", "the cluster began moving single-0 from node 3 to node 2: an operator assigned the replicas to node 2");
+        await First.ExpectAsync(
+            "topic single", "the cluster began moving single-0 from node 3 to node 2: an operator assigned the replicas to node 2");
         await _admin.CancelMovesAsync([new TopicPartition("single", 0)]);
         await First.ExpectAsync("topic single", "the cluster cancelled moving single-0 from node 3 to node 2: an operator requested it");
         _files[3].Broken = "orders";
         await PreferAsync("orders", 2);
         await WriteAsync("orders", 2);
-        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was unresponsive, or lagged behind the leader, node #");
+        await First.ExpectAsync(
+            "partition orders-0", "node 3 fenced orders-0 against …",
+            "node 3 fell out of sync in orders-0: it was unresponsive, or lagged behind the leader, node #");
 
         await _nodes[3].StopAsync();
-        await First.ExpectAsync("node 3", "node 3 is offline: it was stopped", "no node leads single-0: node 3 is offline, and too few replicas are left to elect a leader");
+        await First.ExpectAsync(
+            "node 3", "node 3 is offline: it was stopped",
+            "no node leads single-0: node 3 is offline, and too few replicas are left to elect a leader");
         await StartAsync(3);
-        await First.ExpectAsync("node 3", "node 3 is back: it was started again", "node 3 is in sync again in orders-0: it has caught up with node #");
+        await First.ExpectAsync(
+            "node 3", "node 3 is back: it was started again", "node 3 is in sync again in orders-0: it has caught up with node #");
         await PreferAsync("orders", 2);
         await _nodes[2].StopAsync();
-        await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: node 2 transferred leadership, as it is being stopped");
+        await First.ExpectAsync(
+            "partition orders-0", "node # took the lead of orders-0: node 2 transferred leadership, as it is being stopped");
     }
 
     [Fact]
@@ -87,7 +96,8 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await _nodes[3].System.Terminate();
 
         await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: …node 3, the previous leader, was …");
-        await First.ExpectAsync("", "node 2 is drained: …", "node 3 is offline: node #, the metadata leader, cannot reach it", "no node leads single-0: …");
+        await First.ExpectAsync(
+            "", "node 2 is drained: …", "node 3 is offline: node #, the metadata leader, cannot reach it", "no node leads single-0: …");
         await _admin.RemoveNodeAsync(new NodeId(3), mayLoseData: true);
         await First.ExpectAsync(
             "",
@@ -106,13 +116,16 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await _nodes[3].StopAsync();
         await StartAsync(3, folder: "new-disk");
         await First.ExpectAsync("node 3", "node 3 has lost its data: it was started with another data folder");
-        await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].InSync.Length == 3 && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
+        await Eventually.TrueAsync(
+            async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].InSync.Length == 3
+                && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
 
         (await First.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok();
         await First.ExpectAsync("topic orders", "the cluster finished removing orders-0 from node #: the other replicas have agreed");
         var drained = (await _admin.FindTopicAsync("orders"))!.Partitions[0].Replicas[0];
         await _admin.DrainNodeAsync(drained);
-        await First.ExpectAsync("topic orders", $"the cluster began moving orders-0 from node {drained} to node #: node {drained} is drained");
+        await First.ExpectAsync(
+            "topic orders", $"the cluster began moving orders-0 from node {drained} to node #: node {drained} is drained");
     }
 
     /// <returns>Whether both leadership transfers are in the history, from this attempt or an earlier one.</returns>
@@ -156,7 +169,8 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
 
         await _admin.MovePartitionsAsync([new TopicPartition(topic, 0)], replicas);
         await Eventually.TrueAsync(
-            async () => (await _admin.FindTopicAsync(topic))!.Partitions[0].Replicas.SequenceEqual(replicas) && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
+            async () => (await _admin.FindTopicAsync(topic))!.Partitions[0].Replicas.SequenceEqual(replicas)
+                && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
         await PreferAsync(topic, nodes[0]);
     }
 
@@ -172,6 +186,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     private async Task WriteAsync(string topic, int leader)
     {
         await using var client = await KafkaClient.ConnectAsync(_nodes[leader]);
-        await Eventually.TrueAsync(async () => (await client.ProduceBatchAsync(topic, 0, KafkaRequests.Batch("a record"))).ErrorCode == 0, TimeLimit);
+        await Eventually.TrueAsync(
+            async () => (await client.ProduceBatchAsync(topic, 0, KafkaRequests.Batch("a record"))).ErrorCode == 0, TimeLimit);
     }
 }

@@ -26,14 +26,18 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
             $"billing lost orders-0, orders-1: {Cause}");
         await Node.ExpectAsync("partition orders-1", $"billing lost orders-1: {Cause}");
         await Node.ExpectAsync("topic orders", $"billing lost orders-0, orders-1: {Cause}");
-        Assert.All(await Node.ExpectAsync("client alice-2", $"billing lost …: {Cause}"), line => Assert.Contains("alice-2", line, StringComparison.Ordinal));
+        Assert.All(
+            await Node.ExpectAsync("client alice-2", $"billing lost …: {Cause}"),
+            line => Assert.Contains("alice-2", line, StringComparison.Ordinal));
 
         var entry = (await Node.WhyAsync("group billing --kind member-left --since 1h --json")).Ok().Json.Single();
         Assert.Equal(
             ("member-left", "billing", alice.Id, "alice-2", "127.0.0.1", 2, 2),
-            (Text("kind"), Text("group"), Text("member"), Text("client"), Text("address"), entry.GetProperty("epoch").GetInt32(), entry.GetProperty("partitions").GetArrayLength()));
+            (Text("kind"), Text("group"), Text("member"), Text("client"), Text("address"), entry.GetProperty("epoch").GetInt32(),
+                entry.GetProperty("partitions").GetArrayLength()));
         Assert.StartsWith("billing lost orders-0, orders-1: ", Text("sentence"), StringComparison.Ordinal);
-        Assert.Contains("billing lost", Assert.Single((await Node.WhyAsync("group billing --limit 1")).Ok().Lines), StringComparison.Ordinal);
+        Assert.Contains(
+            "billing lost", Assert.Single((await Node.WhyAsync("group billing --limit 1")).Ok().Lines), StringComparison.Ordinal);
         Assert.Empty((await Node.WhyAsync("group billing --until 1h")).Ok().Lines);
         Assert.Empty((await Node.WhyAsync("group billing --since 2999-01-01T00:00:00Z")).Ok().Lines);
         Assert.Empty((await Node.WhyAsync("partition orders-7")).Ok().Lines);
@@ -79,7 +83,8 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         await alice.JoinAsync();
         await bob.JoinAsync();
 
-        await Node.ExpectAsync("group late", "late lost orders-0: member alice did not … within 0.2 s of a rebalance (max.poll.interval.ms)");
+        await Node.ExpectAsync(
+            "group late", "late lost orders-0: member alice did not … within 0.2 s of a rebalance (max.poll.interval.ms)");
     }
 
     [Fact]
@@ -91,7 +96,9 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         await first.AssignAsync((first, [1]));
         await second.JoinAsync();
 
-        await Node.ExpectAsync("group twins", "twins fenced member pod-1 at 127.0.0.1, which had orders-1: a client with the same group.instance.id joined from 127.0.0.1");
+        await Node.ExpectAsync(
+            "group twins",
+            "twins fenced member pod-1 at 127.0.0.1, which had orders-1: a client with the same group.instance.id joined from 127.0.0.1");
     }
 
     [Fact]
@@ -163,19 +170,22 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     public async Task History_survives_a_restart_and_reports_the_new_coordinator_and_session_timeouts()
     {
         using var folder = new TemporaryFolder();
-        var options = new BrokerNodeOptions { DataFolder = folder["data"], Set = ["broker.events.enabled=on", "broker.groups.offsets-partitions=1"] };
+        var options =
+            new BrokerNodeOptions { DataFolder = folder["data"], Set = ["broker.events.enabled=on", "broker.groups.offsets-partitions=1"] };
         await using (var first = await BrokerNode.StartAsync(options))
         {
             (await first.RunAsync("topics create orders")).Ok();
             await WhyNode.AwaitCoordinatorsAsync(first);
-            Assert.DoesNotContain("__cluster_events", (await first.RunAsync("topics list --all")).Ok().Output, StringComparison.Ordinal);    // nothing has happened yet
+            // Nothing has happened yet.
+            Assert.DoesNotContain("__cluster_events", (await first.RunAsync("topics list --all")).Ok().Output, StringComparison.Ordinal);
             using var carol = await ConsumerProtocolMember.ConnectAsync(first, "billing", "carol");
             await carol.AwaitAsync(1);
             await first.ExpectAsync("group billing", "billing gave orders-0 to member carol: member carol joined");
         }
 
         string[] impatient = ["heartbeat-interval-min=100ms", "heartbeat-interval-max=100ms", "session-timeout=1s"];
-        await using var second = await BrokerNode.StartAsync(options with { Set = [.. options.Set, .. impatient.Select(setting => $"broker.groups.consumer.{setting}")] });
+        await using var second = await BrokerNode.StartAsync(
+            options with { Set = [.. options.Set, .. impatient.Select(setting => $"broker.groups.consumer.{setting}")] });
         await WhyNode.AwaitCoordinatorsAsync(second);
 
         await second.ExpectAsync(
@@ -191,7 +201,8 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         using var member = await ClassicMember.ConnectAsync(Node, "hostile", "\u001b[2J\n\u202e" + new string('x', 900));
         await member.JoinAsync();
 
-        var lines = await Node.ExpectAsync("group hostile --kind member-joined", @"member ?[2J?\u202exxx… joined hostile: it sent a join request from 127.0.0.1");
+        var lines = await Node.ExpectAsync(
+            "group hostile --kind member-joined", @"member ?[2J?\u202exxx… joined hostile: it sent a join request from 127.0.0.1");
 
         Assert.InRange(Assert.Single(lines).Length, 250, 400);
     }

@@ -42,8 +42,10 @@ public sealed class WhyNode : IAsyncLifetime
     internal static async Task AwaitCoordinatorsAsync(BrokerNode node)
     {
         await using var client = await KafkaClient.ConnectAsync(node);
-        await Eventually.TrueAsync(async () => (await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "any" }, 2)).ErrorCode == 0);
+        await Eventually.TrueAsync(
+            async () => (await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "any" }, 2)).ErrorCode == 0);
         await Eventually.TrueAsync(async () =>
-            (ErrorCode)(await client.AskAsync<HeartbeatResponse>(new HeartbeatRequest { GroupId = "any", MemberId = "nobody" }, 3)).ErrorCode == ErrorCode.UnknownMemberId);
+            (ErrorCode)(await client.AskAsync<HeartbeatResponse>(
+                new HeartbeatRequest { GroupId = "any", MemberId = "nobody" }, 3)).ErrorCode == ErrorCode.UnknownMemberId);
     }
 }

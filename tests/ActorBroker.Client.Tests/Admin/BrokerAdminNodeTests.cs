@@ -12,7 +12,8 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     [Fact]
     public async Task Topic_is_created_described_expanded_and_deleted()
     {
-        await Outcome(Admin.CreateTopicAsync(new NewTopic("life", 2, Configs: new Dictionary<string, string> { ["retention.ms"] = "1000" })));
+        await Outcome(
+            Admin.CreateTopicAsync(new NewTopic("life", 2, Configs: new Dictionary<string, string> { ["retention.ms"] = "1000" })));
         var created = Assert.Single(await Outcome(Admin.DescribeTopicsAsync(["life"])));
         Assert.Equal([0, 1], created.Partitions.Select(partition => partition.Number));
         Assert.All(created.Partitions, partition => Assert.Equal(remote.Node.NodeId, partition.Leader.Value));
@@ -38,7 +39,9 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
         Assert.Equal(SessionError.InvalidPartitions, await ErrorOf(Admin.CreateTopicAsync(new NewTopic("none", 0))));
         Assert.Equal(SessionError.InvalidReplicationFactor, await ErrorOf(Admin.CreateTopicAsync(new NewTopic("many", 1, 9))));
         Assert.Equal(SessionError.InvalidPartitions, await ErrorOf(Admin.AddPartitionsAsync("twice", 1)));
-        Assert.Equal(SessionError.InvalidConfig, await ErrorOf(Admin.AlterConfigsAsync("twice", new Dictionary<string, string> { ["retention.ms"] = "soon" })));
+        Assert.Equal(
+            SessionError.InvalidConfig,
+            await ErrorOf(Admin.AlterConfigsAsync("twice", new Dictionary<string, string> { ["retention.ms"] = "soon" })));
     }
 
     [Fact]
@@ -59,7 +62,9 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     public async Task Quotas_are_set_listed_and_removed()
     {
         QuotaEntity client = new("client-id", "nobody");
-        await Outcome(Admin.AlterQuotaAsync([client], new Dictionary<string, double> { ["producer_byte_rate"] = 1000, ["consumer_byte_rate"] = 0.5 }));
+        await Outcome(
+            Admin.AlterQuotaAsync(
+                [client], new Dictionary<string, double> { ["producer_byte_rate"] = 1000, ["consumer_byte_rate"] = 0.5 }));
         await Outcome(Admin.AlterQuotaAsync([client], remove: ["producer_byte_rate"], isValidateOnly: true));
         var quota = Assert.Single(await Outcome(Admin.ListQuotasAsync()));
         Assert.Equal([client], quota.Client);
@@ -67,7 +72,9 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
 
         await Outcome(Admin.AlterQuotaAsync([client], remove: ["producer_byte_rate", "consumer_byte_rate"]));
         Assert.Empty(await Outcome(Admin.ListQuotasAsync()));
-        Assert.Equal(SessionError.InvalidRequest, await ErrorOf(Admin.AlterQuotaAsync([new("planet", "mars")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 })));
+        Assert.Equal(
+            SessionError.InvalidRequest, await ErrorOf(
+                Admin.AlterQuotaAsync([new("planet", "mars")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 })));
     }
 
     [Fact]
@@ -79,20 +86,23 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
         {
             for (var i = 0; i < 10; i++)
             {
-                await Outcome(producer.SendAsync(new("offsets", "k", "v") { Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(1000 + i) }));
+                await Outcome(
+                    producer.SendAsync(new("offsets", "k", "v") { Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(1000 + i) }));
             }
         }
 
         Assert.Equal(new FoundOffset(new Offset(10), null), await Found(OffsetSpec.Latest));
         Assert.Equal(new FoundOffset(new Offset(0), null), await Found(OffsetSpec.Earliest));
         Assert.Equal(
-            new FoundOffset(new Offset(7), DateTimeOffset.FromUnixTimeMilliseconds(1007)), await Found(OffsetSpec.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(1007))));
+            new FoundOffset(new Offset(7), DateTimeOffset.FromUnixTimeMilliseconds(1007)),
+            await Found(OffsetSpec.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(1007))));
         Assert.Equal(Offset.None, (await Found(OffsetSpec.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(9999)))).Offset);
         Assert.Equal(new Offset(4), await Outcome(Admin.DeleteRecordsAsync(partition, new Offset(4))));
         Assert.Equal(new Offset(4), (await Found(OffsetSpec.Earliest)).Offset);
         await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => Outcome(Admin.DeleteRecordsAsync(partition, new Offset(11))));
         Assert.Equal(new Offset(10), await Outcome(Admin.DeleteRecordsAsync(partition, Offset.None)));
-        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => Outcome(Admin.OffsetsAsync([new TopicPartition("offsets", 1)], OffsetSpec.Latest)));
+        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(
+            () => Outcome(Admin.OffsetsAsync([new TopicPartition("offsets", 1)], OffsetSpec.Latest)));
 
         async Task<FoundOffset> Found(OffsetSpec spec) => (await Outcome(Admin.OffsetsAsync([partition], spec)))[partition];
     }
@@ -102,10 +112,16 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     {
         var partitions = new[] { new TopicPartition("grouped", 0), new TopicPartition("grouped", 1) };
         await Outcome(Admin.CreateTopicAsync(new NewTopic("grouped", 2)));
-        await Outcome(Admin.AlterGroupOffsetsAsync("keeps", partitions.ToDictionary(partition => partition, partition => new Offset(partition.Partition + 5))));
+        await Outcome(
+            Admin.AlterGroupOffsetsAsync(
+                "keeps", partitions.ToDictionary(partition => partition, partition => new Offset(partition.Partition + 5))));
 
-        Assert.Equal([5, 6], (await Outcome(Admin.GroupOffsetsAsync("keeps"))).OrderBy(pair => pair.Key.Partition).Select(pair => pair.Value.Offset.Value));
-        Assert.Equal(new GroupSummary("keeps", "", "Empty", "classic"), (await Outcome(Admin.ListGroupsAsync())).Single(group => group.GroupId == "keeps") with { ProtocolType = "" });
+        Assert.Equal(
+            [5, 6],
+            (await Outcome(Admin.GroupOffsetsAsync("keeps"))).OrderBy(pair => pair.Key.Partition).Select(pair => pair.Value.Offset.Value));
+        Assert.Equal(
+            new GroupSummary("keeps", "", "Empty", "classic"),
+            (await Outcome(Admin.ListGroupsAsync())).Single(group => group.GroupId == "keeps") with { ProtocolType = "" });
         await Outcome(Admin.DeleteGroupOffsetsAsync("keeps", [partitions[0]]));
         Assert.Equal([partitions[1]], (await Outcome(Admin.GroupOffsetsAsync("keeps", partitions))).Keys);
         await Outcome(Admin.DeleteGroupAsync("keeps"));
@@ -139,7 +155,9 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
         var member = Assert.Single(group.Members);
         Assert.Equal("reader", member.ClientId);
         Assert.Equal(["shared"], member.Topics.ToArray());
-        Assert.Equal([new TopicPartition("shared", 0), new TopicPartition("shared", 1)], member.Partitions.OrderBy(partition => partition.Partition));
+        Assert.Equal(
+            [new TopicPartition("shared", 0), new TopicPartition("shared", 1)],
+            member.Partitions.OrderBy(partition => partition.Partition));
         Assert.Equal(SessionError.NonEmptyGroup, await ErrorOf(Admin.DeleteGroupAsync("lives")));
         Assert.Equal(SessionError.UnknownMember, await ErrorOf(Admin.AlterGroupOffsetsAsync(
             "lives", new Dictionary<TopicPartition, Offset> { [new TopicPartition("shared", 0)] = new Offset(0) })));

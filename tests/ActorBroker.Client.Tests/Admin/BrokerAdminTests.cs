@@ -51,7 +51,9 @@ public sealed class BrokerAdminTests : IDisposable
     {
         Respond<CreateTopicsRequest>((_, _) => Created(ErrorCode.None));
 
-        await _admin.CreateTopicAsync(new NewTopic("orders", 3, Configs: new Dictionary<string, string> { ["retention.ms"] = "5" }), timeout: TimeSpan.FromSeconds(10));
+        await _admin.CreateTopicAsync(
+            new NewTopic("orders", 3, Configs: new Dictionary<string, string> { ["retention.ms"] = "5" }),
+            timeout: TimeSpan.FromSeconds(10));
 
         var (port, request) = Assert.Single(Requests<CreateTopicsRequest>());
         var topic = Assert.Single(request.Topics);
@@ -77,7 +79,8 @@ public sealed class BrokerAdminTests : IDisposable
     public async Task Deletion_succeeds_if_the_next_controller_no_longer_has_the_topic()
     {
         var errors = new Queue<ErrorCode>([ErrorCode.NotController, ErrorCode.UnknownTopicOrPartition]);
-        Respond<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)errors.Dequeue() }] });
+        Respond<DeleteTopicsRequest>(
+            (_, _) => new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)errors.Dequeue() }] });
 
         await _admin.DeleteTopicAsync("orders");
         Assert.Empty(errors);
@@ -150,7 +153,8 @@ public sealed class BrokerAdminTests : IDisposable
     {
         _leader = -1;
 
-        var error = await Assert.ThrowsAsync<BrokerTimeoutException>(() => _admin.DeleteRecordsAsync(Orders, Offset.None, TimeSpan.FromSeconds(2)));
+        var error = await Assert.ThrowsAsync<BrokerTimeoutException>(
+            () => _admin.DeleteRecordsAsync(Orders, Offset.None, TimeSpan.FromSeconds(2)));
 
         Assert.Equal(SessionError.LeaderNotAvailable, error.Error);
         Assert.Contains("orders-0: LeaderNotAvailable", error.Message, StringComparison.Ordinal);
@@ -159,7 +163,8 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task A_partition_that_does_not_exist_is_named()
     {
-        var error = await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.OffsetsAsync([new TopicPartition("orders", 9)], OffsetSpec.Earliest));
+        var error = await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(
+            () => _admin.OffsetsAsync([new TopicPartition("orders", 9)], OffsetSpec.Earliest));
         Assert.Contains("orders-9", error.Message, StringComparison.Ordinal);
     }
 
@@ -172,13 +177,15 @@ public sealed class BrokerAdminTests : IDisposable
             : ++sent <= 4 ? StaleMetadata() : Metadata(request);
 
         Assert.Equal(new Offset(42), (await _admin.OffsetsAsync([Orders], OffsetSpec.Latest))[Orders].Offset);
-        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.OffsetsAsync([new TopicPartition("gone", 0)], OffsetSpec.Latest));
+        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(
+            () => _admin.OffsetsAsync([new TopicPartition("gone", 0)], OffsetSpec.Latest));
     }
 
     [Fact]
     public async Task Unresponsive_broker_is_followed_by_the_next()
     {
-        using var admin = new BrokerAdmin(Options() with { ContactPoints = ["n:8", "n:9", "n:1"], ConnectTimeout = TimeSpan.FromSeconds(2) });
+        using var admin = new BrokerAdmin(
+            Options() with { ContactPoints = ["n:8", "n:9", "n:1"], ConnectTimeout = TimeSpan.FromSeconds(2) });
         _brokers.Gone.Add(8);
         _brokers.Response = (port, request) => port == 9 && _brokers.Gone.Add(9) ? null : Metadata(request);
 
@@ -211,7 +218,10 @@ public sealed class BrokerAdminTests : IDisposable
         {
             if (request is ListOffsetsRequest)
             {
-                return new ListOffsetsResponse { Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, Offset = port }] }] };
+                return new ListOffsetsResponse
+                {
+                    Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, Offset = port }] }],
+                };
             }
 
             _leader = ++sent < 4 ? 2 : 3;
@@ -224,7 +234,9 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task Deletion_with_a_lost_response_succeeds_if_the_topic_is_gone()
     {
-        Respond<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)ErrorCode.UnknownTopicOrPartition }] });
+        Respond<DeleteTopicsRequest>(
+            (_, _) =>
+                new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)ErrorCode.UnknownTopicOrPartition }] });
         await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.DeleteTopicAsync("orders"));
 
         var before = Requests<DeleteTopicsRequest>().Count;
@@ -246,7 +258,8 @@ public sealed class BrokerAdminTests : IDisposable
             return new DeleteTopicsResponse();
         };
 
-        var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(() => _admin.DeleteTopicAsync("orders", timeout: TimeSpan.FromSeconds(2)));
+        var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(
+            () => _admin.DeleteTopicAsync("orders", timeout: TimeSpan.FromSeconds(2)));
 
         Assert.IsType<BrokerUnavailableException>(doubt.InnerException);
     }
@@ -260,7 +273,9 @@ public sealed class BrokerAdminTests : IDisposable
 
         var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(() => failFast.DeleteTopicAsync("orders"));
 
-        Assert.StartsWith("Topic 'orders' was not deleted, or only the response was lost: check whether it was done. Broker n:", doubt.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Topic 'orders' was not deleted, or only the response was lost: check whether it was done. Broker n:", doubt.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -288,7 +303,13 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task Call_fails_early_before_first_contact_and_waits_for_a_known_cluster()
     {
-        using var admin = new BrokerAdmin(Options() with { ContactPoints = ["n:1", "n:2"], FirstContactTimeout = TimeSpan.FromMilliseconds(100), RequestTimeout = TimeSpan.FromHours(1) });
+        using var admin = new BrokerAdmin(
+            Options() with
+            {
+                ContactPoints = ["n:1", "n:2"],
+                FirstContactTimeout = TimeSpan.FromMilliseconds(100),
+                RequestTimeout = TimeSpan.FromHours(1),
+            });
         _brokers.Gone.UnionWith([1, 2, 3]);
         var never = await Assert.ThrowsAsync<BrokerUnavailableException>(() => FakeCluster.Outcome(admin.ListTopicsAsync()));
         Assert.Equal("No broker answers at n:1 (connection refused), n:2 (connection refused)", never.Message);
@@ -331,7 +352,12 @@ public sealed class BrokerAdminTests : IDisposable
                     ProtocolData = "range",
                     Members =
                     [
-                        new() { MemberId = "m-1", MemberMetadata = ConsumerProtocol.Subscription(["orders"]), MemberAssignment = ConsumerProtocol.Assignment([Orders]) },
+                        new()
+                        {
+                            MemberId = "m-1",
+                            MemberMetadata = ConsumerProtocol.Subscription(["orders"]),
+                            MemberAssignment = ConsumerProtocol.Assignment([Orders]),
+                        },
                         new() { MemberId = "m-2", MemberMetadata = new byte[] { 1 }, MemberAssignment = new byte[] { 2 } },
                     ],
                 },
@@ -365,13 +391,19 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task A_group_with_members_is_not_deleted_and_keeps_its_offsets()
     {
-        Respond<DeleteGroupsRequest>((_, _) => new DeleteGroupsResponse { Results = [new() { GroupId = "g", ErrorCode = (short)ErrorCode.NonEmptyGroup }] });
+        Respond<DeleteGroupsRequest>(
+            (_, _) => new DeleteGroupsResponse { Results = [new() { GroupId = "g", ErrorCode = (short)ErrorCode.NonEmptyGroup }] });
         var delete = await Assert.ThrowsAsync<GroupException>(() => _admin.DeleteGroupAsync("g"));
         Assert.Contains("it has members", delete.Message, StringComparison.Ordinal);
 
         Respond<OffsetCommitRequest>((_, _) => new OffsetCommitResponse
         {
-            Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 1, ErrorCode = (short)ErrorCode.UnknownMemberId }, new() { PartitionIndex = 0 }] }],
+            Topics =
+                [new()
+                {
+                    Name = "orders",
+                    Partitions = [new() { PartitionIndex = 1, ErrorCode = (short)ErrorCode.UnknownMemberId }, new() { PartitionIndex = 0 }],
+                }],
         });
         var alter = await Assert.ThrowsAsync<GroupException>(() => _admin.AlterGroupOffsetsAsync(
             "g", new Dictionary<TopicPartition, Offset> { [Orders] = new(1), [new TopicPartition("orders", 1)] = new(2) }));
@@ -382,7 +414,12 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task Groups_are_listed_from_every_node()
     {
-        Respond<ListGroupsRequest>((port, _) => new ListGroupsResponse { Groups = [new() { GroupId = $"g-{4 - port}", ProtocolType = "consumer", GroupState = "Stable" }] });
+        Respond<ListGroupsRequest>(
+            (port, _) =>
+                new ListGroupsResponse
+                {
+                    Groups = [new() { GroupId = $"g-{4 - port}", ProtocolType = "consumer", GroupState = "Stable" }],
+                });
         Assert.Equal(["g-1", "g-2", "g-3"], (await _admin.ListGroupsAsync()).Select(group => group.GroupId));
     }
 
@@ -407,7 +444,8 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal([both[1]], await _admin.CancelMovesAsync(both));
         var refused = await Assert.ThrowsAsync<BrokerException>(() => _admin.MovePartitionsAsync(both, [new NodeId(7)]));
 
-        Assert.StartsWith("The reassignment of orders-0 was not started, nor that of orders-1: ", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The reassignment of orders-0 was not started, nor that of orders-1: ", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -427,7 +465,8 @@ public sealed class BrokerAdminTests : IDisposable
     private void Respond<T>(Func<int, T, IResponse> respond)
         where T : IRequest => _brokers.Response = (port, request) => request is T sent ? respond(port, sent) : Metadata(request);
 
-    private List<(int Port, T Request)> Requests<T>() => [.. _brokers.Received.Where(sent => sent.Request is T).Select(sent => (sent.Port, (T)sent.Request))];
+    private List<(int Port, T Request)> Requests<T>() =>
+        [.. _brokers.Received.Where(sent => sent.Request is T).Select(sent => (sent.Port, (T)sent.Request))];
 
     private IResponse Metadata(IRequest request)
     {
@@ -441,10 +480,16 @@ public sealed class BrokerAdminTests : IDisposable
         {
             ClusterId = "cluster",
             ControllerId = 3,
-            Brokers = [.. Enumerable.Range(1, 3).Select(node => new MetadataResponse.MetadataResponseBroker { NodeId = node, Host = "n", Port = node })],
+            Brokers = [.. Enumerable.Range(1, 3)
+                .Select(node => new MetadataResponse.MetadataResponseBroker { NodeId = node, Host = "n", Port = node })],
             Topics = [.. names.Reverse().Select(name => name == "gone"
                 ? new MetadataResponse.MetadataResponseTopic { Name = name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition }
-                : new MetadataResponse.MetadataResponseTopic { Name = name, IsInternal = name == "__x", Partitions = [new() { LeaderId = _leader, ReplicaNodes = [2], IsrNodes = [2] }] })],
+                : new MetadataResponse.MetadataResponseTopic
+                {
+                    Name = name,
+                    IsInternal = name == "__x",
+                    Partitions = [new() { LeaderId = _leader, ReplicaNodes = [2], IsrNodes = [2] }],
+                })],
         };
     }
 
@@ -456,6 +501,11 @@ public sealed class BrokerAdminTests : IDisposable
 
     private static ListOffsetsResponse Offsets(ListOffsetsRequest request, ErrorCode error) => new()
     {
-        Topics = [new() { Name = "orders", Partitions = [new() { ErrorCode = (short)error, Offset = 42, Timestamp = request.Topics[0].Partitions[0].Timestamp }] }],
+        Topics =
+            [new()
+            {
+                Name = "orders",
+                Partitions = [new() { ErrorCode = (short)error, Offset = 42, Timestamp = request.Topics[0].Partitions[0].Timestamp }],
+            }],
     };
 }

@@ -17,13 +17,15 @@ public sealed class PartitionBatchesTests(RemoteNode remote) : IClassFixture<Rem
     {
         var partition = await NewPartitionAsync("as-written");
         var producer = await Admin.NewProducerAsync();
-        ReadOnlyMemory<byte>[] written = [Batch(producer, 0, "a", "b"), Batch(producer, 2, "c"), Batch(producer, 3, CompressionCodec.Gzip, "d", "e")];
+        ReadOnlyMemory<byte>[] written =
+            [Batch(producer, 0, "a", "b"), Batch(producer, 2, "c"), Batch(producer, 3, CompressionCodec.Gzip, "d", "e")];
 
         await partition.AppendAsync(written);
         var read = await partition.ReadAsync(Offset.Zero, AllBytes);
 
         var piece = Assert.Single(read.Pieces);
-        Assert.Equal(written.SelectMany(batch => PayloadOf(batch).ToArray()), Batches(piece).SelectMany(batch => PayloadOf(batch).ToArray()));
+        Assert.Equal(
+            written.SelectMany(batch => PayloadOf(batch).ToArray()), Batches(piece).SelectMany(batch => PayloadOf(batch).ToArray()));
         Assert.Equal(new Offset(5), read.Next);
         var end = await partition.ReadAsync(read.Next, AllBytes);
         Assert.Empty(end.Pieces);
@@ -57,7 +59,8 @@ public sealed class PartitionBatchesTests(RemoteNode remote) : IClassFixture<Rem
         }
 
         remote.Node.Faults.CutConnections();
-        await new PartitionBatches(Admin, partition.Partition).AppendAsync([Batch(producer, 0, "a"), Batch(producer, 1, "b"), Batch(producer, 2, "c")]);
+        await new PartitionBatches(Admin, partition.Partition)
+            .AppendAsync([Batch(producer, 0, "a"), Batch(producer, 1, "b"), Batch(producer, 2, "c")]);
 
         Assert.Equal(["a", "b", "c"], (await remote.Node.ReadAsync("unanswered")).Select(record => record.ValueText));
     }
@@ -81,8 +84,10 @@ public sealed class PartitionBatchesTests(RemoteNode remote) : IClassFixture<Rem
         var partition = await NewPartitionAsync("small");
 
         await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => partition.ReadAsync(new Offset(7), AllBytes));
-        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => new PartitionBatches(Admin, new TopicPartition("small", 3)).ReadAsync(Offset.Zero, AllBytes));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => partition.AppendAsync(new ReadOnlyMemory<byte>[PartitionBatches.BatchesMax + 1]));
+        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(
+            () => new PartitionBatches(Admin, new TopicPartition("small", 3)).ReadAsync(Offset.Zero, AllBytes));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+            () => partition.AppendAsync(new ReadOnlyMemory<byte>[PartitionBatches.BatchesMax + 1]));
     }
 
     private async Task<PartitionBatches> NewPartitionAsync(string topic)
@@ -91,7 +96,8 @@ public sealed class PartitionBatchesTests(RemoteNode remote) : IClassFixture<Rem
         return new PartitionBatches(Admin, new TopicPartition(topic, 0));
     }
 
-    private static ReadOnlyMemory<byte> Batch(ProducerIdentity producer, int sequence, params string[] values) => Batch(producer, sequence, CompressionCodec.None, values);
+    private static ReadOnlyMemory<byte> Batch(ProducerIdentity producer, int sequence, params string[] values) =>
+        Batch(producer, sequence, CompressionCodec.None, values);
 
     private static ReadOnlyMemory<byte> Batch(ProducerIdentity producer, int sequence, CompressionCodec codec, params string[] values)
     {

@@ -93,7 +93,8 @@ public sealed class ClusterRefreshTests : IDisposable
     {
         _world.Response = request => FakeResponses.Describe() with
         {
-            Topics = [FakeResponses.Topic("new", error: ((DescribeCluster)request).CreateMissing ? SessionError.None : SessionError.UnknownTopicOrPartition)],
+            Topics = [FakeResponses.Topic(
+                "new", error: ((DescribeCluster)request).CreateMissing ? SessionError.None : SessionError.UnknownTopicOrPartition)],
         };
         var without = await SimulatedWorld.Outcome(Refresh("new"));
         Assert.Equal(SessionError.UnknownTopicOrPartition, without.Topics["new"].Error);
@@ -131,7 +132,12 @@ public sealed class ClusterRefreshTests : IDisposable
     [Fact]
     public async Task A_topic_that_does_not_exist_is_forgotten_in_time()
     {
-        _world.Response = request => FakeResponses.Describe() with { Topics = [.. ((DescribeCluster)request).Topics!.Value.Select(name => FakeResponses.Topic(name, error: SessionError.UnknownTopicOrPartition))] };
+        _world.Response = request =>
+            FakeResponses.Describe() with
+            {
+                Topics = [.. ((DescribeCluster)request).Topics!.Value.Select(
+                    name => FakeResponses.Topic(name, error: SessionError.UnknownTopicOrPartition))],
+            };
         await SimulatedWorld.Outcome(Refresh("typo"));
 
         _world.Pass(_world.Settings.MetadataMaxAge + TimeSpan.FromSeconds(1));

@@ -70,7 +70,8 @@ public sealed class ClusterRequestTests
 
         Assert.Equal(SessionError.CoordinatorLoading, error.Error);
         Assert.True(error.IsRetriable);
-        Assert.Contains($"{world.Received.Count} attempts: {SimulatedWorld.Here} ({world.Received.Count}×)", error.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{world.Received.Count} attempts: {SimulatedWorld.Here} ({world.Received.Count}×)", error.Message, StringComparison.Ordinal);
         Assert.Contains("reading __consumer_offsets-7", error.Message, StringComparison.Ordinal);
     }
 
@@ -205,20 +206,25 @@ public sealed class ClusterRequestTests
     public async Task Coordinator_is_cached_and_tried_first_even_while_it_is_loading()
     {
         using var world = new SimulatedWorld(SimulatedWorld.Gone, SimulatedWorld.Here);
-        world.Response = _ => world.Received.Count == 1 ? new GroupReply(SessionError.CoordinatorLoading) : new GroupReply(SessionError.None);
+        world.Response = _ =>
+            world.Received.Count == 1 ? new GroupReply(SessionError.CoordinatorLoading) : new GroupReply(SessionError.None);
         var request = Heartbeat(world, "g");
         world.Pass(TimeSpan.FromMilliseconds(60));
         await SimulatedWorld.Outcome(request);
         Assert.Equal([0, 50], world.Received.Select(got => (int)got.At.TotalMilliseconds));
 
         world.Cluster.Contacts.Remember(SimulatedWorld.Gone);
-        Assert.Equal([SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "g").ToArray());
-        Assert.Equal([SimulatedWorld.Gone, SimulatedWorld.Here], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "other").ToArray());
+        Assert.Equal(
+            [SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "g").ToArray());
+        Assert.Equal(
+            [SimulatedWorld.Gone, SimulatedWorld.Here], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "other").ToArray());
     }
 
     private static int HeartbeatCount(SimulatedWorld world) => world.Received.Count(got => got.Request is HeartbeatGroup);
 
-    private static Task<GroupReply> Heartbeat(SimulatedWorld world, string group) => world.Cluster.AskAnyAsync<GroupReply>(new HeartbeatGroup(group, 1, "", ""), Timeout, default);
+    private static Task<GroupReply> Heartbeat(SimulatedWorld world, string group) =>
+        world.Cluster.AskAnyAsync<GroupReply>(new HeartbeatGroup(group, 1, "", ""), Timeout, default);
 
-    private static Task<ClusterDescribed> Nodes(SimulatedWorld world) => world.Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster([], false), Timeout, default);
+    private static Task<ClusterDescribed> Nodes(SimulatedWorld world) =>
+        world.Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster([], false), Timeout, default);
 }

@@ -9,7 +9,8 @@ public sealed class FirstContactTests : IDisposable
     private readonly FakeNetwork _brokers = new() { Gone = { 1, 2 } };
     private readonly ActorSystem _system;
 
-    public FirstContactTests() => _system = Applications.Remote(_brokers, "actorbroker.client { request-timeout = 1h, first-contact-timeout = 200ms }", "n:1", "n:2");
+    public FirstContactTests() =>
+        _system = Applications.Remote(_brokers, "actorbroker.client { request-timeout = 1h, first-contact-timeout = 200ms }", "n:1", "n:2");
 
     public void Dispose() => Assert.True(_system.Terminate().Wait(TimeSpan.FromMinutes(1)));
 
@@ -39,7 +40,8 @@ public sealed class FirstContactTests : IDisposable
     {
         var producer = BrokerClient.Get(_system).CreateProducer<string, string>();
 
-        var sent = Enumerable.Range(0, 1000).Select(i => producer.SendAsync(new ProducerRecord<string, string>("orders", $"{i}", ""))).ToArray();
+        var sent = Enumerable.Range(0, 1000).Select(i => producer.SendAsync(new ProducerRecord<string, string>("orders", $"{i}", "")))
+            .ToArray();
 
         foreach (var one in sent)
         {

@@ -5,7 +5,8 @@ using Akka.TestKit;
 
 namespace ActorBroker.Client.Tests.Cluster;
 
-/// <summary>The test kit's scheduler, whose time passes by <see cref="TestScheduler.Advance"/> alone; here, its monotonic clock as well.</summary>
+/// <summary>The test kit's scheduler, whose time passes by <see cref="TestScheduler.Advance"/> alone; here, its monotonic clock as
+/// well.</summary>
 public sealed class SimulatedScheduler : TestScheduler, IScheduler
 {
     private readonly DateTimeOffset _start;

@@ -58,7 +58,8 @@ internal sealed class SimulatedWorld : IDisposable
     public List<string> Warnings { get; } = [];
 
     /// <summary>The node's response to a request; null for none.</summary>
-    public Func<ISessionRequest, ISessionReply?> Response { get; set; } = request => request is DescribeCluster describe ? FakeResponses.Describe(describe.Topics ?? []) : null;
+    public Func<ISessionRequest, ISessionReply?> Response { get; set; } = request =>
+        request is DescribeCluster describe ? FakeResponses.Describe(describe.Topics ?? []) : null;
 
     private IActorRef Node { get; set; } = ActorRefs.Nobody;
 

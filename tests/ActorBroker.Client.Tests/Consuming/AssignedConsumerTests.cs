@@ -17,7 +17,8 @@ public sealed class AssignedConsumerTests
         await using var records = new ConsumerEnumeration(consumer);
 
         var first = await records.NextAsync();
-        Assert.Equal((At("t"), Offset.Zero, "ka", "a", 1000L), (first.TopicPartition, first.Offset, first.Key, first.Value, first.TimestampMs));
+        Assert.Equal(
+            (At("t"), Offset.Zero, "ka", "a", 1000L), (first.TopicPartition, first.Offset, first.Key, first.Value, first.TimestampMs));
         Assert.Empty(first.Headers);
         Assert.Equal("b", (await records.NextAsync()).Value);
         var next = records.MoveNextAsync();
@@ -31,7 +32,9 @@ public sealed class AssignedConsumerTests
     {
         await using var store = await RecordStore.StartAsync();
         await using var consumer = store.Consumer();
-        Assert.Contains("Subscribe or Assign", Assert.Throws<InvalidOperationException>(() => consumer.GetAsyncEnumerator()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Subscribe or Assign", Assert.Throws<InvalidOperationException>(() => consumer.GetAsyncEnumerator()).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,7 +77,9 @@ public sealed class AssignedConsumerTests
 
         Assert.Equal("a b d", string.Join(' ', (await Outcome(AllAsync())).Order()));
         Assert.Empty(await Outcome(AllAsync()));
-        Assert.Equal((new Offset(2), new Offset(1), Offset.Zero), (consumer.Position(At("t", 0)), consumer.Position(At("t", 1)), consumer.Position(At("t", 2))));
+        Assert.Equal(
+            (new Offset(2), new Offset(1), Offset.Zero),
+            (consumer.Position(At("t", 0)), consumer.Position(At("t", 1)), consumer.Position(At("t", 2))));
 
         await consumer.SeekAsync(At("t", 0), new Offset(1));
         Assert.Equal(["b"], await Outcome(AllAsync()));
@@ -222,7 +227,9 @@ public sealed class AssignedConsumerTests
         consumer.Assign(At("t"));
         await using (new ConsumerEnumeration(consumer))
         {
-            Assert.Contains("one enumeration at a time", Assert.Throws<InvalidOperationException>(() => consumer.GetAsyncEnumerator()).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "one enumeration at a time", Assert.Throws<InvalidOperationException>(() => consumer.GetAsyncEnumerator()).Message,
+                StringComparison.Ordinal);
         }
 
         await using var after = new ConsumerEnumeration(consumer);

@@ -38,7 +38,8 @@ public sealed class AssignorTests
     {
         AssignorMember[] members = [new("a", "", ["t"]), new("z", "instance-1", ["t"]), new("y", "instance-2", ["t"])];
         var shares = Assignors.Assign("range", members, new Dictionary<string, int> { ["t"] = 3 })!;
-        Assert.Equal((0, 1, 2), (Assert.Single(shares["z"]).Partition, Assert.Single(shares["y"]).Partition, Assert.Single(shares["a"]).Partition));
+        Assert.Equal(
+            (0, 1, 2), (Assert.Single(shares["z"]).Partition, Assert.Single(shares["y"]).Partition, Assert.Single(shares["a"]).Partition));
     }
 
     [Fact]
@@ -48,7 +49,8 @@ public sealed class AssignorTests
     /// <param name="members">"name: topic topic".</param>
     private static string Assign(string name, string[] members, params (string Topic, int Partitions)[] counts)
     {
-        var all = members.Select(member => member.Split(": ")).Select(parts => new AssignorMember(parts[0], "", parts[1].Split(' '))).ToArray();
+        var all = members.Select(member => member.Split(": ")).Select(parts => new AssignorMember(parts[0], "", parts[1].Split(' ')))
+            .ToArray();
         var shares = Assignors.Assign(name, all, counts.ToDictionary(count => count.Topic, count => count.Partitions))!;
         return string.Join("; ", shares.OrderBy(share => share.Key, StringComparer.Ordinal)
             .Select(share => $"{share.Key}: {string.Join(' ', share.Value)}".TrimEnd()));

@@ -106,7 +106,8 @@ public sealed class ConsumerActorTests
         var second = Begin(store, target.Path);
         await Eventually.TrueAsync(async () => (await store.Client.Admin.DescribeGroupAsync("g")).State == "Reconciling");
         Acknowledge(target, 0, 1, 2, 3);
-        await Eventually.TrueAsync(async () => (await store.Client.Admin.DescribeGroupAsync("g")) is { State: "Stable", Members.Length: 2 });
+        await Eventually.TrueAsync(
+            async () => (await store.Client.Admin.DescribeGroupAsync("g")) is { State: "Stable", Members.Length: 2 });
         await store.AddAsync("t", 0, "0-2");
         await store.AddAsync("t", 1, "1-2");
         await Eventually.TrueAsync(() => _received.Count >= 6);
@@ -157,23 +158,32 @@ public sealed class ConsumerActorTests
         await Eventually.TrueAsync(() => values.RefusedAt.Count >= 4);
 
         var times = values.RefusedAt.ToArray();
-        Assert.All(times.Zip(times.Skip(1)), two => Assert.InRange(two.Second - two.First, TimeSpan.FromMilliseconds(900), TimeSpan.MaxValue));
+        Assert.All(
+            times.Zip(times.Skip(1)), two => Assert.InRange(two.Second - two.First, TimeSpan.FromMilliseconds(900), TimeSpan.MaxValue));
     }
 
     [Fact]
     public async Task Invalid_options_are_rejected()
     {
         await using var store = await RecordStore.StartAsync();
-        var good = new ConsumerActorOptions<string, string> { Target = store.System.DeadLetters.Path, Topics = ["t"], Consumer = new() { GroupId = "g" } };
+        var good = new ConsumerActorOptions<string, string>
+        {
+            Target = store.System.DeadLetters.Path,
+            Topics = ["t"],
+            Consumer = new() { GroupId = "g" },
+        };
         Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Consumer = new() }));
         Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Topics = ["a,b"] }));
-        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Consumer = good.Consumer with { BufferBytes = 1 } }));
+        Assert.Throws<ArgumentException>(
+            () => ConsumerActor.Props(store.Client, good with { Consumer = good.Consumer with { BufferBytes = 1 } }));
         Assert.Throws<ArgumentException>(() => ConsumerActor.Props(
-            store.Client, new ConsumerActorOptions<string, Restart> { Target = good.Target, Topics = ["t"], Consumer = new() { GroupId = "g" } }));
+            store.Client,
+            new ConsumerActorOptions<string, Restart> { Target = good.Target, Topics = ["t"], Consumer = new() { GroupId = "g" } }));
         Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Topics = [] }));
         Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Partitions = [new(At("t"), Start.Latest)] }));
         Assert.Throws<ArgumentOutOfRangeException>(() => ConsumerActor.Props(store.Client, good with { MaxUnacked = 0 }));
-        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Consumer = good.Consumer with { Delivery = Delivery.AtMostOnce } }));
+        Assert.Throws<ArgumentException>(
+            () => ConsumerActor.Props(store.Client, good with { Consumer = good.Consumer with { Delivery = Delivery.AtMostOnce } }));
     }
 
     private static IActorRef Begin(
@@ -194,11 +204,16 @@ public sealed class ConsumerActorTests
         {
             Target = target,
             Topics = ["t"],
-            Consumer = new ConsumerOptions<string, string> { GroupId = "g", ValueDeserializer = values ?? new RejectingDeserializer(store.System) },
+            Consumer = new ConsumerOptions<string, string>
+            {
+                GroupId = "g",
+                ValueDeserializer = values ?? new RejectingDeserializer(store.System),
+            },
         }));
 
     private static Task CommittedAsync(RecordStore store, long offset) => Eventually.TrueAsync(async () =>
-        (await store.Client.Admin.GroupOffsetsAsync("g")).TryGetValue(At("t"), out var committed) && committed.Offset == new Offset(offset));
+        (await store.Client.Admin.GroupOffsetsAsync("g")).TryGetValue(At("t"), out var committed)
+            && committed.Offset == new Offset(offset));
 
     private IActorRef Target(RecordStore store, string? name = null)
     {

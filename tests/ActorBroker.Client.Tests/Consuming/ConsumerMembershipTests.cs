@@ -14,7 +14,9 @@ public sealed class ConsumerMembershipTests
     public void Each_heartbeat_carries_the_full_state_and_the_assignment_is_applied()
     {
         var join = _member.Heartbeat();
-        Assert.Equal(("g", "m", 0, 60_000, "t", 0), (join.GroupId, join.MemberId, join.Epoch, join.RebalanceTimeoutMs, Assert.Single(join.Topics), join.Owned.Length));
+        Assert.Equal(
+            ("g", "m", 0, 60_000, "t", 0),
+            (join.GroupId, join.MemberId, join.Epoch, join.RebalanceTimeoutMs, Assert.Single(join.Topics), join.Owned.Length));
         Assert.Equal("t-0 t-1", Names(Assert.IsType<GroupEffect.ReplicaAssignment>(Assign(3, 0, 1)).Partitions));
         var next = _member.Heartbeat();
         Assert.Equal((3, "0 1"), (next.Epoch, string.Join(' ', next.Owned.Select(owned => owned.Partition).Order())));
@@ -74,7 +76,9 @@ public sealed class ConsumerMembershipTests
     public void Fatal_error_ends_the_membership_and_a_retriable_error_does_not()
     {
         Assert.IsType<GroupEffect.Nothing>(_member.OnResponse(Response(0, SessionError.CoordinatorLoading), null));
-        Assert.Equal(SessionError.GroupFull, Assert.IsType<GroupEffect.Fail>(_member.OnResponse(Response(0, SessionError.GroupFull), null)).Error.Error);
+        Assert.Equal(
+            SessionError.GroupFull,
+            Assert.IsType<GroupEffect.Fail>(_member.OnResponse(Response(0, SessionError.GroupFull), null)).Error.Error);
         Assert.IsType<GroupEffect.Nothing>(Assign(3, 0));
     }
 
@@ -86,9 +90,12 @@ public sealed class ConsumerMembershipTests
     }
 
     private GroupEffect Assign(int epoch, params int[] partitions) =>
-        _member.OnResponse(Response(epoch), [.. partitions.Select(partition => new TopicIdPartition(Topic, new TopicPartition("t", partition)))]);
+        _member.OnResponse(
+            Response(epoch), [.. partitions.Select(partition => new TopicIdPartition(Topic, new TopicPartition("t", partition)))]);
 
-    private static ConsumerHeartbeatReply Response(int epoch, SessionError error = SessionError.None) => new(error, "", epoch, TimeSpan.FromSeconds(1), null);
+    private static ConsumerHeartbeatReply Response(int epoch, SessionError error = SessionError.None) =>
+        new(error, "", epoch, TimeSpan.FromSeconds(1), null);
 
-    private static string Names(ImmutableArray<TopicPartition> partitions) => string.Join(' ', partitions.Order(Comparer<TopicPartition>.Create((one, other) => one.Partition - other.Partition)));
+    private static string Names(ImmutableArray<TopicPartition> partitions) =>
+        string.Join(' ', partitions.Order(Comparer<TopicPartition>.Create((one, other) => one.Partition - other.Partition)));
 }

@@ -64,7 +64,9 @@ public sealed class GroupConsumerTests
         consumer.Subscribe("t");
         await using var records = new ConsumerEnumeration(consumer);
         await records.NextAsync(3);
-        await Eventually.TrueAsync(async () => (await store.Client.Admin.GroupOffsetsAsync("g")).TryGetValue(At("t"), out var committed) && committed.Offset == new Offset(2));
+        await Eventually.TrueAsync(
+            async () => (await store.Client.Admin.GroupOffsetsAsync("g")).TryGetValue(At("t"), out var committed)
+                && committed.Offset == new Offset(2));
     }
 
     [Fact]
@@ -255,7 +257,8 @@ public sealed class GroupConsumerTests
     public async Task A_group_that_cannot_be_joined_fails_the_enumeration()
     {
         await using var store = await RecordStore.StartAsync();
-        await using var consumer = store.Consumer(InGroup with { GroupProtocol = GroupProtocol.Classic, SessionTimeout = TimeSpan.FromHours(10) });
+        await using var consumer = store.Consumer(
+            InGroup with { GroupProtocol = GroupProtocol.Classic, SessionTimeout = TimeSpan.FromHours(10) });
         consumer.Subscribe("t");
         for (var i = 0; i < 2; i++)
         {

@@ -44,7 +44,8 @@ public sealed class GroupMembershipTests
         var sync = Sent<SyncGroup>(_member.OnTopics(Counts(("t", 3), ("other", 9))));
         Assert.Equal(
             ["m1: t-0 t-1", "m2: t-2", "m3: "],
-            sync.Assignments.Select(share => $"{share.MemberId}: {string.Join(' ', ConsumerProtocol.PartitionsOf(share.Assignment)!.Value)}").Order());
+            sync.Assignments.Select(
+                share => $"{share.MemberId}: {string.Join(' ', ConsumerProtocol.PartitionsOf(share.Assignment)!.Value)}").Order());
     }
 
     [Fact]
@@ -165,7 +166,8 @@ public sealed class GroupMembershipTests
     }
 
     internal static ConsumerSettings Settings() => new(
-        "g", "", "c", Delivery.AtLeastOnce, null, OffsetReset.Earliest, 1 << 20, TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(3), TimeSpan.FromMinutes(1), ["range", "roundrobin"]);
+        "g", "", "c", Delivery.AtLeastOnce, null, OffsetReset.Earliest, 1 << 20, TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(3),
+        TimeSpan.FromMinutes(1), ["range", "roundrobin"]);
 
     private void Follow()
     {
@@ -184,7 +186,8 @@ public sealed class GroupMembershipTests
 
     private static T Sent<T>(GroupEffect effect) => Assert.IsType<T>(Assert.IsType<GroupEffect.Send>(effect).Request);
 
-    private static GroupJoined Joined(string leader, params ImmutableArray<GroupJoinedMember> members) => new(SessionError.None, 3, "range", leader, "m1", members);
+    private static GroupJoined Joined(string leader, params ImmutableArray<GroupJoinedMember> members) =>
+        new(SessionError.None, 3, "range", leader, "m1", members);
 
     private static GroupJoined Refused(SessionError error) => new(error, -1, "", "", "", []);
 
@@ -194,5 +197,6 @@ public sealed class GroupMembershipTests
     private static GroupSynced Synced(params int[] partitions) => new(
         SessionError.None, "range", ConsumerProtocol.Assignment(partitions.Select(partition => new TopicPartition("t", partition))));
 
-    private static Dictionary<string, int> Counts(params (string Topic, int Partitions)[] counts) => counts.ToDictionary(count => count.Topic, count => count.Partitions);
+    private static Dictionary<string, int> Counts(params (string Topic, int Partitions)[] counts) =>
+        counts.ToDictionary(count => count.Topic, count => count.Partitions);
 }

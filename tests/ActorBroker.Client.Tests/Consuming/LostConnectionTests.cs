@@ -14,7 +14,11 @@ public sealed class LostConnectionTests
     [Fact]
     public async Task A_member_that_loses_its_connection_keeps_its_partitions()
     {
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.groups.consumer.heartbeat-interval-min=40s", "broker.groups.consumer.heartbeat-interval-max=40s"] });
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions
+            {
+                Set = ["broker.groups.consumer.heartbeat-interval-min=40s", "broker.groups.consumer.heartbeat-interval-max=40s"],
+            });
         var network = new InterceptingNetwork();
         using var system = Applications.Remote(network, "actorbroker.client.connect-timeout = 1s", node.Bootstrap);
         var client = BrokerClient.Get(system);
@@ -30,10 +34,13 @@ public sealed class LostConnectionTests
         await Eventually.TrueAsync(() => consumer.Assignment.Count == 2);
 
         var heartbeatsBefore = Heartbeats();
-        network.Intercept = (request, response) => request is MetadataRequest ? null : response;    // breaks the connection of heartbeats, too
-        await Assert.ThrowsAnyAsync<BrokerException>(() => client.Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster(["t"], false), TimeSpan.FromSeconds(1), default));
+        // Breaks the connection of heartbeats, too.
+        network.Intercept = (request, response) => request is MetadataRequest ? null : response;
+        await Assert.ThrowsAnyAsync<BrokerException>(
+            () => client.Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster(["t"], false), TimeSpan.FromSeconds(1), default));
         network.Intercept = (_, response) => response;
-        await Eventually.TrueAsync(() => Heartbeats() > heartbeatsBefore, within: TimeSpan.FromSeconds(4));    // the next one is due in forty
+        // The next one is due in forty.
+        await Eventually.TrueAsync(() => Heartbeats() > heartbeatsBefore, within: TimeSpan.FromSeconds(4));
         Assert.Equal(["+2"], callbacks);
 
         int Heartbeats() => network.Requests.Count(sent => sent.Request is ConsumerGroupHeartbeatRequest);
@@ -117,7 +124,8 @@ public sealed class LostConnectionTests
         await producer.SendAsync(new("t", "k", "2"));
         var next = records.MoveNextAsync().AsTask();
         var sessions = network.Requests.Count(sent => sent.Request is ApiVersionsRequest);
-        await Eventually.TrueAsync(() => network.Requests.Count(sent => sent.Request is ApiVersionsRequest) > sessions, within: TimeSpan.FromSeconds(30));
+        await Eventually.TrueAsync(
+            () => network.Requests.Count(sent => sent.Request is ApiVersionsRequest) > sessions, within: TimeSpan.FromSeconds(30));
         network.Withhold = _ => false;
 
         Assert.True(await next.WaitAsync(TimeSpan.FromSeconds(30)));
@@ -182,7 +190,9 @@ public sealed class LostConnectionTests
                 await client.Cluster.RefreshAsync(["t"], createMissing: false, olderThan: i - 1, default);    // a moment
             }
 
-            Assert.DoesNotContain((await client.Admin.ListGroupsAsync()).Where(group => group.GroupId == $"g-{round}"), group => group.State is not ("Empty" or "Dead"));
+            Assert.DoesNotContain(
+                (await client.Admin.ListGroupsAsync()).Where(group => group.GroupId == $"g-{round}"),
+                group => group.State is not ("Empty" or "Dead"));
         }
     }
 

@@ -24,7 +24,8 @@ public sealed class RecordCursorTests
     {
         byte[][] batches =
         [
-            Of(0, producer: 7, "lost"), Of(1, producer: 8, "kept"), Of(2, producer: 7, marker: 0), Of(3, producer: 7, "after"), Of(4, producer: 7, marker: 1),
+            Of(0, producer: 7, "lost"), Of(1, producer: 8, "kept"), Of(2, producer: 7, marker: 0), Of(3, producer: 7, "after"),
+            Of(4, producer: 7, marker: 1),
         ];
         _cursor.Load(new Chunk(_partition, batches.SelectMany(batch => batch).ToArray(), new Offset(5))
         {
@@ -34,7 +35,14 @@ public sealed class RecordCursorTests
 
         static byte[] Of(long offset, long producer, string value = "", byte? marker = null)
         {
-            var writer = new BatchWriter { BaseOffset = new Offset(offset), ProducerId = producer, ProducerEpoch = 0, IsTransactional = true, IsControl = marker is not null };
+            var writer = new BatchWriter
+            {
+                BaseOffset = new Offset(offset),
+                ProducerId = producer,
+                ProducerEpoch = 0,
+                IsTransactional = true,
+                IsControl = marker is not null,
+            };
             writer.Add(0, marker is { } type ? [0, 0, 0, type] : (byte[]?)null, Encoding.UTF8.GetBytes(value));
             return writer.ToArray();
         }
@@ -56,7 +64,9 @@ public sealed class RecordCursorTests
         var record = _cursor.Next()!;
         Assert.Equal((null, null, 12_345, new LeaderEpoch(7)), (record.Key, record.Value, record.TimestampMs, record.LeaderEpoch));
         Assert.Equal(DateTimeOffset.FromUnixTimeMilliseconds(12_345), record.Timestamp);
-        Assert.Equal(["h:1,2", "h:null"], record.Headers.Select(header => $"{header.Key}:{(header.Value is null ? "null" : string.Join(',', header.Value))}"));
+        Assert.Equal(
+            ["h:1,2", "h:null"],
+            record.Headers.Select(header => $"{header.Key}:{(header.Value is null ? "null" : string.Join(',', header.Value))}"));
     }
 
     [Theory]
@@ -91,7 +101,8 @@ public sealed class RecordCursorTests
         Assert.Equal("good", _cursor.Next()!.Value);
         for (var i = 0; i < 2; i++)
         {
-            Assert.Contains("t-0, offset 1: the value", Assert.Throws<RecordFormatException>(() => _cursor.Next()).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "t-0, offset 1: the value", Assert.Throws<RecordFormatException>(() => _cursor.Next()).Message, StringComparison.Ordinal);
         }
     }
 
@@ -106,7 +117,9 @@ public sealed class RecordCursorTests
         var plain = new RecordCursor<int, int>(Deserializers.Int32, Deserializers.Int32);
         plain.Load(chunk);
         Assert.Equal(0, plain.Next()!.Value);
-        Assert.StartsWith("t-0, offset 1: the value cannot be read: it is null", Assert.Throws<RecordFormatException>(() => plain.Next()).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "t-0, offset 1: the value cannot be read: it is null", Assert.Throws<RecordFormatException>(() => plain.Next()).Message,
+            StringComparison.Ordinal);
 
         var nullable = new RecordCursor<int, int?>(Deserializers.Int32, Deserializers.Default<int?>());
         nullable.Load(chunk);

@@ -38,7 +38,8 @@ internal sealed class RecordStore : IAsyncDisposable
 
     public static TopicPartition At(string topic, int partition = 0) => new(topic, partition);
 
-    public static byte[] Batch(IEnumerable<string> values, long timestampMs = 1000, CompressionCodec codec = CompressionCodec.None, bool isControl = false)
+    public static byte[] Batch(
+        IEnumerable<string> values, long timestampMs = 1000, CompressionCodec codec = CompressionCodec.None, bool isControl = false)
     {
         var batch = new BatchWriter { Codec = codec, IsControl = isControl };
         foreach (var value in values)
@@ -49,7 +50,8 @@ internal sealed class RecordStore : IAsyncDisposable
         return batch.ToArray();
     }
 
-    public Task CreateTopicAsync(string topic, int partitions = 1) => Outcome(Client.Admin.CreateTopicAsync(new NewTopic(topic, partitions)));
+    public Task CreateTopicAsync(string topic, int partitions = 1) =>
+        Outcome(Client.Admin.CreateTopicAsync(new NewTopic(topic, partitions)));
 
     public Task AddAsync(string topic, int partition, params string[] values) => AddBatchAsync(topic, partition, Batch(values));
 

@@ -14,7 +14,8 @@ public sealed class RemoteConsumerTests
         var folder = Path.Combine(Path.GetTempPath(), $"actorbroker-tests-{Guid.NewGuid():N}");
         var options = new BrokerNodeOptions { DataFolder = folder, KafkaPort = FreePorts.Take() };
         var node = await BrokerNode.StartAsync(options);
-        using var system = Applications.Remote("actorbroker.client.consumer { heartbeat-interval = 100ms, commit-interval = 20ms }", node.Bootstrap);
+        using var system = Applications.Remote(
+            "actorbroker.client.consumer { heartbeat-interval = 100ms, commit-interval = 20ms }", node.Bootstrap);
         var client = BrokerClient.Get(system);
         await Outcome(client.Admin.CreateTopicAsync(new NewTopic("t", 1)));
         await using var producer = client.CreateProducer<string, string>();

@@ -73,9 +73,12 @@ public sealed class UnackedRecordsTests
     {
         foreach (var offset in offsets)
         {
-            _unacked.Add(new ConsumeResult<int, int>(new TopicPartition(topic, 0), new Offset(offset), 0, 0, 0, [], LeaderEpoch.None), TimeSpan.Zero);
+            _unacked.Add(
+                new ConsumeResult<int, int>(new TopicPartition(topic, 0), new Offset(offset), 0, 0, 0, [], LeaderEpoch.None),
+                TimeSpan.Zero);
         }
     }
 
-    private string Taken() => string.Join(' ', _unacked.TakeAcknowledged().OrderBy(pair => pair.Key.Topic).Select(pair => $"{pair.Key}={pair.Value}"));
+    private string Taken() =>
+        string.Join(' ', _unacked.TakeAcknowledged().OrderBy(pair => pair.Key.Topic).Select(pair => $"{pair.Key}={pair.Value}"));
 }

@@ -9,7 +9,8 @@ public sealed class ConsumerProtocolTests
 
     [Fact]
     public void A_subscription_has_kafkas_bytes() =>
-        Assert.Equal("0001" + "00000001" + "00026162" + "00000000" + "00000000", Convert.ToHexString(ConsumerProtocol.Subscription(["ab"]).Span));
+        Assert.Equal(
+            "0001" + "00000001" + "00026162" + "00000000" + "00000000", Convert.ToHexString(ConsumerProtocol.Subscription(["ab"]).Span));
 
     [Fact]
     public void An_assignment_has_kafkas_bytes() => Assert.Equal(

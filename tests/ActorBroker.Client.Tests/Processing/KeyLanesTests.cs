@@ -49,7 +49,8 @@ public sealed class KeyLanesTests
     [Fact]
     public void A_note_with_too_many_keys_claims_less_and_fits_into_a_commit()
     {
-        var keys = Enumerable.Range(0, 5_000).Select(i => new OpenKey((ulong)i, new Offset(100 + (i * 1_000L)), 3, 1_800_000_000_000)).ToArray();
+        var keys = Enumerable.Range(0, 5_000).Select(i => new OpenKey((ulong)i, new Offset(100 + (i * 1_000L)), 3, 1_800_000_000_000))
+            .ToArray();
 
         var text = ProgressNote.Of(new Offset(9_000_000), keys).Write();
         var read = ProgressNote.Read(new Offset(100), text);
@@ -66,8 +67,12 @@ public sealed class KeyLanesTests
 
         Assert.Equal(50, ProgressNote.Read(new Offset(10), text).End.Value);
         Assert.Equal(11, ProgressNote.Read(new Offset(11), text).End.Value);
-        Assert.All([text[..^4], text + "!", "keys1:", "somebody else's"], other => Assert.Equal(10, ProgressNote.Read(new Offset(10), other).End.Value));
-        Assert.Equal(("", "other"), (CommittedOffset.InCopy(new Offset(10), text).Metadata, CommittedOffset.InCopy(new Offset(10), "other").Metadata));
+        Assert.All(
+            [text[..^4], text + "!", "keys1:", "somebody else's"],
+            other => Assert.Equal(10, ProgressNote.Read(new Offset(10), other).End.Value));
+        Assert.Equal(
+            ("", "other"),
+            (CommittedOffset.InCopy(new Offset(10), text).Metadata, CommittedOffset.InCopy(new Offset(10), "other").Metadata));
     }
 
     private static ConsumeResult<byte[]?, byte[]?> Record(long offset, int? key) =>
@@ -92,7 +97,8 @@ public sealed class KeyLanesTests
         {
             (_seed, _random) = (seed, new Random(seed));
             var keys = 1 + _random.Next(40);
-            _log = [.. Enumerable.Range(0, 150).Select(i => Record((2 * i) + _random.Next(2), _random.Next(10) == 0 ? null : _random.Next(1 + _random.Next(keys))))];
+            _log = [.. Enumerable.Range(0, 150)
+                .Select(i => Record((2 * i) + _random.Next(2), _random.Next(10) == 0 ? null : _random.Next(1 + _random.Next(keys))))];
         }
 
         public void Run()
@@ -132,12 +138,17 @@ public sealed class KeyLanesTests
             var note = _partition.Progress();
             _commit = (note.Position, note.Write());
             _doneForNextOwner.UnionWith(_done);
-            Assert.True(_log.Where(record => record.Offset < note.Position).All(record => _done.Contains(record.Offset)), $"seed {_seed}: committed too far");
+            Assert.True(
+                _log.Where(record => record.Offset < note.Position).All(record => _done.Contains(record.Offset)),
+                $"seed {_seed}: committed too far");
         }
 
         private void Pull()
         {
-            if (_lanes.WantsMore && Array.Find(_log, record => record.Offset >= _partition.ReadEnd) is { } next) _lanes.Add(_partition, next);
+            if (_lanes.WantsMore && Array.Find(_log, record => record.Offset >= _partition.ReadEnd) is { } next)
+            {
+                _lanes.Add(_partition, next);
+            }
         }
 
         private void Refill()
@@ -154,7 +165,8 @@ public sealed class KeyLanesTests
             if (_lanes.Begin() is not { } lane) return;
             var first = Array.Find(_log, record => KeyLane.KeyOf(record) == lane.Key && !_done.Contains(record.Offset));
             Assert.True(first?.Offset == lane.Held.Peek().Record.Offset, $"seed {_seed}: {lane.First} is begun, not {first?.Offset}");
-            Assert.True(_running.Count < Concurrency && _running.TrueForAll(other => other.Key != lane.Key), $"seed {_seed}: too much at a time");
+            Assert.True(
+                _running.Count < Concurrency && _running.TrueForAll(other => other.Key != lane.Key), $"seed {_seed}: too much at a time");
             _running.Add(lane);
         }
 

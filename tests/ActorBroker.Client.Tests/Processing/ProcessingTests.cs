@@ -50,7 +50,8 @@ public sealed class ProcessingTests(RetryNode node)
     {
         await node.WriteAsync("thrown", ["a1", "a2", "a3"]);
 
-        await using var run = Start(Options("thrown"), (record, _) => record.Value == "a2" ? throw new InvalidDataException("no") : Task.CompletedTask);
+        await using var run = Start(
+            Options("thrown"), (record, _) => record.Value == "a2" ? throw new InvalidDataException("no") : Task.CompletedTask);
 
         await Assert.ThrowsAsync<InvalidDataException>(() => run.Ended);
         Assert.Equal(1, await node.CommittedOffsetAsync("thrown"));
@@ -69,7 +70,9 @@ public sealed class ProcessingTests(RetryNode node)
         });
 
         Assert.Equal(["a1/0 loose", "a1/1 loose.retry", "a2/0 loose"], (await TakeAsync(seen, 3)).Order());
-        Assert.StartsWith("System.IO.InvalidDataException: no stock", Assert.Single(await node.DeadLettersAsync("loose", 1)).Exception, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "System.IO.InvalidDataException: no stock", Assert.Single(await node.DeadLettersAsync("loose", 1)).Exception,
+            StringComparison.Ordinal);
         await node.UntilCommittedAsync("loose", 2);
     }
 
@@ -132,7 +135,8 @@ public sealed class ProcessingTests(RetryNode node)
 
         // A backoff is capped by the group's maximum delay, so lowering that ends the one-hour wait.
         Assert.Equal(0, await node.CommittedOffsetAsync("restart"));
-        await node.Client.Admin.AlterConfigsAsync("restart.retry", new Dictionary<string, string> { ["retry.delays"] = "1ms", ["delivery.delay.max.ms"] = "1" });
+        await node.Client.Admin.AlterConfigsAsync(
+            "restart.retry", new Dictionary<string, string> { ["retry.delays"] = "1ms", ["delivery.delay.max.ms"] = "1" });
         await using var last = Start(Options("restart", "1ms") with { KeepsKeyOrder = true }, HandleAsync);
         await node.UntilCommittedAsync("restart", 6);
         Assert.Equal(["a1/1", "a2/0", "a3/0"], await TakeAsync(seen, seen.Reader.Count));
@@ -155,7 +159,9 @@ public sealed class ProcessingTests(RetryNode node)
         List<Run> members = [];
         for (var round = 0; round < Rounds; round++)
         {
-            await node.WriteAsync("members", from number in Enumerable.Range(round * Each, Each) from key in "abcdefghijkl" select $"{key}{number}", partitions: 4);
+            await node.WriteAsync(
+                "members", from number in Enumerable.Range(round * Each, Each) from key in "abcdefghijkl" select $"{key}{number}",
+                partitions: 4);
             members.Add(Start(options, HandleAsync));
             await Eventually.TrueAsync(async () => (await node.Client.Admin.DescribeGroupAsync("members")).Members.Length == members.Count);
             if (members.Count < 3) continue;
@@ -183,7 +189,8 @@ public sealed class ProcessingTests(RetryNode node)
         await node.WriteAsync("refused", ["a1", "b1", "c1"]);
         using var refusal = node.Node.Faults.Refuse(ApiKey.Produce, ErrorCode.InvalidRecord, topic: "refused.retry");
 
-        await using var run = Start(Options("refused", "1ms"), (record, _) => record.Value == "b1" ? throw new InvalidDataException("no") : Task.CompletedTask);
+        await using var run = Start(
+            Options("refused", "1ms"), (record, _) => record.Value == "b1" ? throw new InvalidDataException("no") : Task.CompletedTask);
 
         await Assert.ThrowsAsync<ProduceException>(() => run.Ended);
         Assert.Equal(1, await node.CommittedOffsetAsync("refused"));
@@ -194,11 +201,13 @@ public sealed class ProcessingTests(RetryNode node)
     {
         await RefusedAsync("set Retry", Options("wrong") with { KeepsKeyOrder = true });
         await RefusedAsync("ConcurrencyByKey is 0", Options("wrong") with { ConcurrencyByKey = 0 });
-        await RefusedAsync("commits periodically", Options("wrong") with { Consumer = new() { GroupId = "g", CommitMode = CommitMode.Manual } });
+        await RefusedAsync(
+            "commits periodically", Options("wrong") with { Consumer = new() { GroupId = "g", CommitMode = CommitMode.Manual } });
         await RefusedAsync("would loop forever", Options("wrong", "1s") with { Topics = ["wrong.dead-letters"] });
 
         async Task RefusedAsync(string words, ProcessingOptions<string, string> options) => Assert.Contains(
-            words, (await Assert.ThrowsAsync<ArgumentException>(() => Start(options, (_, _) => Task.CompletedTask).Ended)).Message, StringComparison.Ordinal);
+            words, (await Assert.ThrowsAsync<ArgumentException>(() => Start(options, (_, _) => Task.CompletedTask).Ended)).Message,
+            StringComparison.Ordinal);
     }
 
     private static ProcessingOptions<string, string> Options(string name, string? delays = null) => new()

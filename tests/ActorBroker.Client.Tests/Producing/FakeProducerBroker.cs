@@ -171,11 +171,14 @@ internal sealed class FakeProducerBroker : IDisposable
             {
                 Topics = [.. (describe.Topics ?? []).Select(name => FakeResponses.Topic(name) with
                 {
-                    Partitions = [.. Enumerable.Range(0, broker.Partitions).Select(number => FakeResponses.Topic(name).Partitions[0] with { Number = number })],
+                    Partitions =
+                        [.. Enumerable.Range(0, broker.Partitions)
+                            .Select(number => FakeResponses.Topic(name).Partitions[0] with { Number = number })],
                 })],
             }));
             Receive<OpenProducer>(open => Context.ActorOf(Props.Create(() => new Session(broker))).Tell(
-                new ProducerOpened(open.ProducerId >= 0 ? open.ProducerId : ++_lastId, 0, broker.Credit.Bytes, broker.Credit.Batches), Sender));
+                new ProducerOpened(open.ProducerId >= 0 ? open.ProducerId : ++_lastId, 0, broker.Credit.Bytes, broker.Credit.Batches),
+                Sender));
         }
     }
 

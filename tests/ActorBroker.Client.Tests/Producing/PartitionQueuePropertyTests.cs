@@ -58,7 +58,9 @@ public sealed class PartitionQueuePropertyTests
             That(_broker.Log.SequenceEqual(_broker.Log.Distinct()), "nothing is written twice");
             That(_broker.Log.SequenceEqual(_broker.Log.Order()), "nothing is out of order");
             That(_outcomes.Count == _added, "every batch is answered");
-            That(_outcomes.Where(pair => pair.Value == "stored").All(pair => _broker.Log.Contains(pair.Key)), "what is acknowledged is written");
+            That(
+                _outcomes.Where(pair => pair.Value == "stored").All(pair => _broker.Log.Contains(pair.Key)),
+                "what is acknowledged is written");
             That(!_neverWritten.Overlaps(_broker.Log), "what is said not to be written is not");
         }
 

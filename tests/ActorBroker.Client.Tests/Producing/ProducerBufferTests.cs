@@ -60,7 +60,9 @@ public sealed class ProducerBufferTests
         broker.Resume();
         await FakeCluster.Outcome(Task.WhenAll(sent));
 
-        Assert.Equal(Enumerable.Range(0, 500), broker.Values().Select(value => int.Parse(value!.Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture)));
+        Assert.Equal(
+            Enumerable.Range(0, 500),
+            broker.Values().Select(value => int.Parse(value!.Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture)));
     }
 
     [Fact]
@@ -80,7 +82,8 @@ public sealed class ProducerBufferTests
         broker.React = _ => Reaction.Stall;
         var inBuffer = producer.SendAsync(new("t", "k", new string('v', 900)));
 
-        var error = await Assert.ThrowsAsync<BrokerTimeoutException>(() => FakeCluster.Outcome(producer.SendAsync(new("t", "k", new string('w', 900)))));
+        var error = await Assert.ThrowsAsync<BrokerTimeoutException>(
+            () => FakeCluster.Outcome(producer.SendAsync(new("t", "k", new string('w', 900)))));
 
         Assert.Contains("max-block", error.Message, StringComparison.Ordinal);
         Assert.False(inBuffer.IsCompleted);
@@ -191,7 +194,8 @@ public sealed class ProducerBufferTests
     public async Task A_record_that_its_serializer_refuses_fails_alone()
     {
         using var broker = new FakeProducerBroker();
-        await using var producer = broker.Client.CreateProducer(new ProducerOptions<string, string> { ValueSerializer = new RejectingSerializer() });
+        await using var producer = broker.Client.CreateProducer(
+            new ProducerOptions<string, string> { ValueSerializer = new RejectingSerializer() });
 
         var refused = producer.SendAsync(new("t", "k", "bad"));
         await FakeCluster.Outcome(producer.SendAsync(new("t", "k", "good")));

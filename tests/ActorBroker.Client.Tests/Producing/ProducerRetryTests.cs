@@ -24,7 +24,8 @@ public sealed class ProducerRetryTests
         };
         await using var producer = broker.NewProducer();
 
-        var sent = Enumerable.Range(0, 6000).Select(i => producer.SendAsync(new("t", null, ProducerNode.Name(i)) { Partition = i % 2 })).ToArray();
+        var sent = Enumerable.Range(0, 6000).Select(i => producer.SendAsync(new("t", null, ProducerNode.Name(i)) { Partition = i % 2 }))
+            .ToArray();
         var results = await FakeCluster.Outcome(Task.WhenAll(sent));
 
         for (var partition = 0; partition < 2; partition++)
@@ -75,7 +76,8 @@ public sealed class ProducerRetryTests
         broker.Credit = (1 << 20, 2);
         await using var producer = broker.NewProducer();
 
-        await FakeCluster.Outcome(Task.WhenAll(Enumerable.Range(0, 4000).Select(i => producer.SendAsync(new("t", null, "v") { Partition = i % 8 }))));
+        await FakeCluster.Outcome(
+            Task.WhenAll(Enumerable.Range(0, 4000).Select(i => producer.SendAsync(new("t", null, "v") { Partition = i % 8 }))));
 
         Assert.InRange(broker.MaxInFlight, 1, 2);
         Assert.Equal(4000, Enumerable.Range(0, 8).Sum(partition => broker.Values(partition).Count));
@@ -99,7 +101,8 @@ public sealed class ProducerRetryTests
         using var broker = new FakeProducerBroker("idempotence = off, acks = leader");
         await using var producer = broker.NewProducer();
 
-        await FakeCluster.Outcome(Task.WhenAll(Enumerable.Range(0, 100).Select(i => producer.SendAsync(new("t", "k", ProducerNode.Name(i))))));
+        await FakeCluster.Outcome(
+            Task.WhenAll(Enumerable.Range(0, 100).Select(i => producer.SendAsync(new("t", "k", ProducerNode.Name(i))))));
 
         Assert.Equal(Enumerable.Range(0, 100).Select(ProducerNode.Name), broker.Values());
     }

@@ -37,11 +37,14 @@ public sealed class ProducerTests
         await node.Client.Admin.CreateTopicAsync(new NewTopic("t", 1));
         await using var producer = node.Client.CreateProducer(new ProducerOptions<string, string> { Compression = codec });
 
-        var sent = Enumerable.Range(0, 2000).Select(i => producer.SendAsync(new("t", i % 2 == 0 ? null : "k", $"a value like all others {i}")));
+        var sent = Enumerable.Range(0, 2000)
+            .Select(i => producer.SendAsync(new("t", i % 2 == 0 ? null : "k", $"a value like all others {i}")));
         await Outcome(Task.WhenAll(sent));
 
         var read = await node.ReadAsync("t");
-        Assert.Equal(Enumerable.Range(0, 2000).Select(i => (i % 2 == 0 ? null : "k", $"a value like all others {i}")), read.Select(record => (record.Key, record.Value!)));
+        Assert.Equal(
+            Enumerable.Range(0, 2000).Select(i => (i % 2 == 0 ? null : "k", $"a value like all others {i}")),
+            read.Select(record => (record.Key, record.Value!)));
     }
 
     [Fact]
@@ -52,7 +55,8 @@ public sealed class ProducerTests
         await using var producer = node.Client.CreateProducer<string, string>();
         var time = DateTimeOffset.FromUnixTimeMilliseconds(1_600_000_000_123);
 
-        var results = await Outcome(producer.SendAsync(new("t", "foobar", null) { Timestamp = time, Headers = [new RecordHeader("trace", [1])] }));
+        var results = await Outcome(
+            producer.SendAsync(new("t", "foobar", null) { Timestamp = time, Headers = [new RecordHeader("trace", [1])] }));
         var elsewhere = await Outcome(producer.SendAsync(new("t", "foobar", "v") { Partition = 3 }));
 
         Assert.Equal((-790332482 & int.MaxValue) % 5, results.TopicPartition.Partition);
@@ -94,7 +98,9 @@ public sealed class ProducerTests
         await using var node = await ProducerNode.StartAsync();
         await using var producer = node.Client.CreateProducer<string, string>();
 
-        var outcome = await Outcome(producer.SendAsync(new("not there yet?", "k", "v")).ContinueWith(task => task.Exception?.InnerException, TaskScheduler.Default));
+        var outcome = await Outcome(
+            producer.SendAsync(new("not there yet?", "k", "v"))
+                .ContinueWith(task => task.Exception?.InnerException, TaskScheduler.Default));
 
         Assert.IsAssignableFrom<BrokerException>(outcome);
         var created = await Outcome(producer.SendAsync(new("fresh", "k", "v")));

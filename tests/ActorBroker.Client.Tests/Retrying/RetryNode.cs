@@ -22,7 +22,8 @@ public sealed class RetryNode : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.groups.consumer.heartbeat-interval-min=50ms"] });
-        System = Applications.Remote("actorbroker.client { connect-timeout = 20s, first-contact-timeout = 60s, consumer.commit-interval = 20ms }", Node.Bootstrap);
+        System = Applications.Remote(
+            "actorbroker.client { connect-timeout = 20s, first-contact-timeout = 60s, consumer.commit-interval = 20ms }", Node.Bootstrap);
     }
 
     public async Task DisposeAsync()
@@ -42,8 +43,10 @@ public sealed class RetryNode : IAsyncLifetime
     public async Task<long?> CommittedOffsetAsync(string name) =>
         (await Client.Admin.GroupOffsetsAsync(name)).GetValueOrDefault(new TopicPartition(name, 0))?.Offset.Value;
 
-    public Task UntilCommittedAsync(string name, long position) => Eventually.GetAsync(() => CommittedOffsetAsync(name), found => found == position);
+    public Task UntilCommittedAsync(string name, long position) =>
+        Eventually.GetAsync(() => CommittedOffsetAsync(name), found => found == position);
 
     public Task<List<DeadLetter>> DeadLettersAsync(string name, int count) =>
-        Eventually.GetAsync(() => Client.Admin.ReadDeadLettersAsync($"{name}.dead-letters").ToListAsync().AsTask(), letters => letters.Count >= count);
+        Eventually.GetAsync(
+            () => Client.Admin.ReadDeadLettersAsync($"{name}.dead-letters").ToListAsync().AsTask(), letters => letters.Count >= count);
 }

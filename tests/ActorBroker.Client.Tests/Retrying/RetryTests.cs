@@ -27,15 +27,22 @@ public sealed class RetryTests(RetryNode node)
 
         await consumer.CommitAsync();
 
-        Assert.Equal(["a1/0 from billing-0@0", "a1/1 from billing-0@0", "a1/2 from billing-0@0", "a1/3 from billing-0@0", "a2/0 from billing-0@1"], seen.Order());
+        Assert.Equal(
+            ["a1/0 from billing-0@0", "a1/1 from billing-0@0", "a1/2 from billing-0@0", "a1/3 from billing-0@0", "a2/0 from billing-0@1"],
+            seen.Order());
         var letter = Assert.Single(await node.DeadLettersAsync("billing", 1));
-        Assert.Equal(("no stock 3", "System.IO.InvalidDataException: no stock 3", "billing", 4), (letter.Reason, letter.Exception, letter.Group, letter.Attempts));
-        Assert.Equal((new RecordOrigin(new("billing", 0), Offset.Zero), written, "trace"), (letter.Source, letter.TimestampMs, Assert.Single(letter.Headers).Key));
+        Assert.Equal(
+            ("no stock 3", "System.IO.InvalidDataException: no stock 3", "billing", 4),
+            (letter.Reason, letter.Exception, letter.Group, letter.Attempts));
+        Assert.Equal(
+            (new RecordOrigin(new("billing", 0), Offset.Zero), written, "trace"),
+            (letter.Source, letter.TimestampMs, Assert.Single(letter.Headers).Key));
 
         await node.Client.Admin.ReplayDeadLetterAsync(letter with { Value = "a1 mended"u8.ToArray() });
 
         Assert.True(await records.MoveNextAsync());
-        Assert.Equal(("a1 mended", "billing.retry", "billing"), (records.Current.Value, records.Current.Topic, records.Current.Origin.Topic));
+        Assert.Equal(
+            ("a1 mended", "billing.retry", "billing"), (records.Current.Value, records.Current.Topic, records.Current.Origin.Topic));
         Assert.Equal(2, (await node.Node.ReadAsync("billing")).Count);
     }
 
@@ -61,7 +68,8 @@ public sealed class RetryTests(RetryNode node)
         var second = records.Current;
         await consumer.CommitAsync();
         Assert.Equal(("a2", 2), (second.Value, await node.CommittedOffsetAsync("held")));
-        Assert.Contains("counts as processed", Assert.Throws<InvalidOperationException>(() => second.Nack()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "counts as processed", Assert.Throws<InvalidOperationException>(() => second.Nack()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -94,7 +102,8 @@ public sealed class RetryTests(RetryNode node)
         await node.WriteAsync("late", ["a1"]);
         await node.WriteAsync("late.retry", ["b1"]);
         await Eventually.TrueAsync(async () => (await node.Node.ReadAsync("late.retry")).Count > 0);
-        await using var consumer = node.Client.CreateConsumer<string, string>(new() { GroupId = "late", Retry = RetrySettings.OfGroup, OffsetReset = OffsetReset.Latest });
+        await using var consumer = node.Client.CreateConsumer<string, string>(
+            new() { GroupId = "late", Retry = RetrySettings.OfGroup, OffsetReset = OffsetReset.Latest });
         consumer.Subscribe("late");
         await using var records = Records(consumer);
 
@@ -106,7 +115,9 @@ public sealed class RetryTests(RetryNode node)
     public async Task Retry_topics_fit_the_source_topics_and_new_settings_replace_old_ones()
     {
         var admin = node.Client.Admin;
-        await admin.CreateTopicAsync(new NewTopic("large", 3, Configs: new Dictionary<string, string> { ["max.message.bytes"] = "2000000", ["retention.ms"] = "-1" }));
+        await admin.CreateTopicAsync(
+            new NewTopic(
+                "large", 3, Configs: new Dictionary<string, string> { ["max.message.bytes"] = "2000000", ["retention.ms"] = "-1" }));
         var other = RetrySettings.After("1s,90s") with { Attempts = 9, Backoff = 1.5 };
 
         await admin.SetRetriesAsync("large", RetrySettings.After("5m"), ["large"]);
@@ -116,10 +127,13 @@ public sealed class RetryTests(RetryNode node)
         Assert.Equal(3, (await admin.FindTopicAsync("large.retry"))!.Partitions.Length);
         foreach (var configs in (await admin.DescribeConfigsAsync(["large.retry", "large.dead-letters"])).Values)
         {
-            Assert.Equal(["2065536", "-1"], configs.Where(entry => entry.Name is "max.message.bytes" or "retention.ms").Select(entry => entry.Value));
+            Assert.Equal(
+                ["2065536", "-1"],
+                configs.Where(entry => entry.Name is "max.message.bytes" or "retention.ms").Select(entry => entry.Value));
         }
 
-        Assert.Equal([1, 90, 135, 200], Enumerable.Range(1, 4).Select(retry => other.DelayOf(retry, TimeSpan.FromSeconds(200)).TotalSeconds));
+        Assert.Equal(
+            [1, 90, 135, 200], Enumerable.Range(1, 4).Select(retry => other.DelayOf(retry, TimeSpan.FromSeconds(200)).TotalSeconds));
     }
 
     [Theory]
@@ -130,7 +144,8 @@ public sealed class RetryTests(RetryNode node)
         await using var consumer = Subscribed(name, delays is null ? RetrySettings.OfGroup : RetrySettings.After(delays));
         await using var records = Records(consumer);
 
-        Assert.Contains(words, (await Assert.ThrowsAsync<GroupException>(async () => await records.MoveNextAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            words, (await Assert.ThrowsAsync<GroupException>(async () => await records.MoveNextAsync())).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -175,8 +190,10 @@ public sealed class RetryTests(RetryNode node)
         Assert.Equal("second", records.Current.Value);
         Assert.Equal(
             ["deliver-after=1500", "deliver-cancel=true"],
-            timeout.DeliverAfter(TimeSpan.Zero).RescheduleAfter(TimeSpan.FromSeconds(1.5)).Headers!.Select(header => $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"));
-        Assert.Contains("set Retry", Assert.Throws<InvalidOperationException>(() => records.Current.Nack()).Message, StringComparison.Ordinal);
+            timeout.DeliverAfter(TimeSpan.Zero).RescheduleAfter(TimeSpan.FromSeconds(1.5)).Headers!.Select(
+                header => $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"));
+        Assert.Contains(
+            "set Retry", Assert.Throws<InvalidOperationException>(() => records.Current.Nack()).Message, StringComparison.Ordinal);
     }
 
     private static IAsyncEnumerator<ConsumeResult<string, T>> Records<T>(Consumer<string, T> consumer) =>

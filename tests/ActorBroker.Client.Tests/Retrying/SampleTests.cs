@@ -32,13 +32,16 @@ public sealed class SampleTests(RetryNode node)
         });
         await Eventually.TrueAsync(() => run.IsCompleted || (CountOf("unicorns") >= 4 && CountOf("figs") >= 3), RetryNode.TimeLimit);
         if (run.IsCompleted) await run;
-        var letter = await Eventually.GetAsync(() => node.Client.Admin.FindDeadLetterAsync(deadLetters, default), found => found is not null);
+        var letter = await Eventually.GetAsync(
+            () => node.Client.Admin.FindDeadLetterAsync(deadLetters, default), found => found is not null);
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
 
         Assert.Equal((1, 3, 4), (CountOf("apples"), CountOf("figs"), CountOf("unicorns")));
         Assert.True(attempts["unicorns"][3] - attempts["unicorns"][2] >= TimeSpan.FromMilliseconds(190));
-        Assert.Equal(("unicorns", "no unicorns", $"{way}-0@1", 4), (Encoding.UTF8.GetString(letter!.Value!), letter.Reason, letter.Origin, letter.Attempts));
+        Assert.Equal(
+            ("unicorns", "no unicorns", $"{way}-0@1", 4),
+            (Encoding.UTF8.GetString(letter!.Value!), letter.Reason, letter.Origin, letter.Attempts));
 
         int CountOf(string order) => attempts.GetValueOrDefault(order)?.Count ?? 0;
 

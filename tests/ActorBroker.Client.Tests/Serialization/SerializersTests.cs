@@ -43,7 +43,9 @@ public sealed class SerializersTests
         var order = new Order("ü", 3, null);
 
         Assert.Equal(order, RoundTrip(Serializers.Json<Order>(), Deserializers.Json<Order>(), order));
-        Assert.Equal("""{"name":"a","count":1,"note":"n"}""", Encoding.UTF8.GetString(Write(Serializers.Json<Order>(JsonSerializerOptions.Web), new Order("a", 1, "n"))));
+        Assert.Equal(
+            """{"name":"a","count":1,"note":"n"}""",
+            Encoding.UTF8.GetString(Write(Serializers.Json<Order>(JsonSerializerOptions.Web), new Order("a", 1, "n"))));
     }
 
     [Fact]
@@ -51,7 +53,9 @@ public sealed class SerializersTests
     {
         Assert.Equal([0, 0, 1, 2], Write(Serializers.Int32, 258));
         Assert.Equal([255, 255, 255, 255, 255, 255, 255, 254], Write(Serializers.Int64, -2L));
-        Assert.Equal("0a0b0c0d-0e0f-1011-1213-141516171819", Encoding.ASCII.GetString(Write(Serializers.Guid, Guid.Parse("0A0B0C0D-0E0F-1011-1213-141516171819"))));
+        Assert.Equal(
+            "0a0b0c0d-0e0f-1011-1213-141516171819",
+            Encoding.ASCII.GetString(Write(Serializers.Guid, Guid.Parse("0A0B0C0D-0E0F-1011-1213-141516171819"))));
         Assert.Empty(Write(Serializers.Utf8, ""));
     }
 
@@ -79,7 +83,8 @@ public sealed class SerializersTests
         Assert.Same(Serializers.Null, Serializers.Default<Ignore?>());
         Assert.Same(Deserializers.Int64, Deserializers.Default<long>());
         Assert.Null(Deserializers.Default<Ignore?>().Deserialize([1, 2]));
-        Assert.Contains("Serializers.Json<Order>()", Assert.Throws<ArgumentException>(Serializers.Default<Order>).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Serializers.Json<Order>()", Assert.Throws<ArgumentException>(Serializers.Default<Order>).Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(Deserializers.Default<Colour>);
     }
 
@@ -89,7 +94,11 @@ public sealed class SerializersTests
         Assert.Equal([0, 0, 1, 2], Write(Serializers.Default<int?>(), 258));
         Assert.Equal(-2L, RoundTrip(Serializers.Default<long?>(), Deserializers.Default<long?>(), -2L));
         Assert.Equal(Guid.Empty, RoundTrip(Serializers.Default<Guid?>(), Deserializers.Default<Guid?>(), Guid.Empty));
-        Assert.Equal([7], RoundTrip(Serializers.Default<ReadOnlyMemory<byte>?>(), Deserializers.Default<ReadOnlyMemory<byte>?>(), new byte[] { 7 })!.Value.ToArray());
+        Assert.Equal(
+            [7],
+            RoundTrip(
+                Serializers.Default<ReadOnlyMemory<byte>?>(), Deserializers.Default<ReadOnlyMemory<byte>?>(),
+                new byte[] { 7 })!.Value.ToArray());
     }
 
     private static bool HalfPairs(string text)
@@ -110,7 +119,8 @@ public sealed class SerializersTests
     private static string Refusal<T>(IDeserializer<T> deserializer, byte[] bytes) =>
         Assert.Throws<RecordFormatException>(() => { deserializer.Deserialize(bytes); }).Message;
 
-    private static T RoundTrip<T>(ISerializer<T> serializer, IDeserializer<T> deserializer, T value) => deserializer.Deserialize(Write(serializer, value));
+    private static T RoundTrip<T>(ISerializer<T> serializer, IDeserializer<T> deserializer, T value) =>
+        deserializer.Deserialize(Write(serializer, value));
 
     private static byte[] Write<T>(ISerializer<T> serializer, T value)
     {

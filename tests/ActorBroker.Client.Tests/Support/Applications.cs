@@ -7,11 +7,13 @@ namespace ActorBroker.Client.Tests.Support;
 /// <summary>Actor systems with the client's settings.</summary>
 internal static class Applications
 {
-    /// <summary>Creates a system whose broker is a local actor at <see cref="FakeResponses.Here"/>. All other addresses are unreachable.</summary>
-    public static ActorSystem WithFakeBroker(Config config) => ActorSystem.Create("world", BootstrapSetup.Create().WithConfig(config).And(new ClientSetup
-    {
-        RouteTo = (system, address) => system.ActorSelection(address == FakeResponses.Here ? "/user/broker/sessions" : "/user/nobody"),
-    }));
+    /// <summary>Creates a system whose broker is a local actor at <see cref="FakeResponses.Here"/>. All other addresses are
+    /// unreachable.</summary>
+    public static ActorSystem WithFakeBroker(Config config) =>
+        ActorSystem.Create("world", BootstrapSetup.Create().WithConfig(config).And(new ClientSetup
+        {
+            RouteTo = (system, address) => system.ActorSelection(address == FakeResponses.Here ? "/user/broker/sessions" : "/user/nobody"),
+        }));
 
     /// <summary>Creates a system that reaches brokers over TCP.</summary>
     /// <param name="settings">HOCON.</param>
@@ -19,7 +21,8 @@ internal static class Applications
     public static ActorSystem Remote(string settings, params string[] contactPoints) => Remote(null, settings, contactPoints);
 
     /// <summary>Creates a system that reaches brokers over the given network; null for TCP.</summary>
-    public static ActorSystem Remote(IBrokerNetwork? network, string settings, params string[] contactPoints) => ActorSystem.Create("app", BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString($$"""
+    public static ActorSystem Remote(IBrokerNetwork? network, string settings, params string[] contactPoints) =>
+        ActorSystem.Create("app", BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString($$"""
         akka { loglevel = OFF, stdout-loglevel = OFF }
         actorbroker.client {
           contact-points = [{{string.Join(", ", contactPoints.Select(point => $"\"{point}\""))}}]

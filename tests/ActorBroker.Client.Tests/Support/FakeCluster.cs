@@ -34,7 +34,8 @@ internal sealed class FakeCluster : IDisposable
     public BrokerClient Client { get; }
 
     /// <summary>The node's response to a request; null for none. Called in its actor.</summary>
-    public Func<ISessionRequest, ISessionReply?> Response { get; set; } = request => request is DescribeCluster describe ? FakeResponses.Describe(describe.Topics ?? []) : null;
+    public Func<ISessionRequest, ISessionReply?> Response { get; set; } = request =>
+        request is DescribeCluster describe ? FakeResponses.Describe(describe.Topics ?? []) : null;
 
     public IReadOnlyList<ISessionRequest> Received => [.. _received];
 

@@ -30,7 +30,9 @@ internal sealed class FakeNetwork : IBrokerNetwork
     public ConcurrentQueue<(int Port, IRequest Request)> Received { get; } = [];
 
     public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) =>
-        Gone.Contains(address.Port) ? throw new IOException("connection refused") : Task.FromResult<IBrokerSocket>(new FakeSocket(this, address.Port));
+        Gone.Contains(address.Port)
+            ? throw new IOException("connection refused")
+            : Task.FromResult<IBrokerSocket>(new FakeSocket(this, address.Port));
 
     private IResponse? Handle(int port, IRequest request)
     {
@@ -39,7 +41,13 @@ internal sealed class FakeNetwork : IBrokerNetwork
             return new ApiVersionsResponse
             {
                 ApiKeys = [.. ApiVersions.Served.Where(api => !Missing.Contains(api.Key))
-                    .Select(api => new ApiVersionsResponse.ApiVersion { ApiKey = (short)api.Key, MinVersion = api.Value.Min, MaxVersion = api.Value.Max })],
+                    .Select(
+                        api => new ApiVersionsResponse.ApiVersion
+                        {
+                            ApiKey = (short)api.Key,
+                            MinVersion = api.Value.Min,
+                            MaxVersion = api.Value.Max,
+                        })],
             };
         }
 
@@ -56,7 +64,8 @@ internal sealed class FakeNetwork : IBrokerNetwork
         public Task SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
         {
             _sent = [.. _sent, .. segments.SelectMany(segment => segment.ToArray())];
-            while (_sent.Length >= FrameReader.LengthBytes && BinaryPrimitives.ReadInt32BigEndian(_sent) is var length && _sent.Length >= FrameReader.LengthBytes + length)
+            while (_sent.Length >= FrameReader.LengthBytes && BinaryPrimitives.ReadInt32BigEndian(_sent) is var length
+                && _sent.Length >= FrameReader.LengthBytes + length)
             {
                 var reader = new WireReader(_sent.AsMemory(FrameReader.LengthBytes, length));
                 Assert.True(RequestHeader.TryRead(ref reader, out var header));
@@ -86,7 +95,9 @@ internal sealed class FakeNetwork : IBrokerNetwork
         {
             if (_rest.IsEmpty)
             {
-                _rest = await _responses.Reader.WaitToReadAsync() && _responses.Reader.TryRead(out var response) ? response : throw new IOException("it is closed");
+                _rest = await _responses.Reader.WaitToReadAsync() && _responses.Reader.TryRead(out var response)
+                    ? response
+                    : throw new IOException("it is closed");
             }
 
             var count = Math.Min(buffer.Length, _rest.Length);

@@ -42,7 +42,9 @@ internal sealed class InterceptingNetwork : IBrokerNetwork
     }
 
     public async Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) =>
-        address.Host == DeadHost ? throw new IOException("dead") : new Socket(this, address.Host, await SocketNetwork.Instance.ConnectAsync(address, cancellationToken));
+        address.Host == DeadHost
+            ? throw new IOException("dead")
+            : new Socket(this, address.Host, await SocketNetwork.Instance.ConnectAsync(address, cancellationToken));
 
     private sealed class Socket(InterceptingNetwork network, string host, IBrokerSocket inner) : IBrokerSocket
     {
@@ -54,7 +56,8 @@ internal sealed class InterceptingNetwork : IBrokerNetwork
         public Task SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
         {
             _sent = [.. _sent, .. segments.SelectMany(segment => segment.ToArray())];
-            while (_sent.Length >= FrameReader.LengthBytes && BinaryPrimitives.ReadInt32BigEndian(_sent) is var length && _sent.Length >= FrameReader.LengthBytes + length)
+            while (_sent.Length >= FrameReader.LengthBytes && BinaryPrimitives.ReadInt32BigEndian(_sent) is var length
+                && _sent.Length >= FrameReader.LengthBytes + length)
             {
                 var reader = new WireReader(_sent.AsMemory(FrameReader.LengthBytes, length).ToArray());
                 Assert.True(RequestHeader.TryRead(ref reader, out var header));

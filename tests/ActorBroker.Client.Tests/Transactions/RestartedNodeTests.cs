@@ -19,7 +19,8 @@ public sealed class RestartedNodeTests
         {
             var client = BrokerClient.Get(system);
             await Outcome(client.Admin.CreateTopicAsync(new NewTopic("t", 1)));
-            await using var producer = client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = Id, TransactionTimeout = TimeSpan.FromSeconds(5) });
+            await using var producer = client.CreateProducer(
+                new ProducerOptions<string, string> { TransactionalId = Id, TransactionTimeout = TimeSpan.FromSeconds(5) });
             await Outcome(producer.BeginTransactionAsync());
             await Outcome(producer.SendAsync(new("t", "k", "left open")));
             await Outcome(node.StopAsync());
@@ -31,7 +32,8 @@ public sealed class RestartedNodeTests
         {
             var partition = new TopicPartition("t", 0);
             await Eventually.TrueAsync(async () =>
-                (await admin.OffsetsAsync([partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }))[partition].Offset.Value == 2);
+                (await admin.OffsetsAsync(
+                    [partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }))[partition].Offset.Value == 2);
         }
 
         await node.DisposeAsync();

@@ -15,7 +15,8 @@ internal sealed class TransactionNode : IAsyncDisposable
     private TransactionNode(BrokerNode node)
     {
         _node = node;
-        _system = Applications.Remote(Network, "actorbroker.client.consumer { heartbeat-interval = 50ms, session-timeout = 30s }", node.Bootstrap);
+        _system = Applications.Remote(
+            Network, "actorbroker.client.consumer { heartbeat-interval = 50ms, session-timeout = 30s }", node.Bootstrap);
         Client = BrokerClient.Get(_system);
     }
 
@@ -36,7 +37,8 @@ internal sealed class TransactionNode : IAsyncDisposable
         }));
         if (isOld)
         {
-            node.Network.Intercept = (request, response) => InterceptingNetwork.WithOldGroups(request, InterceptingNetwork.WithOldTransactions(request, response));
+            node.Network.Intercept = (request, response) =>
+                InterceptingNetwork.WithOldGroups(request, InterceptingNetwork.WithOldTransactions(request, response));
         }
 
         foreach (var (topic, partitions) in topics)
@@ -61,10 +63,12 @@ internal sealed class TransactionNode : IAsyncDisposable
     /// <summary>All values of a topic as they are when it is called, partition by partition.</summary>
     public async Task<string[]> ReadAsync(string topic, IsolationLevel level = IsolationLevel.ReadCommitted)
     {
-        var partitions = (await Outcome(Client.Admin.DescribeTopicsAsync([topic])))[0].Partitions.Select(partition => new TopicPartition(topic, partition.Number)).ToArray();
+        var partitions = (await Outcome(Client.Admin.DescribeTopicsAsync([topic])))[0].Partitions.Select(
+            partition => new TopicPartition(topic, partition.Number)).ToArray();
         var ends = await Outcome(Client.Admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = level }));
         await using var consumer = Client.CreateConsumer(new ConsumerOptions<string, string> { IsolationLevel = level });
-        consumer.Assign(partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }));
+        consumer.Assign(
+            partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }));
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var read = new List<(int Partition, string Value)>();
         await foreach (var record in consumer.WithCancellation(timeout.Token))
@@ -76,7 +80,9 @@ internal sealed class TransactionNode : IAsyncDisposable
     }
 
     public async Task<long?> CommittedOffsetAsync(string topic, string group = "g") =>
-        (await Outcome(Client.Admin.GroupOffsetsAsync(group))).TryGetValue(new TopicPartition(topic, 0), out var committed) ? committed.Offset.Value : null;
+        (await Outcome(Client.Admin.GroupOffsetsAsync(group))).TryGetValue(new TopicPartition(topic, 0), out var committed)
+            ? committed.Offset.Value
+            : null;
 
     public async ValueTask DisposeAsync()
     {

@@ -68,7 +68,8 @@ public sealed class TransactionTests
         }
 
         var partition = new TopicPartition("t", 0);
-        var stable = await Outcome(node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }));
+        var stable = await Outcome(
+            node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }));
         Assert.Equal(2, stable[partition].Offset.Value);    // past the abort marker, so consumers need not wait for a timeout
         Assert.Empty(await node.ReadAsync("t"));
     }
@@ -83,7 +84,8 @@ public sealed class TransactionTests
         await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(producer.SendAsync(new("t", "k", "v"))));
         await Assert.ThrowsAsync<InvalidOperationException>(() => plain.BeginTransactionAsync());
         Assert.Throws<ArgumentException>(() => node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = "" }));
-        Assert.Throws<ArgumentException>(() => node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = "a", Acks = ProducerAcks.Leader }));
+        Assert.Throws<ArgumentException>(
+            () => node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = "a", Acks = ProducerAcks.Leader }));
         Assert.Throws<ArgumentException>(() => ProducerActor.Props(new ProducerOptions<string, string> { TransactionalId = "a" }));
 
         var transaction = await Outcome(producer.BeginTransactionAsync());
@@ -129,7 +131,9 @@ public sealed class TransactionTests
         var transaction = await Outcome(older.BeginTransactionAsync());
         await Outcome(older.SendAsync(new("t", "k", "older")));
         await using var present = await Outcome(newer.BeginTransactionAsync());
-        node.Network.Intercept = (_, response) => response is EndTxnResponse { ErrorCode: not 0 } ? new EndTxnResponse { ErrorCode = (short)ErrorCode.InvalidProducerIdMapping } : response;
+        node.Network.Intercept = (_, response) => response is EndTxnResponse { ErrorCode: not 0 }
+            ? new EndTxnResponse { ErrorCode = (short)ErrorCode.InvalidProducerIdMapping }
+            : response;
 
         var error = await Assert.ThrowsAsync<TransactionException>(() => Outcome(transaction.CommitAsync()));
         Assert.Equal(SessionError.UnknownTransactionalId, error.Error);
@@ -169,7 +173,8 @@ public sealed class TransactionTests
     public async Task Record_that_fails_before_it_is_buffered_fails_the_transaction()
     {
         await using var node = await StartAsync(topics: ("t", 1));
-        await using var producer = node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = Id, Partitioner = new Refusing() });
+        await using var producer = node.Client.CreateProducer(
+            new ProducerOptions<string, string> { TransactionalId = Id, Partitioner = new Refusing() });
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
 
         _ = producer.SendAsync(new("t", "k", "v")).Exception;
@@ -186,7 +191,8 @@ public sealed class TransactionTests
         await using var node = await StartAsync(isOld, ("t", 1));
         var lost = new HashSet<ApiKey>();
         node.Network.Intercept = (request, response) =>
-            request.Api is ApiKey.EndTxn or ApiKey.InitProducerId or ApiKey.AddPartitionsToTxn or ApiKey.Produce && lost.Add(request.Api) ? null
+            request.Api is ApiKey.EndTxn or ApiKey.InitProducerId or ApiKey.AddPartitionsToTxn or ApiKey.Produce && lost.Add(request.Api)
+                ? null
             : isOld ? InterceptingNetwork.WithOldTransactions(request, response)
             : response;
         await using var producer = node.Producer();
@@ -207,7 +213,8 @@ public sealed class TransactionTests
     public async Task Commit_is_in_doubt_until_a_broker_responds()
     {
         await using var node = await StartAsync(topics: ("t", 1));
-        await using var producer = node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = Id, DeliveryTimeout = TimeSpan.FromSeconds(5) });
+        await using var producer = node.Client.CreateProducer(
+            new ProducerOptions<string, string> { TransactionalId = Id, DeliveryTimeout = TimeSpan.FromSeconds(5) });
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
         await Outcome(producer.SendAsync(new("t", "k", "v")));
         node.Network.DeadHost = "127.0.0.1";
@@ -233,7 +240,8 @@ public sealed class TransactionTests
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
         await Outcome(producer.SendAsync(new("t", "k", "v")));
         var sent = 0;
-        node.Network.Intercept = (_, response) => response is not EndTxnResponse ? response : ++sent == 1 ? null : new EndTxnResponse { ErrorCode = (short)refusal };
+        node.Network.Intercept = (_, response) => response is not EndTxnResponse ? response : ++sent == 1 ? null
+            : new EndTxnResponse { ErrorCode = (short)refusal };
 
         var error = await Assert.ThrowsAsync<ProducerFencedException>(() => Outcome(transaction.CommitAsync()));
 
@@ -252,7 +260,8 @@ public sealed class TransactionTests
         clock.Advance(TimeSpan.FromMilliseconds(201));
         var partition = new TopicPartition("t", 0);
         await Eventually.TrueAsync(async () =>
-            (await node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }))[partition].Offset.Value == 2);
+            (await node.Client.Admin.OffsetsAsync(
+                [partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }))[partition].Offset.Value == 2);
 
         var error = await Assert.ThrowsAsync<ProducerFencedException>(() => Outcome(transaction.CommitAsync()));
 

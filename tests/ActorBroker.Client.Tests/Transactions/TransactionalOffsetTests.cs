@@ -63,7 +63,14 @@ public sealed class TransactionalOffsetTests
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
 
         // The assignor gives a single partition to a static member before all others.
-        await using var other = node.Client.CreateConsumer(new ConsumerOptions<string, string> { GroupId = "g", InstanceId = "first", CommitMode = CommitMode.Manual, GroupProtocol = GroupProtocol.Classic });
+        await using var other = node.Client.CreateConsumer(
+            new ConsumerOptions<string, string>
+            {
+                GroupId = "g",
+                InstanceId = "first",
+                CommitMode = CommitMode.Manual,
+                GroupProtocol = GroupProtocol.Classic,
+            });
         other.Subscribe("in");
         await Eventually.TrueAsync(() => other.Assignment.Count > 0);
 
@@ -87,7 +94,9 @@ public sealed class TransactionalOffsetTests
         };
         await using var producer = node.Producer();
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
-        var progress = new GroupProgress("g", "", GroupIdentity.None, [(new TopicPartition("in", 0), new Offset(1))]) { IsLost = () => isLost };
+        var progress = new GroupProgress(
+            "g", "", GroupIdentity.None, [(new TopicPartition("in", 0), new Offset(1))])
+        { IsLost = () => isLost };
 
         var error = await Assert.ThrowsAsync<TransactionException>(() => Outcome(transaction.SendOffsetsAsync(progress, default)));
         Assert.True(error.IsRetriable);
@@ -101,7 +110,8 @@ public sealed class TransactionalOffsetTests
         await using var node = await StartAsync(topics: ("in", 1));
         await using var producer = node.Producer();
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
-        await Outcome(transaction.SendOffsetsAsync("g", new Dictionary<TopicPartition, Offset> { [new TopicPartition("in", 0)] = new Offset(7) }));
+        await Outcome(
+            transaction.SendOffsetsAsync("g", new Dictionary<TopicPartition, Offset> { [new TopicPartition("in", 0)] = new Offset(7) }));
         await Outcome(transaction.CommitAsync());
 
         Assert.Equal(7, await node.CommittedOffsetAsync("in"));
@@ -116,7 +126,8 @@ public sealed class TransactionalOffsetTests
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(transaction.SendOffsetsAsync(consumer)));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(producer.TransformAsync(consumer, record => [new("out", record.Key, record.Value)])));
+        await Assert.ThrowsAsync<InvalidOperationException>(
+            () => Outcome(producer.TransformAsync(consumer, record => [new("out", record.Key, record.Value)])));
     }
 
     private static async Task FillAsync(Producer<string, string> producer, int count)

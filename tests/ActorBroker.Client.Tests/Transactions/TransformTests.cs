@@ -120,7 +120,8 @@ public sealed class TransformTests
                 Assert.InRange(perRecord * records.Count, TimeSpan.Zero, timeout);
                 clock.Advance(perRecord * records.Count);
                 var began = TimeProvider.System.GetTimestamp();
-                await Eventually.TrueAsync(() => ct.IsCancellationRequested || TimeProvider.System.GetElapsedTime(began) >= perRecord * records.Count);
+                await Eventually.TrueAsync(
+                    () => ct.IsCancellationRequested || TimeProvider.System.GetElapsedTime(began) >= perRecord * records.Count);
                 return records.Select(record => new ProducerRecord<string, string>("out", record.Key, record.Value));
             },
             stop.Token);
@@ -187,7 +188,13 @@ public sealed class TransformTests
             }
         }
 
-        await using var consumer = node.Client.CreateConsumer(new ConsumerOptions<string, int> { GroupId = "g", CommitMode = CommitMode.Manual, ValueDeserializer = Deserializers.Json<int>() });
+        await using var consumer = node.Client.CreateConsumer(
+            new ConsumerOptions<string, int>
+            {
+                GroupId = "g",
+                CommitMode = CommitMode.Manual,
+                ValueDeserializer = Deserializers.Json<int>(),
+            });
         consumer.Assign(new TopicPartition("in", 0), new TopicPartition("in", 1));
         await using var producer = node.Producer();
         var wrong = await Assert.ThrowsAsync<RecordFormatException>(() => Outcome(RunAsync()));
@@ -202,7 +209,8 @@ public sealed class TransformTests
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Outcome(running));
 
-        Task RunAsync(CancellationToken ct = default) => producer.TransformAsync(consumer, record => [new("out", record.Key, $"{record.Value}")], ct);
+        Task RunAsync(CancellationToken ct = default) =>
+            producer.TransformAsync(consumer, record => [new("out", record.Key, $"{record.Value}")], ct);
     }
 
     private static async Task FillAsync(TransactionNode node, string topic, int count)

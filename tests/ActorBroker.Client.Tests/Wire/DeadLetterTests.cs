@@ -55,7 +55,8 @@ public sealed class DeadLetterTests : IDisposable
         await AssertSuppressedAsync<CloseCommand>();
     }
 
-    private Task<ClusterDescribed> AskAsync() => BrokerClient.Get(_system).Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster([], false), TimeSpan.FromMinutes(1), default);
+    private Task<ClusterDescribed> AskAsync() =>
+        BrokerClient.Get(_system).Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster([], false), TimeSpan.FromMinutes(1), default);
 
     private async Task AssertSuppressedAsync<T>()
     {

@@ -26,7 +26,8 @@ public sealed class TlsSocketTests : IDisposable
     public async Task A_closed_connection_fails_as_any_other_socket_does()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var made = new CertificateRequest("CN=broker", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var made = new CertificateRequest("CN=broker", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         using var certificate = X509CertificateLoader.LoadPkcs12(made.Export(X509ContentType.Pkcs12), null);
         await File.WriteAllTextAsync(_authority, certificate.ExportCertificatePem());
         var inner = await SocketNetwork.Instance.ConnectAsync(Address, default);

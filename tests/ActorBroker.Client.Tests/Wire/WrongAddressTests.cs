@@ -50,7 +50,9 @@ public sealed class WrongAddressTests : IDisposable
                 socket.Dispose();
             }
         });
-        using var system = Applications.Remote($"actorbroker.client {{ request-timeout = 1h, connect-timeout = {(closes ? "1h" : "3s")}, first-contact-timeout = 200ms }}", Address);
+        using var system = Applications.Remote(
+            $"actorbroker.client {{ request-timeout = 1h, connect-timeout = {(closes ? "1h" : "3s")}, first-contact-timeout = 200ms }}",
+            Address);
 
         await AssertNamedAsync(system, message);
 
@@ -76,7 +78,8 @@ public sealed class WrongAddressTests : IDisposable
     public async Task Cancellation_that_disposes_the_socket_is_reported_as_no_response()
     {
         var lost = await Assert.ThrowsAsync<ConnectionLostException>(
-            () => KafkaConnection.OpenAsync(new DisposingNetwork(), BrokerAddress.Parse(Address)!, "app", ClientSecurity.None, new CancellationToken(canceled: true)));
+            () => KafkaConnection.OpenAsync(
+                new DisposingNetwork(), BrokerAddress.Parse(Address)!, "app", ClientSecurity.None, new CancellationToken(canceled: true)));
 
         Assert.Equal("no response", lost.Message);
     }
@@ -103,7 +106,8 @@ public sealed class WrongAddressTests : IDisposable
                 await serve(clients[^1]);
             }
         }
-        catch (Exception cause) when (cause is SocketException or InvalidOperationException)    // the listener was stopped, also between two accepts
+        // The listener was stopped, also between two accepts.
+        catch (Exception cause) when (cause is SocketException or InvalidOperationException)
         {
             clients.ForEach(client => client.Dispose());
         }
@@ -111,6 +115,7 @@ public sealed class WrongAddressTests : IDisposable
 
     private sealed class DisposingNetwork : IBrokerNetwork
     {
-        public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) => throw new ObjectDisposedException(nameof(Socket));
+        public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) =>
+            throw new ObjectDisposedException(nameof(Socket));
     }
 }

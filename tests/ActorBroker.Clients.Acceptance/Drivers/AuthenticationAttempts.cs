@@ -28,24 +28,44 @@ internal sealed class AuthenticationAttempts(SecuredNode closed, string topic)
     {
         Dictionary<string, string> settings = authentication.Mechanism switch
         {
-            "SSL" => new() { ["security.protocol"] = "SSL", ["ssl.certificate.location"] = authentication.Secret, ["ssl.key.location"] = authentication.Secret },
+            "SSL" =>
+                new()
+                {
+                    ["security.protocol"] = "SSL",
+                    ["ssl.certificate.location"] = authentication.Secret,
+                    ["ssl.key.location"] = authentication.Secret,
+                },
             "OAUTHBEARER" => new() { ["security.protocol"] = "SASL_SSL", ["sasl.mechanism"] = authentication.Mechanism },
-            _ => new() { ["security.protocol"] = "SASL_SSL", ["sasl.mechanism"] = authentication.Mechanism, ["sasl.username"] = SecuredNode.User, ["sasl.password"] = authentication.Secret },
+            _ =>
+                new()
+                {
+                    ["security.protocol"] = "SASL_SSL",
+                    ["sasl.mechanism"] = authentication.Mechanism,
+                    ["sasl.username"] = SecuredNode.User,
+                    ["sasl.password"] = authentication.Secret,
+                },
         };
         (settings["bootstrap.servers"], settings["ssl.ca.location"]) = (authentication.Broker, closed.Authority);
         return settings;
     }
 
     /// <returns>A file as kcat and the command line tool read it.</returns>
-    public string FileOf(Authentication authentication, params string[] more) => closed.Write(string.Join('\n', [.. SettingsOf(authentication).Select(each => $"{each.Key}={each.Value}"), .. more, ""]));
+    public string FileOf(Authentication authentication, params string[] more) =>
+        closed.Write(string.Join('\n', [.. SettingsOf(authentication).Select(each => $"{each.Key}={each.Value}"), .. more, ""]));
 
     private async Task<string[]> ScriptAsync(ClientProgram program, Authentication[] authentications)
     {
         const string Outcome = "outcome ";
         await program.RequireAsync();
-        string[] arguments = [ClientPrograms.Script("logins.js"), program.Name, topic, closed.Authority, SecuredNode.User, .. authentications.Select(authentication => $"{authentication.Broker},{authentication.Mechanism},{authentication.Secret}")];
+        string[] arguments =
+        [
+            ClientPrograms.Script("logins.js"), program.Name, topic, closed.Authority, SecuredNode.User,
+            .. authentications.Select(authentication => $"{authentication.Broker},{authentication.Mechanism},{authentication.Secret}"),
+        ];
         var (_, output) = await ChildProcess.RunAsync("node", arguments, TimeLimit, ClientPrograms.NodeEnvironment);
-        string[] outcomes = [.. output.Split('\n').Where(line => line.StartsWith(Outcome, StringComparison.Ordinal)).Select(line => line[Outcome.Length..])];
+        string[] outcomes =
+            [.. output.Split('\n').Where(line => line.StartsWith(Outcome, StringComparison.Ordinal))
+                .Select(line => line[Outcome.Length..])];
         Assert.True(outcomes.Length == authentications.Length, output);
         return outcomes;
     }
@@ -53,7 +73,8 @@ internal sealed class AuthenticationAttempts(SecuredNode closed, string topic)
     private async Task<string> KcatAsync(Authentication authentication)
     {
         await ClientPrograms.Kcat.RequireAsync();
-        var (exitCode, output) = await ChildProcess.RunAsync("kcat", ["-F", FileOf(authentication), "-P", "-t", topic, closed.Write("kcat")], TimeLimit);
+        var (exitCode, output) = await ChildProcess.RunAsync(
+            "kcat", ["-F", FileOf(authentication), "-P", "-t", topic, closed.Write("kcat")], TimeLimit);
         return exitCode == 0 ? Ok : output;
     }
 
@@ -63,9 +84,13 @@ internal sealed class AuthenticationAttempts(SecuredNode closed, string topic)
         using var producer = new ProducerBuilder<Null, string>(SettingsOf(authentication))
             .SetLogHandler((_, _) => { })
             .SetErrorHandler((_, error) => outcome.TrySetResult(error.Reason))
-            .SetOAuthBearerTokenRefreshHandler((client, _) => client.OAuthBearerSetToken(authentication.Secret, DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds(), SecuredNode.User))
+            .SetOAuthBearerTokenRefreshHandler(
+                (client, _) => client.OAuthBearerSetToken(
+                    authentication.Secret, DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds(), SecuredNode.User))
             .Build();
-        producer.Produce(topic, new Message<Null, string> { Value = "confluent-net" }, report => outcome.TrySetResult(report.Error.IsError ? report.Error.Reason : Ok));
+        producer.Produce(
+            topic, new Message<Null, string> { Value = "confluent-net" },
+            report => outcome.TrySetResult(report.Error.IsError ? report.Error.Reason : Ok));
         return await outcome.Task.WaitAsync(TimeLimit);
     }
 }

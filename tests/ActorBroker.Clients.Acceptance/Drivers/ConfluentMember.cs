@@ -23,7 +23,9 @@ internal sealed class ConfluentMember : IAsyncDisposable
     }
 
     /// <param name="settings">The bootstrap and authentication settings, which the member now owns.</param>
-    public ConfluentMember(Dictionary<string, string> settings, string group, string topic, PartitionAssignmentStrategy? classic = null, string? instance = null)
+    public ConfluentMember(
+        Dictionary<string, string> settings, string group, string topic, PartitionAssignmentStrategy? classic = null,
+        string? instance = null)
     {
         var config = new ConsumerConfig(settings)
         {
@@ -68,7 +70,10 @@ internal sealed class ConfluentMember : IAsyncDisposable
             {
                 if (_consumer.Consume(Poll) is { Message: not null } read)
                 {
-                    Records.Enqueue(new KafkaRecord(read.Topic, read.Partition.Value, read.Offset.Value, read.Message.Timestamp.UnixTimestampMs, read.Message.Key, read.Message.Value, []));
+                    Records.Enqueue(
+                        new KafkaRecord(
+                            read.Topic, read.Partition.Value, read.Offset.Value, read.Message.Timestamp.UnixTimestampMs, read.Message.Key,
+                            read.Message.Value, []));
                 }
             }
             catch (ConsumeException e) when (!e.Error.IsFatal)

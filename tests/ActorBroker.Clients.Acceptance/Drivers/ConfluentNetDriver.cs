@@ -59,7 +59,8 @@ internal sealed class ConfluentNetDriver() : ClientDriver("confluent-net", Clien
 
     public override Task<IReadOnlyList<KafkaRecord>> ConsumeInGroupAsync(string broker, string group, string topic, int count)
     {
-        using var consumer = Consumer(new ConsumerConfig { BootstrapServers = broker, GroupId = group, AutoOffsetReset = AutoOffsetReset.Earliest });
+        using var consumer = Consumer(
+            new ConsumerConfig { BootstrapServers = broker, GroupId = group, AutoOffsetReset = AutoOffsetReset.Earliest });
         consumer.Subscribe(topic);
         var records = new List<KafkaRecord>();
         using var timeout = new CancellationTokenSource(TimeLimit);
@@ -72,7 +73,8 @@ internal sealed class ConfluentNetDriver() : ClientDriver("confluent-net", Clien
 
     private static void ProduceInTransactions(string broker, IReadOnlyList<KafkaRecord> records, string id)
     {
-        using var producer = new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig { BootstrapServers = broker, TransactionalId = id, ReconnectBackoffMaxMs = 500 }).Build();
+        using var producer = new ProducerBuilder<byte[]?, byte[]?>(
+            new ProducerConfig { BootstrapServers = broker, TransactionalId = id, ReconnectBackoffMaxMs = 500 }).Build();
         producer.InitTransactions(TimeLimit);
         foreach (var chunk in records.Chunk(100))
         {
@@ -106,7 +108,8 @@ internal sealed class ConfluentNetDriver() : ClientDriver("confluent-net", Clien
         var message = ToKafka(record);
         try
         {
-            var stored = await producer.ProduceAsync(new TopicPartition(record.Topic, record.Partition < 0 ? Partition.Any : record.Partition), message);
+            var stored = await producer.ProduceAsync(
+                new TopicPartition(record.Topic, record.Partition < 0 ? Partition.Any : record.Partition), message);
             acks.OnLine(FormattableString.Invariant($"ack {index} {stored.Partition.Value} {stored.Offset.Value}"));
             return true;
         }

@@ -28,7 +28,8 @@ internal sealed class GroupMember : IAsyncDisposable
     /// <summary>Completes when the member has read all that it was asked to and committed.</summary>
     public Task DoneAsync() => SeeAsync("done");
 
-    /// <summary>Completes when the member has read this many records and then polled several times without a result. Reported by kafka-python.</summary>
+    /// <summary>Completes when the member has read this many records and then polled several times without a result. Reported by
+    /// kafka-python.</summary>
     public Task WaitsAsync(int behind) => SeeAsync(string.Create(CultureInfo.InvariantCulture, $"waits {behind}"));
 
     /// <summary>Makes the member leave the group and end.</summary>

@@ -40,7 +40,8 @@ internal sealed class KcatDriver() : ClientDriver("kcat", ClientPrograms.Kcat)
     public override async Task<IReadOnlyList<KafkaRecord>> ConsumeAsync(string broker, IReadOnlyList<string> topics, int countMin = 0)
     {
         string[] end = countMin > 0 ? ["-c", Text(countMin)] : ["-e"];
-        var records = await Task.WhenAll(topics.Select(topic => ReadAsync(["-b", broker, "-q", "-C", "-t", topic, "-o", "beginning", .. end, "-f", Format])));
+        var records = await Task.WhenAll(
+            topics.Select(topic => ReadAsync(["-b", broker, "-q", "-C", "-t", topic, "-o", "beginning", .. end, "-f", Format])));
         return [.. records.SelectMany(each => each)];
     }
 
@@ -71,7 +72,8 @@ internal sealed class KcatDriver() : ClientDriver("kcat", ClientPrograms.Kcat)
         [
             "-b", broker, "-P", "-t", first.Topic, "-p", Text(first.Partition), "-K", @"\x1f", "-D", @"\x1e", "-z", options.Codec,
             "-X", $"acks={options.Acks}", "-X", $"enable.idempotence={(options.IsIdempotent ? "true" : "false")}",
-            "-X", $"batch.num.messages={options.BatchRecordsMax}", "-X", "message.max.bytes=4194304", "-X", "topic.partitioner=murmur2_random", "-X", "linger.ms=20",
+            "-X", $"batch.num.messages={options.BatchRecordsMax}", "-X", "message.max.bytes=4194304", "-X",
+            "topic.partitioner=murmur2_random", "-X", "linger.ms=20",
             .. options.TransactionalId is { } id ? ["-X", $"transactional.id={id}"] : Array.Empty<string>(),
             .. options.IsIdempotent ? Array.Empty<string>() : ["-X", "max.in.flight=1"],
             .. first.Headers.SelectMany(header => new[] { "-H", Argument(header) }),

@@ -35,14 +35,16 @@ internal sealed class NativeDriver() : ClientDriver("native", ClientPrograms.Nat
     {
         await using var application = new NativeSystem(broker);
         var described = await application.Client.Admin.DescribeTopicsAsync(topics);
-        var partitions = described.SelectMany(topic => topic.Partitions.Select(one => new TopicPartition(topic.Name, one.Number))).ToArray();
+        var partitions = described.SelectMany(topic => topic.Partitions.Select(one => new TopicPartition(topic.Name, one.Number)))
+            .ToArray();
         var records = new List<KafkaRecord>();
         var starts = partitions.ToDictionary(partition => partition, _ => Start.Earliest);
         do
         {
             await using var consumer = application.Client.CreateConsumer<byte[], byte[]>();
             var ends = await consumer.EndOffsetsAsync(partitions);
-            consumer.Assign(partitions.Select(partition => new TopicPartitionStart(partition, starts[partition]) { End = ends[partition] }));
+            consumer.Assign(
+                partitions.Select(partition => new TopicPartitionStart(partition, starts[partition]) { End = ends[partition] }));
             records.AddRange(await ReadAsync(consumer, int.MaxValue));    // not as many as there are offsets: some are the broker's own
             starts = ends.ToDictionary(end => end.Key, end => Start.At(end.Value));
         }

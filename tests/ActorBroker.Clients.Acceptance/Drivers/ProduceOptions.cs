@@ -5,8 +5,8 @@ namespace ActorBroker.Clients.Acceptance.Drivers;
 /// <param name="RecordsPerSecond">0 is as fast as it goes.</param>
 /// <param name="BatchRecordsMax">Records of one batch, so that a test knows how many requests there are at least; for the
 /// clients on librdkafka only.</param>
-/// <param name="TransactionalId">Not null: the records go in transactions of 100, each of which is aborted first, and then written again and committed; kcat writes all in one,
-/// and commits it.</param>
+/// <param name="TransactionalId">Not null: the records go in transactions of 100, each of which is aborted first, and then written again
+/// and committed; kcat writes all in one, and commits it.</param>
 internal sealed record ProduceOptions(
     string Codec = "none", string Acks = "all", bool IsIdempotent = false, int RecordsPerSecond = 0, int BatchRecordsMax = 10_000,
     string? TransactionalId = null)

@@ -7,9 +7,12 @@ namespace ActorBroker.Clients.Acceptance.Drivers;
 /// <summary>The librdkafka that comes with Confluent.Kafka.</summary>
 internal static class RdKafkaLibrary
 {
-    /// <summary>The package's preferred build needs a libsasl2 that Debian lacks. It would then silently fall back to the system's librdkafka, which may be years old.</summary>
+    /// <summary>The package's preferred build needs a libsasl2 that Debian lacks. It would then silently fall back to the system's
+    /// librdkafka, which may be years old.</summary>
     [ModuleInitializer]
-    [SuppressMessage("Usage", "CA2255", Justification = "This assembly is the program of its tests, and any of them may be the first to load librdkafka.")]
+    [SuppressMessage(
+        "Usage", "CA2255",
+        Justification = "This assembly is the program of its tests, and any of them may be the first to load librdkafka.")]
     internal static void Choose()
     {
         try

@@ -36,7 +36,13 @@ public sealed class ClockTests
         await using var client = EmbeddedClient.Create("confluent-net", node.Bootstrap);
         await client.SendAsync("orders", "one");
         var isLost = false;
-        var config = new ConsumerConfig { BootstrapServers = node.Bootstrap, GroupId = "billing", AutoOffsetReset = AutoOffsetReset.Earliest, HeartbeatIntervalMs = 100 };
+        var config = new ConsumerConfig
+        {
+            BootstrapServers = node.Bootstrap,
+            GroupId = "billing",
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            HeartbeatIntervalMs = 100,
+        };
         using var consumer = new ConsumerBuilder<Null, string>(config).SetPartitionsLostHandler((_, _) => isLost = true).Build();
         consumer.Subscribe("orders");
         Assert.Equal("one", consumer.Consume(TimeSpan.FromSeconds(60)).Message.Value);

@@ -4,12 +4,14 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance.Embedded;
 
-/// <summary>A client that stays connected: an idempotent producer, and consumers. The same for Confluent.Kafka and for the client library.</summary>
+/// <summary>A client that stays connected: an idempotent producer, and consumers. The same for Confluent.Kafka and for the client
+/// library.</summary>
 internal abstract class EmbeddedClient : IAsyncDisposable
 {
     public const string Id = "shop";
 
-    public static EmbeddedClient Create(string name, string bootstrap) => name == "native" ? new NativeClient(bootstrap) : new ConfluentClient(bootstrap);
+    public static EmbeddedClient Create(string name, string bootstrap) =>
+        name == "native" ? new NativeClient(bootstrap) : new ConfluentClient(bootstrap);
 
     /// <returns>The record's offset. Fails with the broker's error message.</returns>
     public abstract Task<long> SendAsync(string topic, string value);
@@ -30,9 +32,12 @@ internal abstract class EmbeddedClient : IAsyncDisposable
             return (await _producer.ProduceAsync(topic, new Message<Null, string> { Value = value })).Offset.Value;
         }
 
-        public override Task<IReadOnlyList<string>> ReadAsync(string group, string topic, int count) => Task.Run<IReadOnlyList<string>>(() =>
+        public override Task<IReadOnlyList<string>> ReadAsync(string group, string topic, int count) =>
+            Task.Run<IReadOnlyList<string>>(() =>
         {
-            var config = new ConsumerConfig(_config) { GroupId = group, AutoOffsetReset = AutoOffsetReset.Earliest, EnableAutoCommit = false };
+            var config = new ConsumerConfig(
+                _config)
+            { GroupId = group, AutoOffsetReset = AutoOffsetReset.Earliest, EnableAutoCommit = false };
             using var consumer = new ConsumerBuilder<Null, string>(config).Build();
             consumer.Subscribe(topic);
             List<string> values = [];
@@ -64,12 +69,18 @@ internal abstract class EmbeddedClient : IAsyncDisposable
             _producer = _system.Client.CreateProducer<string, string>();
         }
 
-        public override async Task<long> SendAsync(string topic, string value) => (await _producer.SendAsync(new ProducerRecord<string, string>(topic, null, value))).Offset.Value;
+        public override async Task<long> SendAsync(string topic, string value) =>
+            (await _producer.SendAsync(new ProducerRecord<string, string>(topic, null, value))).Offset.Value;
 
         public override async Task<IReadOnlyList<string>> ReadAsync(string group, string topic, int count)
         {
             await using var consumer = _system.Client.CreateConsumer(
-                new ConsumerOptions<string, string> { GroupId = group, CommitMode = CommitMode.Manual, OffsetReset = OffsetReset.Earliest });
+                new ConsumerOptions<string, string>
+                {
+                    GroupId = group,
+                    CommitMode = CommitMode.Manual,
+                    OffsetReset = OffsetReset.Earliest,
+                });
             consumer.Subscribe(topic);
             List<string> values = [];
             await foreach (var read in consumer)

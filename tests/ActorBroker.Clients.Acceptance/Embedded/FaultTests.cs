@@ -154,7 +154,8 @@ public sealed class FaultTests
     public async Task A_fault_affects_only_the_named_client()
     {
         await using var node = await BrokerNode.StartAsync();
-        using var other = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = node.Bootstrap, ClientId = "other" }).Build();
+        using var other = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = node.Bootstrap, ClientId = "other" })
+            .Build();
         await using var client = EmbeddedClient.Create(Confluent, node.Bootstrap);
         using var refused = node.Faults.Refuse(ApiKey.Produce, ErrorCode.PolicyViolation, clientId: EmbeddedClient.Id);
 

@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Clients.Acceptance.Native;
 
-/// <summary>Checks the consumed records against the acknowledged ones: none is lost or duplicated, each key's records are in send order, and no offset is repeated or skipped. Any thread may add records.</summary>
+/// <summary>Checks the consumed records against the acknowledged ones: none is lost or duplicated, each key's records are in send order,
+/// and no offset is repeated or skipped. Any thread may add records.</summary>
 /// <remarks>Records are named by key and number in the key: the value is <c>key:number</c>.</remarks>
 internal sealed class History
 {
@@ -46,7 +47,9 @@ internal sealed class History
             {
                 Assert.True(offset == expected, $"partition {partition}: offset {offset} was read where {expected} was due");
                 expected++;
-                Assert.True(seen.TryAdd((key, number), (partition, offset)), $"record {key}:{number} is in the log twice: partition {partition}, offset {offset}");
+                Assert.True(
+                    seen.TryAdd((key, number), (partition, offset)),
+                    $"record {key}:{number} is in the log twice: partition {partition}, offset {offset}");
                 Assert.True(number > last.GetValueOrDefault(key, -1), $"record {key}:{number} follows {key}:{last.GetValueOrDefault(key)}");
                 last[key] = number;
             }
@@ -54,7 +57,8 @@ internal sealed class History
 
         foreach (var (record, place) in _acknowledged)
         {
-            Assert.True(seen.TryGetValue(record, out var found), $"record {record.Key}:{record.Number}, acknowledged at {place}, was never read");
+            Assert.True(
+                seen.TryGetValue(record, out var found), $"record {record.Key}:{record.Number}, acknowledged at {place}, was never read");
             Assert.Equal(place, found);
         }
     }

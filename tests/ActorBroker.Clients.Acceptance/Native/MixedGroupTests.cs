@@ -34,11 +34,13 @@ public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         await using var records = consumer.GetAsyncEnumerator(timeout.Token);
         var next = records.MoveNextAsync();
         await using var member = early ?? await JoinAsync();
-        await Task.WhenAll(member.AssignedAsync(Partitions / 2), Eventually.GetAsync(() => consumer.Assignment.Count, count => count == Partitions / 2));
+        await Task.WhenAll(
+            member.AssignedAsync(Partitions / 2), Eventually.GetAsync(() => consumer.Assignment.Count, count => count == Partitions / 2));
 
         await using var producer = application.Client.CreateProducer<byte[], byte[]>();
         await Task.WhenAll(Enumerable.Range(0, Partitions * RecordsEach).Select(i => producer.SendAsync(
-            new ProducerRecord<byte[], byte[]>(topic, null, Encoding.ASCII.GetBytes($"{i}")) { Partition = i % Partitions }, timeout.Token)));
+            new ProducerRecord<byte[], byte[]>(topic, null, Encoding.ASCII.GetBytes($"{i}")) { Partition = i % Partitions },
+            timeout.Token)));
         var read = new HashSet<string>();
         while (read.Count < Partitions / 2 * RecordsEach)
         {
@@ -56,7 +58,8 @@ public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         Task<Drivers.GroupMember> JoinAsync() => other.JoinGroupAsync(node.Broker, topic, topic, Partitions / 2 * RecordsEach);
     }
 
-    /// <summary>The other member has group.protocol=consumer, so the broker assigns the partitions and the native consumer follows.</summary>
+    /// <summary>The other member has group.protocol=consumer, so the broker assigns the partitions and the native consumer
+    /// follows.</summary>
     [Fact]
     public async Task They_share_the_partitions_with_a_member_of_the_new_protocol_and_have_them_all_when_it_is_gone()
     {
@@ -73,7 +76,8 @@ public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         await using (var member = new ConfluentMember(node.Broker, Topic, Topic))
         {
-            await Eventually.GetAsync(() => (consumer.Assignment.Count, member.Assigned), counts => counts == (Partitions / 2, Partitions / 2));
+            await Eventually.GetAsync(
+                () => (consumer.Assignment.Count, member.Assigned), counts => counts == (Partitions / 2, Partitions / 2));
         }
 
         await Eventually.GetAsync(() => consumer.Assignment.Count, count => count == Partitions);

@@ -28,7 +28,8 @@ public sealed class NativeKilledNodeTests
         var history = new History();
 
         var reading = ReadAsync(application, history, Keys * RecordsPerKey, timeout.Token);
-        var writing = Task.WhenAll(Enumerable.Range(0, Producers).Select(number => WriteAsync(application, history, number, timeout.Token)));
+        var writing = Task.WhenAll(
+            Enumerable.Range(0, Producers).Select(number => WriteAsync(application, history, number, timeout.Token)));
         for (var kill = 1; kill <= Kills; kill++)
         {
             var goal = Keys * RecordsPerKey / (Kills + 2) * kill;
@@ -62,16 +63,20 @@ public sealed class NativeKilledNodeTests
         await Task.WhenAll(inFlight);
     }
 
-    private static async Task SendAsync(Producer<int, byte[]> producer, History history, int key, int number, CancellationToken cancellationToken)
+    private static async Task SendAsync(
+        Producer<int, byte[]> producer, History history, int key, int number, CancellationToken cancellationToken)
     {
-        var stored = await producer.SendAsync(new ProducerRecord<int, byte[]>("history", key, History.Value(key, number, ValueBytes)), cancellationToken);
+        var stored = await producer.SendAsync(
+            new ProducerRecord<int, byte[]>("history", key, History.Value(key, number, ValueBytes)), cancellationToken);
         history.OnAcknowledged(key, number, stored.TopicPartition, stored.Offset.Value);
     }
 
     private static async Task ReadAsync(NativeSystem application, History history, int count, CancellationToken cancellationToken)
     {
         await using var consumer = application.Client.CreateConsumer<int, byte[]>();
-        consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionStart(new TopicPartition("history", partition), Start.Earliest)));
+        consumer.Assign(
+            Enumerable.Range(0, Partitions)
+                .Select(partition => new TopicPartitionStart(new TopicPartition("history", partition), Start.Earliest)));
         await foreach (var record in consumer.WithCancellation(cancellationToken))
         {
             history.OnRead(record.TopicPartition, record.Offset.Value, record.Value);

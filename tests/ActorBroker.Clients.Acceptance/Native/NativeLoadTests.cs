@@ -58,13 +58,15 @@ public sealed class NativeLoadTests
         await using var producer = application.Client.CreateProducer<int, string>();
         for (var i = 0; i < RecordsEach; i++)
         {
-            await producer.SendAsync(new ProducerRecord<int, string>("crowd", number, "hello") { Partition = number % 10 }, cancellationToken);
+            await producer.SendAsync(
+                new ProducerRecord<int, string>("crowd", number, "hello") { Partition = number % 10 }, cancellationToken);
         }
     }
 
     private static async Task<int> CountAsync(NativeSystem application, int number, CancellationToken cancellationToken)
     {
-        await using var consumer = application.Client.CreateConsumer<int, string>(new ConsumerOptions<int, string> { BufferBytes = 1 << 20 });
+        await using var consumer = application.Client.CreateConsumer<int, string>(
+            new ConsumerOptions<int, string> { BufferBytes = 1 << 20 });
         consumer.Assign(new TopicPartitionStart(new TopicPartition("crowd", number % 10), Start.Earliest));
         var count = 0;
         await foreach (var record in consumer.WithCancellation(cancellationToken))
@@ -92,7 +94,8 @@ public sealed class NativeLoadTests
     /// <summary>The resident memory, excluding mapped files.</summary>
     private static long ResidentBytes(int processId)
     {
-        var line = File.ReadLines($"/proc/{processId.ToString(CultureInfo.InvariantCulture)}/status").First(one => one.StartsWith("RssAnon:", StringComparison.Ordinal));
+        var line = File.ReadLines($"/proc/{processId.ToString(CultureInfo.InvariantCulture)}/status")
+            .First(one => one.StartsWith("RssAnon:", StringComparison.Ordinal));
         return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1024;
     }
 }

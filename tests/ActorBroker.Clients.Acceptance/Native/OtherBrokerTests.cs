@@ -18,7 +18,8 @@ public sealed class OtherBrokerTests
         var client = application.Client;
         await using (var producer = client.CreateProducer<string, string>())
         {
-            var stored = await Task.WhenAll(Enumerable.Range(0, Count).Select(i => producer.SendAsync(new("t", $"key {i % 10}", $"{i}")))).WaitAsync(TimeLimit);
+            var stored = await Task.WhenAll(Enumerable.Range(0, Count).Select(i => producer.SendAsync(new("t", $"key {i % 10}", $"{i}"))))
+                .WaitAsync(TimeLimit);
             Assert.Equal(Count, stored.DistinctBy(record => (record.TopicPartition, record.Offset)).Count());
         }
 
@@ -26,13 +27,15 @@ public sealed class OtherBrokerTests
         HashSet<string> seen = [];
         for (var member = 0; member < 2; member++)
         {
-            await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "g", SessionTimeout = TimeSpan.FromSeconds(6), HeartbeatInterval = TimeSpan.FromSeconds(1) });
+            await using var consumer = client.CreateConsumer<string, string>(
+                new() { GroupId = "g", SessionTimeout = TimeSpan.FromSeconds(6), HeartbeatInterval = TimeSpan.FromSeconds(1) });
             consumer.Subscribe("t");
             using var end = new CancellationTokenSource(TimeLimit);
             await foreach (var record in consumer.WithCancellation(end.Token))
             {
                 read.Add(record.Value);
-                if (seen.Add(record.Value) && seen.Count >= Count / 2 * (member + 1)) break;    // the last record of an enumeration counts as unprocessed and is redelivered
+                // The last record of an enumeration counts as unprocessed and is redelivered.
+                if (seen.Add(record.Value) && seen.Count >= Count / 2 * (member + 1)) break;
             }
         }
 

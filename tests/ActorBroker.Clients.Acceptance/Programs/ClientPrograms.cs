@@ -11,7 +11,8 @@ internal static class ClientPrograms
     public const string RequireVariable = "ACTORBROKER_REQUIRE_CLIENTS";
 
     /// <summary>Installs both at once, because npm removes packages that the command does not name.</summary>
-    private const string NpmInstall = "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1 s3rver";
+    private const string NpmInstall =
+        "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1 s3rver";
 
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly Lazy<string> Installed = new(FindInstalled);
@@ -27,12 +28,15 @@ internal static class ClientPrograms
 
     public static ClientProgram KafkaJs { get; } = new("kafkajs", NpmInstall, () => SucceedsAsync("node", "-e", "require('kafkajs')"));
 
-    public static ClientProgram Platformatic { get; } = new("@platformatic/kafka", NpmInstall, () => SucceedsAsync("node", "-e", "require.resolve('@platformatic/kafka')"));
+    public static ClientProgram Platformatic { get; } = new(
+        "@platformatic/kafka", NpmInstall, () => SucceedsAsync("node", "-e", "require.resolve('@platformatic/kafka')"));
 
     /// <summary>With its promtool.</summary>
-    public static ClientProgram Prometheus { get; } = new("Prometheus", "apt-get install -y prometheus", () => SucceedsAsync("promtool", "--version"));
+    public static ClientProgram Prometheus { get; } = new(
+        "Prometheus", "apt-get install -y prometheus", () => SucceedsAsync("promtool", "--version"));
 
-    public static ClientProgram Chromium { get; } = new("chromium", "apt-get install -y chromium", () => SucceedsAsync("chromium", "--version"));
+    public static ClientProgram Chromium { get; } = new(
+        "chromium", "apt-get install -y chromium", () => SucceedsAsync("chromium", "--version"));
 
     /// <summary>An S3-compatible server.</summary>
     public static ClientProgram S3rver { get; } = new("s3rver", NpmInstall, () => SucceedsAsync("node", "-e", "require('s3rver')"));
@@ -67,7 +71,8 @@ internal static class ClientPrograms
 
     /// <summary>Where java finds the compiled program and Kafka's client.</summary>
     public static string JavaPath =>
-        $"{AppContext.BaseDirectory}:{Path.Combine(Installed.Value, "java/opt/trino-server/plugin/kafka/*")}:{Environment.GetEnvironmentVariable("CLASSPATH")}";
+        $"{AppContext.BaseDirectory}:{Path.Combine(Installed.Value, "java/opt/trino-server/plugin/kafka/*")}:"
+            + $"{Environment.GetEnvironmentVariable("CLASSPATH")}";
 
     /// <summary>A file of <see cref="SinkTargets"/>.</summary>
     public static string SinkTarget(string path) => Path.Combine(Installed.Value, "sinks", path);

@@ -2,7 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Clients.Acceptance.Programs;
 
-/// <summary>librdkafka's mock cluster, a third-party broker hosted by an idle kcat process. It auto-creates topics with four partitions, and supports neither CreateTopics nor DeleteTopics.</summary>
+/// <summary>librdkafka's mock cluster, a third-party broker hosted by an idle kcat process. It auto-creates topics with four partitions,
+/// and supports neither CreateTopics nor DeleteTopics.</summary>
 internal sealed partial class MockCluster : IAsyncDisposable
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
@@ -18,7 +19,8 @@ internal sealed partial class MockCluster : IAsyncDisposable
         var address = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // The named broker is never contacted. Standard input stays open and empty.
-        var kcat = ChildProcess.Start("kcat", ["-b", "unused:1", "-P", "-t", "unused", "-X", "test.mock.num.brokers=1"], onErrorLine: line =>
+        var kcat = ChildProcess.Start(
+            "kcat", ["-b", "unused:1", "-P", "-t", "unused", "-X", "test.mock.num.brokers=1"], onErrorLine: line =>
         {
             if (ReplacedBy().Match(line) is { Success: true } match) address.TrySetResult(match.Groups[1].Value);
         });

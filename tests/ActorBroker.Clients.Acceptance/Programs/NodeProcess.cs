@@ -15,7 +15,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     private readonly int _id;
     private ChildProcess? _process;
 
-    private NodeProcess(IReadOnlyList<string> settings, int id = 1, params IReadOnlyList<string> seeds) => (_settings, _id, _seeds) = (settings, id, seeds);
+    private NodeProcess(IReadOnlyList<string> settings, int id = 1, params IReadOnlyList<string> seeds) =>
+        (_settings, _id, _seeds) = (settings, id, seeds);
 
     /// <summary>Not an ephemeral port, which another socket could take between two starts.</summary>
     public int Port { get; private set; } = FreePorts.Take();
@@ -70,12 +71,17 @@ internal sealed class NodeProcess : IAsyncDisposable
             "--kafka-port", Port.ToString(CultureInfo.InvariantCulture), "--http-port", "0",
             "--akka-port", AkkaPort.ToString(CultureInfo.InvariantCulture),
             .. _seeds.SelectMany(seed => new[] { "--seed", seed }),
-            .. _settings.SelectMany(setting => setting.StartsWith("--", StringComparison.Ordinal) ? setting.Split('=', 2) : ["--set", setting]),
+            .. _settings.SelectMany(
+                setting => setting.StartsWith("--", StringComparison.Ordinal) ? setting.Split('=', 2) : ["--set", setting]),
         ];
         if (_process is not null) await _process.DisposeAsync();
         _process = ChildProcess.Start("dotnet", arguments, line =>
         {
-            if (PortOf(line, "kafka") is { } kafka && PortOf(line, "akka") is { } akka && PortOf(line, "http") is { } http) ready.TrySetResult((kafka, akka, http));
+            if (PortOf(line, "kafka") is { } kafka && PortOf(line, "akka") is { } akka && PortOf(line, "http") is { } http)
+            {
+                ready.TrySetResult((kafka, akka, http));
+            }
+
         }, workingFolder: _folder.Path);    // a folder without a broker.hocon
         var exit = _process.ExitAsync(StartTimeout);
         if (await Task.WhenAny(ready.Task, exit) != ready.Task)
@@ -90,7 +96,10 @@ internal sealed class NodeProcess : IAsyncDisposable
     public async Task CreateTopicAsync(string topic, int partitions, params string[] settings)
     {
         using var admin = new BrokerAdmin(Broker);
-        await admin.CreateTopicAsync(new NewTopic(topic, partitions, Configs: settings.Select(setting => setting.Split('=', 2)).ToDictionary(setting => setting[0], setting => setting[1])));
+        await admin.CreateTopicAsync(
+            new NewTopic(
+                topic, partitions,
+                Configs: settings.Select(setting => setting.Split('=', 2)).ToDictionary(setting => setting[0], setting => setting[1])));
     }
 
     /// <summary>kill -9.</summary>

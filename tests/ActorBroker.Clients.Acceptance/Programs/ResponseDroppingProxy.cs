@@ -5,7 +5,8 @@ using System.Net.Sockets;
 
 namespace ActorBroker.Clients.Acceptance.Programs;
 
-/// <summary>A proxy that drops selected produce responses and closes the connection, so the client does not learn that its records were written. The node must advertise the proxy's port.</summary>
+/// <summary>A proxy that drops selected produce responses and closes the connection, so the client does not learn that its records were
+/// written. The node must advertise the proxy's port.</summary>
 internal sealed class ResponseDroppingProxy : IAsyncDisposable
 {
     private const short ProduceKey = 0;

@@ -36,7 +36,8 @@ public sealed class SecuredNode : IAsyncLifetime, IDisposable
             $"--config={Path.Combine(Folder, "node-1", "node.hocon")}",
             "broker.kafka.mechanisms=PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER",
             "broker.kafka.client-certificates=wanted",
-            $$"""broker.kafka.listeners.mutual={ host = "127.0.0.1", port = {{_mutualPort}}, protocol = ssl, client-certificates = required }""",
+            $$"""broker.kafka.listeners.mutual={ host = "127.0.0.1", port = {{_mutualPort}}, protocol = ssl, client-certificates = """
+                + $$"""required }""",
             "broker.security.certificate-user-rules=RULE:(.+)@services/$1/L",
             $$"""broker.security.oauth={ keys = "{{PublishKey()}}", issuer = issuer, audience = brokers }""");
         using var admin = Administrator();
@@ -50,7 +51,8 @@ public sealed class SecuredNode : IAsyncLifetime, IDisposable
 
     internal BrokerAdmin Administrator()
     {
-        var settings = File.ReadLines(Path.Combine(Folder, "client.properties")).Where(line => line.Contains('=', StringComparison.Ordinal)).ToDictionary(line => line.Split('=', 2)[0], line => line.Split('=', 2)[1]);
+        var settings = File.ReadLines(Path.Combine(Folder, "client.properties")).Where(line => line.Contains('=', StringComparison.Ordinal))
+            .ToDictionary(line => line.Split('=', 2)[0], line => line.Split('=', 2)[1]);
         return new BrokerAdmin(new AdminOptions(Node.Broker) { Security = ClientSecurity.Of(settings) });
     }
 
@@ -66,7 +68,8 @@ public sealed class SecuredNode : IAsyncLifetime, IDisposable
     /// <returns>A file with a certificate of the node's authority, and its key.</returns>
     internal string Certificate(string name, int hours, params string[] hosts)
     {
-        using var authority = PrivateCertificateAuthority.Read(File.ReadAllText(Authority), File.ReadAllText(Path.Combine(Folder, "authority.key")), DateTimeOffset.UtcNow);
+        using var authority = PrivateCertificateAuthority.Read(
+            File.ReadAllText(Authority), File.ReadAllText(Path.Combine(Folder, "authority.key")), DateTimeOffset.UtcNow);
         var (certificate, key) = authority.Issue(name, TimeSpan.FromHours(hours), hosts);
         return Write($"{certificate}\n{key}\n");
     }
@@ -93,13 +96,15 @@ public sealed class SecuredNode : IAsyncLifetime, IDisposable
     private string PublishKey()
     {
         var key = _issuer.ExportParameters(includePrivateParameters: false);
-        return Write($$"""{"keys":[{"kty":"RSA","kid":"1","n":"{{Base64UrlEncoder.Encode(key.Modulus)}}","e":"{{Base64UrlEncoder.Encode(key.Exponent)}}"}]}""");
+        var (modulus, exponent) = (Base64UrlEncoder.Encode(key.Modulus), Base64UrlEncoder.Encode(key.Exponent));
+        return Write($$"""{"keys":[{"kty":"RSA","kid":"1","n":"{{modulus}}","e":"{{exponent}}"}]}""");
     }
 
     /// <summary>Runs the command line tool and asserts that it succeeds.</summary>
     internal static async Task RunAsync(params string[] arguments)
     {
-        var (exitCode, output) = await ChildProcess.RunAsync("dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), .. arguments], TimeSpan.FromSeconds(60));
+        var (exitCode, output) = await ChildProcess.RunAsync(
+            "dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), .. arguments], TimeSpan.FromSeconds(60));
         Assert.True(exitCode == 0, output);
     }
 }

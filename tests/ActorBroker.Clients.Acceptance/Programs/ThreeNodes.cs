@@ -21,7 +21,8 @@ internal sealed class ThreeNodes : IAsyncDisposable
         try
         {
             cluster._nodes.Add(await NodeProcess.StartAsync(Settings(1)));
-            Task<NodeProcess>[] joining = [NodeProcess.JoinAsync(cluster[0], 2, Settings(2)), NodeProcess.JoinAsync(cluster[0], 3, Settings(3))];
+            Task<NodeProcess>[] joining =
+                [NodeProcess.JoinAsync(cluster[0], 2, Settings(2)), NodeProcess.JoinAsync(cluster[0], 3, Settings(3))];
             await Task.WhenAny(Task.WhenAll(joining)); // one that failed must not hide the other, which runs
             cluster._nodes.AddRange(joining.Where(node => node.IsCompletedSuccessfully).Select(node => node.Result));
             await Task.WhenAll(joining);

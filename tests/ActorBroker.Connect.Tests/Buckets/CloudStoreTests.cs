@@ -76,7 +76,8 @@ public sealed class CloudStoreTests(SinkServers servers)
         await bed.RunAsync(node, "produce orders", "a\n");
 
         Assert.Equal(["a"], (await bed.RunAsync(node, "consume orders")).Lines);
-        var doctor = await Eventually.GetAsync(() => bed.TryAsync(node, "doctor --json"), run => run.ExitCode == 1, ConnectHarness.TimeLimit);
+        var doctor = await Eventually.GetAsync(
+            () => bed.TryAsync(node, "doctor --json"), run => run.ExitCode == 1, ConnectHarness.TimeLimit);
         Assert.Matches(@"\([1-9].* not uploaded.*no response within 0.2 s", doctor.Output);
     }
 

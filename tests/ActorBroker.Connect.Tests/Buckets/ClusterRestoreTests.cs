@@ -112,7 +112,8 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
         var refused = await Assert.ThrowsAsync<NodeStartException>(() => _bed.StartAsync(2, node, NoStore));
 
         Assert.Contains("topic orders has objects", refused.Message, StringComparison.Ordinal);
-        await RefusedAsync(await _bed.StartClusterAsync(2, NoStore), $"topics create orders {ObjectStoreHarness.Tiered}", "broker.object-store.url");
+        await RefusedAsync(
+            await _bed.StartClusterAsync(2, NoStore), $"topics create orders {ObjectStoreHarness.Tiered}", "broker.object-store.url");
     }
 
     [Fact]

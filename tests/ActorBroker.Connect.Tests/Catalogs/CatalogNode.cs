@@ -13,13 +13,15 @@ namespace ActorBroker.Connect.Tests.Catalogs;
 [CollectionDefinition(nameof(CatalogNode))]
 public sealed class WithCatalogNode : ICollectionFixture<SecuredNode>;
 
-/// <summary>Helpers for tables on a secured node. The collection has a separate node, because other tests expect theirs to have no connectors.</summary>
+/// <summary>Helpers for tables on a secured node. The collection has a separate node, because other tests expect theirs to have no
+/// connectors.</summary>
 internal static class CatalogNode
 {
     public const string TablesPath = "/iceberg/v1/namespaces/default/tables";
 
     /// <summary>Creates a topic with a table, and waits until the records are committed to it.</summary>
-    public static async Task CreateTableAsync(this SecuredNode node, string topic, string mode, params (string Key, string? Value)[] records)
+    public static async Task CreateTableAsync(
+        this SecuredNode node, string topic, string mode, params (string Key, string? Value)[] records)
     {
         Dictionary<string, string> configs =
             new() { ["table.enable"] = "true", ["table.commit.interval.ms"] = "100", ["table.mode"] = mode };

@@ -60,7 +60,8 @@ public sealed class ExternalCatalogTests(SecuredNode node) : IAsyncLifetime
             "topics", "create", "sent", "-b", kafka, "--config", "table.enable=true", "table.commit.interval.ms=100")).Ok();
         (await CliRun.WithInputAsync("""{"n":7}""", "produce", "sent", "-b", kafka)).Ok();
 
-        await Eventually.GetAsync(() => Http.GetStringAsync(new Uri(url, "rows/sent")), rows => rows == "[[7, null]]", ConnectHarness.TimeLimit);
+        await Eventually.GetAsync(
+            () => Http.GetStringAsync(new Uri(url, "rows/sent")), rows => rows == "[[7, null]]", ConnectHarness.TimeLimit);
     }
 
     private async Task<Uri> StartServerAsync()

@@ -103,5 +103,6 @@ public sealed class QueryTests(SharedHarness shared) : IClassFixture<SharedHarne
             CancellationToken.None);
     }
 
-    private Task<CliRun> QueryAsync(params string[] arguments) => CatalogNode.QueryAsync(shared.Harness.Node.Bootstrap, _cache.Path, arguments);
+    private Task<CliRun> QueryAsync(params string[] arguments) =>
+        CatalogNode.QueryAsync(shared.Harness.Node.Bootstrap, _cache.Path, arguments);
 }

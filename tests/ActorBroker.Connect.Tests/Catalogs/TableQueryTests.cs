@@ -70,7 +70,8 @@ public sealed class TableQueryTests(SecuredNode node)
         string[] command =
             [tool, "-b", node.Bootstrap, "query", "-F", $"{node.Process.Folder}/client.properties", "--cache", node.Process.Folder];
 
-        var done = await ChildProcess.RunAsync("dotnet", [.. command, "--json", "select n + 1 m from \"by-process\""], ConnectHarness.TimeLimit);
+        var done = await ChildProcess.RunAsync(
+            "dotnet", [.. command, "--json", "select n + 1 m from \"by-process\""], ConnectHarness.TimeLimit);
         var refused = await ChildProcess.RunAsync("dotnet", [.. command, "drop table orders"], ConnectHarness.TimeLimit);
 
         Assert.Equal((0, """{"m":42}""", 2), (done.ExitCode, done.Output.Trim(), refused.ExitCode));

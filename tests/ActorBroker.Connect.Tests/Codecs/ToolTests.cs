@@ -165,7 +165,8 @@ public sealed class ToolTests(SharedHarness shared) : IClassFixture<SharedHarnes
     {
         var id = await RegisterAsync(_topic, SchemaType.Avro, schema);
         byte[] record = [0, 0, 0, 0, (byte)id, .. Enumerable.Repeat(filler, count), 0];
-        await using (var producer = shared.Harness.Client.CreateProducer<byte[], byte[]>()) await producer.SendAsync(new(_topic, null, record));
+        await using (var producer = shared.Harness.Client.CreateProducer<byte[], byte[]>()) await producer.SendAsync(
+            new(_topic, null, record));
 
         var run = (await RunAsync("", "consume", "--decode", "--format", "%v")).Ok();
 

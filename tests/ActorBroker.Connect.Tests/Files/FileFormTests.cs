@@ -53,7 +53,8 @@ public sealed class FileFormTests : IDisposable
     [InlineData("a.csv", "\uFEFFtown\nKöln\n", "{'town':'Köln'}", "encoding=windows-1252")]
     [InlineData("a.json", "[\n{'a':[\n{'b':'}\\''}\n]}\n]", @"{'a':[{'b':'}\''}]}")]
     [InlineData("a.log", "10%\r20%\ndone\n", "10%\r20% done")]
-    public async Task Content_is_not_mistaken_for_a_header_or_separator(string name, string content, string rows, params string[] settings) =>
+    public async Task Content_is_not_mistaken_for_a_header_or_separator(
+        string name, string content, string rows, params string[] settings) =>
         Assert.Equal(rows, await ReadAsync(Save(name, content, null, settings)));
 
     [Theory]

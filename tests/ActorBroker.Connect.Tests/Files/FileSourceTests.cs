@@ -95,9 +95,20 @@ public sealed class FileSourceTests : IDisposable
                 await StepAsync(() => Append("app.log", $"{written[^1]}\n"));
             }
 
-            for (var number = rotations; number > 0; number--) await StepAsync(() => File.Move(PathOf($"app.log.{number}"), PathOf($"app.log.{number + 1}")));
+            for (var number = rotations; number > 0; number--)
+            {
+                await StepAsync(() => File.Move(PathOf($"app.log.{number}"), PathOf($"app.log.{number + 1}")));
+            }
+
             if (random.Next(2) == 0) await StepAsync(() => File.Move(PathOf("app.log"), PathOf("app.log.1")));
-            else foreach (var piece in File.ReadAllText(PathOf("app.log")).Chunk(2500)) await StepAsync(() => Append("app.log.1", new string(piece)));
+            else
+            {
+                foreach (var piece in File.ReadAllText(PathOf("app.log")).Chunk(2500))
+                {
+                    await StepAsync(() => Append("app.log.1", new string(piece)));
+                }
+            }
+
             await StepAsync(() => File.WriteAllText(PathOf("app.log"), ""));
         }
 
@@ -140,10 +151,13 @@ public sealed class FileSourceTests : IDisposable
         await bed.CreateAsync("users", "files", "from=users.csv", "topic=users", "key=id");
         Assert.Equal("bad", Assert.Single(await bed.ReadAsync("users-dead-letters", 1)).Value);
         File.AppendAllText(path, "21000;Grace\n");
-        Assert.Equal(Enumerable.Range(0, 21_001).Select(id => $$"""{"id":"{{id}}"}"""), (await bed.ReadAsync("users", 21_001)).Select(record => record.Key));
+        Assert.Equal(
+            Enumerable.Range(0, 21_001).Select(id => $$"""{"id":"{{id}}"}"""),
+            (await bed.ReadAsync("users", 21_001)).Select(record => record.Key));
     }
 
-    private SourceDriver Source(string from, params string[] settings) => new("files", new() { Folders = [_folder.Path] }, [$"from={from}", "topic=lines", .. settings]);
+    private SourceDriver Source(string from, params string[] settings) =>
+        new("files", new() { Folders = [_folder.Path] }, [$"from={from}", "topic=lines", .. settings]);
 
     private string PathOf(string name) => Path.Combine(_folder.Path, name);
 

@@ -20,7 +20,8 @@ public sealed class AuditTests(SecuredNode node)
         Assert.Contains("send fewer", refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(Rule("pin"), await Admin.ListAccessAsync());
 
-        static IEnumerable<AccessRule> Padding(int count) => Enumerable.Range(0, count).Select(number => Rule($"{number}".PadLeft(240, 'x')));
+        static IEnumerable<AccessRule> Padding(int count) =>
+            Enumerable.Range(0, count).Select(number => Rule($"{number}".PadLeft(240, 'x')));
 
         static AccessRule Rule(string topic) => new(ResourceKind.Topic, topic, false, "User:nobody", "*", AccessOperation.Read, true);
     }
@@ -29,7 +30,8 @@ public sealed class AuditTests(SecuredNode node)
     public async Task Settings_are_audited_with_their_values_except_possible_secrets()
     {
         await Admin.CreateTopicAsync(new NewTopic("noted", Configs: new Dictionary<string, string> { ["retention.ms"] = "12345678" }));
-        await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.AlterConfigsAsync("noted", new Dictionary<string, string> { ["ssl.key.password"] = "sesame" }));
+        await Assert.ThrowsAnyAsync<BrokerException>(
+            () => Admin.AlterConfigsAsync("noted", new Dictionary<string, string> { ["ssl.key.password"] = "sesame" }));
 
         await node.AuditedAsync("admin", "\"noted: retention.ms = 12345678\"");
         await node.AuditedAsync("admin", "\"noted: ssl.key.password\"");
@@ -66,7 +68,8 @@ public sealed class AuditTests(SecuredNode node)
     [InlineData("shop", "there is no mechanism PLAIN")]
     public async Task Kafka_client_without_a_supported_SASL_mechanism_is_audited(string? user, string entry)
     {
-        await Assert.ThrowsAnyAsync<BrokerException>(() => node.ClientOf(user, "PLAIN").Admin.ListTopicsAsync(timeout: TimeSpan.FromSeconds(5)));
+        await Assert.ThrowsAnyAsync<BrokerException>(
+            () => node.ClientOf(user, "PLAIN").Admin.ListTopicsAsync(timeout: TimeSpan.FromSeconds(5)));
 
         await node.AuditedAsync("ANONYMOUS", entry);
     }
@@ -88,7 +91,9 @@ public sealed class AuditTests(SecuredNode node)
 
         var own = (await Admin.DescribeConfigsAsync("__audit")).Where(setting => !setting.IsDefault).Select(setting => setting.Name);
 
-        Assert.Empty(((string[])["retention.ms", "retention.bytes", "cleanup.policy", "max.message.bytes", "min.insync.replicas", "message.timestamp.before.max.ms"]).Except(own));
+        Assert.Empty(
+            ((string[])["retention.ms", "retention.bytes", "cleanup.policy", "max.message.bytes", "min.insync.replicas",
+                "message.timestamp.before.max.ms"]).Except(own));
     }
 
     [Fact]

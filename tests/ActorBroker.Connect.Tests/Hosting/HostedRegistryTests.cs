@@ -30,7 +30,8 @@ public sealed class HostedRegistryTests(SecuredNode node)
         order.Add("at", null);
         order.Add("state", null);
 
-        var bytes = await new AvroSerializer<GenericRecord>(writing, new AvroSerializerConfig { AutoRegisterSchemas = registersItself }).SerializeAsync(order, context);
+        var bytes = await new AvroSerializer<GenericRecord>(writing, new AvroSerializerConfig { AutoRegisterSchemas = registersItself })
+            .SerializeAsync(order, context);
 
         Assert.Equal("tea", (await new AvroDeserializer<GenericRecord>(reading).DeserializeAsync(bytes, false, context))["item"]);
     }
@@ -91,9 +92,11 @@ public sealed class HostedRegistryTests(SecuredNode node)
         Assert.Equal(401, (await node.RequestAsync(null, line)).Status);
     }
 
-    private static async Task<int> ErrorOfAsync(Task attempt) => (await Assert.ThrowsAsync<SchemaRegistryException>(() => attempt)).ErrorCode;
+    private static async Task<int> ErrorOfAsync(Task attempt) =>
+        (await Assert.ThrowsAsync<SchemaRegistryException>(() => attempt)).ErrorCode;
 
-    private CachedSchemaRegistryClient ClientOf(string user) => new(new SchemaRegistryConfig { Url = node.Url, BasicAuthUserInfo = $"{user}:{node.Password}" });
+    private CachedSchemaRegistryClient ClientOf(string user) =>
+        new(new SchemaRegistryConfig { Url = node.Url, BasicAuthUserInfo = $"{user}:{node.Password}" });
 
     public sealed record Line(int Count);
 

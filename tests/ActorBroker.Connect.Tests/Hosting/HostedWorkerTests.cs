@@ -22,8 +22,10 @@ public sealed class HostedWorkerTests(SecuredNode node)
     [Fact]
     public async Task Standalone_worker_runs_until_SIGTERM()
     {
-        using var worker = NodeProcess.Start("connect", "--bootstrap", node.Bootstrap, "--config", node.ConfigFile, "--set", "actorbroker.connect.group=apart");
-        Assert.Equal((await worker.ReadyAsync())["worker"], await WorkerOfNewConnectorAsync(new ConnectorCatalog(node.Administrator, "apart")));
+        using var worker = NodeProcess.Start(
+            "connect", "--bootstrap", node.Bootstrap, "--config", node.ConfigFile, "--set", "actorbroker.connect.group=apart");
+        Assert.Equal(
+            (await worker.ReadyAsync())["worker"], await WorkerOfNewConnectorAsync(new ConnectorCatalog(node.Administrator, "apart")));
         worker.Signal("TERM");
         Assert.Equal((0, ""), await worker.EndAsync());
     }
@@ -32,7 +34,9 @@ public sealed class HostedWorkerTests(SecuredNode node)
     public async Task Unknown_setting_fails_startup()
     {
         using var wrong = NodeProcess.Start("--set", "actorbroker.connect.folder=x");
-        Assert.Equal((1, "actorbroker-node: --set: actorbroker.connect.folder is unknown. There are: enabled, group, folders, secrets-folder, table-catalog."), await wrong.EndAsync());
+        Assert.Equal(
+            (1, "actorbroker-node: --set: actorbroker.connect.folder is unknown. There are: enabled, group, folders, secrets-folder, "
+                + "table-catalog."), await wrong.EndAsync());
     }
 
     [Fact]
@@ -50,7 +54,8 @@ public sealed class HostedWorkerTests(SecuredNode node)
         await RefusedAsync(fencing.BeginTransactionAsync());
         await RefusedAsync(wide.Admin.DeleteGroupAsync("__connect.main"));
 
-        static async Task RefusedAsync(Task attempt) => Assert.Equal(SessionError.NotAllowed, (await Assert.ThrowsAnyAsync<BrokerException>(() => attempt)).Error);
+        static async Task RefusedAsync(Task attempt) =>
+            Assert.Equal(SessionError.NotAllowed, (await Assert.ThrowsAnyAsync<BrokerException>(() => attempt)).Error);
     }
 
     private static async Task<string> WorkerOfNewConnectorAsync(ConnectorCatalog catalog)

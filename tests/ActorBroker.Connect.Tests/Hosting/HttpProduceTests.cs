@@ -20,7 +20,8 @@ public sealed class HttpProduceTests(SecuredNode node)
         await node.RequestAsync("admin", "DELETE /subjects/shop-large0?permanent=true");
 
         async Task<int> RegisterAsync(string user, int number) => (await node.RequestAsync(
-            user, $"POST /subjects/shop-large{number}/versions", $$"""{"schemaType":"JSON","schema":"{\"title\":\"{{number}}{{new string('x', 500_000)}}\"}"}""")).Status;
+            user, $"POST /subjects/shop-large{number}/versions",
+            $$"""{"schemaType":"JSON","schema":"{\"title\":\"{{number}}{{new string('x', 500_000)}}\"}"}""")).Status;
     }
 
     [Fact]
@@ -31,14 +32,17 @@ public sealed class HttpProduceTests(SecuredNode node)
         await admin.CreateTopicAsync(new NewTopic("billing.retry", Configs: new Dictionary<string, string> { ["retry.delays"] = "1s" }));
         await admin.AddAccessAsync([new(ResourceKind.Topic, "billing.retry", false, "User:shop", "*", AccessOperation.Write, true)]);
 
-        Assert.Contains("Write Topic billing.dead-letters", (await node.RequestAsync("shop", "POST /topics/billing.retry?header=retry.give-up:1", "x")).Body, StringComparison.Ordinal);
+        Assert.Contains(
+            "Write Topic billing.dead-letters",
+            (await node.RequestAsync("shop", "POST /topics/billing.retry?header=retry.give-up:1", "x")).Body, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_user_posts_no_more_than_its_quota()
     {
         await node.Administrator.Admin.SetPasswordAsync("slow", node.Password);
-        await node.Administrator.Admin.AlterQuotaAsync([new("user", "slow")], new Dictionary<string, double> { ["producer_byte_rate"] = 100 });
+        await node.Administrator.Admin.AlterQuotaAsync(
+            [new("user", "slow")], new Dictionary<string, double> { ["producer_byte_rate"] = 100 });
         var record = new string('x', 50_000);
 
         Assert.Equal(200, (await node.RequestAsync("slow", "POST /topics/for-all-users", record)).Status);
@@ -49,17 +53,28 @@ public sealed class HttpProduceTests(SecuredNode node)
     [Fact]
     public async Task Records_are_stored_as_they_were_sent_and_a_broken_batch_is_not()
     {
-        Assert.Equal((200, """{"partition":0,"offset":0}"""), await node.RequestAsync("wide", "POST /topics/shop-in?key=a&header=from:x:y", "tea"));
-        Assert.Equal(400, (await node.RequestAsync("shop", "POST /topics/shop-in?batch", """[{"key":"no","value":1},{"value":2,"partition":1}]""")).Status);
+        Assert.Equal(
+            (200, """{"partition":0,"offset":0}"""), await node.RequestAsync("wide", "POST /topics/shop-in?key=a&header=from:x:y", "tea"));
+        Assert.Equal(
+            400,
+            (await node.RequestAsync(
+                "shop", "POST /topics/shop-in?batch", """[{"key":"no","value":1},{"value":2,"partition":1}]""")).Status);
         Assert.Equal(
             (200, """[{"partition":0,"offset":1},{"partition":0,"offset":2},{"partition":0,"offset":3}]"""),
-            await node.RequestAsync("shop", "POST /topics/shop-in?batch", """[{"key":"b","value":{"n": 1},"headers":{"h":"ü"}},{"key":7,"value":"gone"},{"key":7,"value":null}]"""));
-        Assert.Equal(200, (await node.RequestAsync("shop", "POST /topics/shop-in?batch=base64", """[{"key":"Yw==","value":"bWlsaw=="}]""")).Status);
+            await node.RequestAsync(
+                "shop", "POST /topics/shop-in?batch",
+                """[{"key":"b","value":{"n": 1},"headers":{"h":"ü"}},{"key":7,"value":"gone"},{"key":7,"value":null}]"""));
+        Assert.Equal(
+            200, (await node.RequestAsync("shop", "POST /topics/shop-in?batch=base64", """[{"key":"Yw==","value":"bWlsaw=="}]""")).Status);
 
         var stored = await new CompactedTopic(node.Administrator, "shop-in").ReadAsync(waitsForTransactions: false, default);
         Assert.Equal(
             ["a tea from=x:y", """b {"n": 1} h=ü""", "c milk "],
-            stored.Values.Select(each => $"{each.Key} {each.Value} {string.Concat(each.Headers.Select(header => $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"))}").Order());
+            stored.Values.Select(
+                each =>
+                    $"{each.Key} {each.Value} "
+                        + $"{string.Concat(each.Headers.Select(header => $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"))}")
+                            .Order());
     }
 
     [Theory]
@@ -84,7 +99,8 @@ public sealed class HttpProduceTests(SecuredNode node)
     [Fact]
     public async Task Sizes_have_limits()
     {
-        await node.Administrator.Admin.CreateTopicAsync(new("small", Configs: new Dictionary<string, string> { ["max.message.bytes"] = "2000" }));
+        await node.Administrator.Admin.CreateTopicAsync(
+            new("small", Configs: new Dictionary<string, string> { ["max.message.bytes"] = "2000" }));
         Assert.Equal(413, (await node.RequestAsync("admin", "POST /topics/small", new string('x', 3000))).Status);
         Assert.Equal(413, (await node.RequestAsync("admin", "POST /subjects/s/versions", new string('x', (1024 * 1024) + 1))).Status);
     }
@@ -94,7 +110,9 @@ public sealed class HttpProduceTests(SecuredNode node)
     {
         const int Length = 1_000_000;
         var credentials = Convert.ToBase64String(Encoding.UTF8.GetBytes($"shop:{node.Password}"));
-        var unfinished = Encoding.ASCII.GetBytes($"POST /topics/shop-in HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic {credentials}\r\nContent-Length: {Length}\r\n\r\n{new string('x', Length / 50)}");
+        var unfinished = Encoding.ASCII.GetBytes(
+            $"POST /topics/shop-in HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic {credentials}\r\nContent-Length: {Length}\r\n\r\n"
+                + $"{new string('x', Length / 50)}");
         var callers = Enumerable.Range(0, 17).Select(_ => new TcpClient("127.0.0.1", new Uri(node.Url).Port)).ToList();
         try
         {
@@ -109,7 +127,8 @@ public sealed class HttpProduceTests(SecuredNode node)
             callers.ForEach(caller => caller.Dispose());
         }
 
-        await Eventually.TrueAsync(async () => (await node.RequestAsync("shop", "GET /schemas/types")).Status == 200, ConnectHarness.TimeLimit);
+        await Eventually.TrueAsync(
+            async () => (await node.RequestAsync("shop", "GET /schemas/types")).Status == 200, ConnectHarness.TimeLimit);
     }
 
     [Fact]

@@ -9,7 +9,8 @@ using Akka.Actor.Setup;
 
 namespace ActorBroker.Connect.Tests.Hosting;
 
-/// <summary>A node process, secured as by <c>security init</c>. User <c>shop</c> may write to topics with that prefix; <c>wide</c> may do everything except alter the cluster.</summary>
+/// <summary>A node process, secured as by <c>security init</c>. User <c>shop</c> may write to topics with that prefix; <c>wide</c> may do
+/// everything except alter the cluster.</summary>
 public sealed class SecuredNode : IAsyncLifetime
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { Expect100ContinueTimeout = ConnectHarness.TimeLimit });
@@ -45,7 +46,8 @@ public sealed class SecuredNode : IAsyncLifetime
             new(ResourceKind.Topic, "shop", true, "User:shop", "*", AccessOperation.Write, true),
             new(ResourceKind.Topic, "for-all-users", false, "User:*", "*", AccessOperation.All, true),
             new(ResourceKind.Cluster, AccessRule.ClusterName, false, "User:wide", "*", AccessOperation.Create, true),
-            .. new[] { ResourceKind.Topic, ResourceKind.Group, ResourceKind.TransactionalId }.Select(kind => new AccessRule(kind, "*", false, "User:wide", "*", AccessOperation.All, true)),
+            .. new[] { ResourceKind.Topic, ResourceKind.Group, ResourceKind.TransactionalId }.Select(
+                kind => new AccessRule(kind, "*", false, "User:wide", "*", AccessOperation.All, true)),
         ]);
     }
 
@@ -55,16 +57,25 @@ public sealed class SecuredNode : IAsyncLifetime
         var security = new ClientSecurity { UsesTls = true, Authorities = _files.AuthorityFile };
         if (user is not null) security = security with { Mechanism = mechanism, User = user, Password = Password };
         var config = $$"""akka.loglevel = ERROR, actorbroker.client { contact-points = ["{{Bootstrap}}"], first-contact-timeout = 60s }""";
-        _systems.Add(ActorSystem.Create(user ?? "stranger", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new ClientSetup { Security = security })));
+        _systems.Add(
+            ActorSystem.Create(
+                user ?? "stranger",
+                ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new ClientSetup { Security = security })));
         return BrokerClient.Get(_systems[^1]);
     }
 
     /// <param name="line">Method and path.</param>
     public async Task<(int Status, string Body)> RequestAsync(string? user, string line, string body = "", string? origin = null)
     {
-        using var request = new HttpRequestMessage(new HttpMethod(line.Split(' ')[0]), Url + line.Split(' ')[1]) { Content = new StringContent(body) };
+        using var request = new HttpRequestMessage(
+            new HttpMethod(line.Split(' ')[0]), Url + line.Split(' ')[1])
+        { Content = new StringContent(body) };
         request.Headers.ExpectContinue = true;
-        if (user is not null) request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{Password}")));
+        if (user is not null)
+        {
+            request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{Password}")));
+        }
+
         if (origin is not null) request.Headers.Add("Origin", origin);
         using var response = await Http.SendAsync(request);
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());

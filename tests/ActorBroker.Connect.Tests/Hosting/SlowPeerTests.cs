@@ -12,7 +12,8 @@ public sealed class SlowPeerTests
     private const int PoolThreads = 8;
     private static readonly string[] Arguments = ["--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0"];
 
-    /// <summary>With one socket thread and a bounded thread pool, code that blocks on either hangs the node instead of slowing it.</summary>
+    /// <summary>With one socket thread and a bounded thread pool, code that blocks on either hangs the node instead of slowing
+    /// it.</summary>
     [Fact]
     public async Task Node_serves_clients_while_the_servers_of_all_connectors_and_the_trace_exporter_stall()
     {
@@ -41,7 +42,8 @@ public sealed class SlowPeerTests
         await bed.CreateAsync("sql", "sql", $"to=Host={sql.Address};Username=me;SSL Mode=Disable", "topics=orders");
         await bed.CreateAsync("mirror", "mirror", $"from={kafka.Address}");
         await Task.WhenAll(new[] { poll, webhook, search, cdc, sql, kafka }.Select(server => server.BeginResponsesAsync()));
-        string[] lake = ["to=s3://lake", $"endpoint=http://{s3.Address}", "region=us-east-1", "access-key=id", "secret-key=key", "topics=orders"];
+        string[] lake =
+            ["to=s3://lake", $"endpoint=http://{s3.Address}", "region=us-east-1", "access-key=id", "secret-key=key", "topics=orders"];
         await Task.WhenAll(Enumerable.Range(0, PoolThreads).Select(number => bed.CreateAsync($"lake-{number}", "lake", lake)));
         await s3.BeginResponsesAsync(PoolThreads);
 

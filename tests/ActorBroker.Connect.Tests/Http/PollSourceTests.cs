@@ -11,7 +11,8 @@ public sealed class PollSourceTests
     public async Task Only_new_items_are_produced_and_the_etag_is_sent()
     {
         var (tag, body) = ("W/\"1\"", $"[{One}, 7]");
-        await using var server = await WebServer.StartAsync(request => request.Headers.GetValueOrDefault("If-None-Match") == tag ? new(304) : new(200, body, ("ETag", tag)));
+        await using var server = await WebServer.StartAsync(
+            request => request.Headers.GetValueOrDefault("If-None-Match") == tag ? new(304) : new(200, body, ("ETag", tag)));
         var source = Poll(server);
         Assert.Equal([One], await source.NextAsync());
         Assert.Empty(await source.NextAsync());
@@ -38,7 +39,8 @@ public sealed class PollSourceTests
     [Fact]
     public async Task Cursor_item_is_not_produced_twice()
     {
-        await using var server = await WebServer.StartAsync(request => new(200, request.Target == "/?size=2&since=2" ? $"[{Two},{Three}]" : $"[{One},{Two}]"));
+        await using var server = await WebServer.StartAsync(
+            request => new(200, request.Target == "/?size=2&since=2" ? $"[{Two},{Three}]" : $"[{One},{Two}]"));
         var source = Poll(server, "item-cursor=id", "cursor-parameter=since");
         Assert.Equal([One, Two], await source.NextAsync());
         Assert.Equal([Three], await source.NextAsync());
@@ -126,12 +128,18 @@ public sealed class PollSourceTests
     {
         using var folder = new TemporaryFolder();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var certificate = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var certificate = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         File.WriteAllText(Path.Combine(folder.Path, "ca.pem"), certificate.ExportCertificatePem());
         await using var server = await WebServer.StartAsync(_ => new(200, One), certificate);
         Assert.Contains("certificate", await Poll(server, "retries=0").ErrorAsync());
-        Assert.Equal([One], await new SourceDriver("http-poll", new() { SecretsFolder = folder.Path }, $"from={server.Address}", "topic=items", "authorities=ca.pem").NextAsync());
+        Assert.Equal(
+            [One],
+            await new SourceDriver(
+                "http-poll", new() { SecretsFolder = folder.Path }, $"from={server.Address}", "topic=items", "authorities=ca.pem")
+                    .NextAsync());
     }
 
-    private static SourceDriver Poll(WebServer server, params string[] settings) => new("http-poll", new(), [$"from={server.Address}/?size=2", "topic=items", "retry-pause=1ms", .. settings]);
+    private static SourceDriver Poll(WebServer server, params string[] settings) =>
+        new("http-poll", new(), [$"from={server.Address}/?size=2", "topic=items", "retry-pause=1ms", .. settings]);
 }

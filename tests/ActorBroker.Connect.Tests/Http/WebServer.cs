@@ -33,8 +33,11 @@ internal sealed class WebServer(WebApplication app) : IAsyncDisposable
         app.Run(async http =>
         {
             using var body = new StreamReader(http.Request.Body);
-            var headers = http.Request.Headers.ToDictionary(header => header.Key, header => $"{header.Value}", StringComparer.OrdinalIgnoreCase);
-            var request = new RecordedRequest(http.Request.Method, $"{http.Request.Path}{http.Request.QueryString}", headers, await body.ReadToEndAsync(), Stopwatch.GetTimestamp());
+            var headers = http.Request.Headers.ToDictionary(
+                header => header.Key, header => $"{header.Value}", StringComparer.OrdinalIgnoreCase);
+            var request = new RecordedRequest(
+                http.Request.Method, $"{http.Request.Path}{http.Request.QueryString}", headers, await body.ReadToEndAsync(),
+                Stopwatch.GetTimestamp());
             server.Requests.Enqueue(request);
             var reply = respond(request);
             if (reply.Status == 0) http.Abort();

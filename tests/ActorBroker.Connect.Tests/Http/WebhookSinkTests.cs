@@ -14,13 +14,15 @@ public sealed class WebhookSinkTests(SharedHarness shared) : IClassFixture<Share
     [Fact]
     public void Signature_matches_the_Standard_Webhooks_example() => Assert.Equal(
         "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=",
-        new WebhookSigner(_bed.Context("hook", $"secret=whsec_{Secret}").Settings).Sign("msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, """{"test": 2432232314}"""u8.ToArray()));
+        new WebhookSigner(_bed.Context("hook", $"secret=whsec_{Secret}").Settings)
+            .Sign("msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, """{"test": 2432232314}"""u8.ToArray()));
 
     [Fact]
     public async Task Records_are_posted_in_order_signed_and_with_stable_ids_across_retries_and_restarts()
     {
         var failures = new Queue<Reply>([new(429, "", ("Retry-After", "1")), new(0), new(503), new(404)]);
-        await using var server = await WebServer.StartAsync(received => failures.TryDequeue(out var failure) ? failure : new(received.Body == "bad" ? 422 : 204));
+        await using var server = await WebServer.StartAsync(
+            received => failures.TryDequeue(out var failure) ? failure : new(received.Body == "bad" ? 422 : 204));
         await _bed.ProduceAsync("orders", ("ä b", "first"), (null, "bad"), ("gone", null));
         await _bed.CreateAsync("hook", "http", "topics=orders", $"to={server.Address}", $"secret={Secret}", "retry-pause=1ms");
 
@@ -31,7 +33,8 @@ public sealed class WebhookSinkTests(SharedHarness shared) : IClassFixture<Share
         Assert.Equal("ä b", Uri.UnescapeDataString(received[0].Headers["record-key"]));
         foreach (var (_, _, headers, body, _) in received)
         {
-            var hash = HMACSHA256.HashData(Convert.FromBase64String(Secret), Encoding.UTF8.GetBytes($"{headers["webhook-id"]}.{headers["webhook-timestamp"]}.{body}"));
+            var hash = HMACSHA256.HashData(
+                Convert.FromBase64String(Secret), Encoding.UTF8.GetBytes($"{headers["webhook-id"]}.{headers["webhook-timestamp"]}.{body}"));
             Assert.Equal($"v1,{Convert.ToBase64String(hash)}", headers["webhook-signature"]);
         }
     }
@@ -41,8 +44,10 @@ public sealed class WebhookSinkTests(SharedHarness shared) : IClassFixture<Share
     {
         await using var server = await WebServer.StartAsync(received => new(401, received.Headers["Authorization"]));
         await _bed.ProduceAsync("bills", ("1", "{}"));
-        var hook = await _bed.CreateAsync("locked", "http", "topics=bills", $"to={server.Address}/token-in-path", "user=ada", "password=open-sesame");
-        Assert.Equal($"{server.Address} answers 401 (see the settings user, password and headers.NAME) Basic ***", await _bed.ErrorAsync(hook));
+        var hook = await _bed.CreateAsync(
+            "locked", "http", "topics=bills", $"to={server.Address}/token-in-path", "user=ada", "password=open-sesame");
+        Assert.Equal(
+            $"{server.Address} answers 401 (see the settings user, password and headers.NAME) Basic ***", await _bed.ErrorAsync(hook));
         await _bed.PauseAsync(hook);
     }
 }

@@ -32,14 +32,16 @@ public sealed class MigrateTests
         Assert.Contains("not copied: the passwords of shop", plan);
         Assert.Null(await targetCluster.Client.Admin.FindTopicAsync("orders"));
 
-        Assert.Matches("orders +following +0", (await MigrateAsync(targetCluster, ["start", .. source, "--set", "interval=100ms"])).Ok().Output);
+        Assert.Matches(
+            "orders +following +0", (await MigrateAsync(targetCluster, ["start", .. source, "--set", "interval=100ms"])).Ok().Output);
         var promoted = (await MigrateAsync(targetCluster, "promote", "--quiet-period", "0")).Ok();
         await targetCluster.ProduceAsync("orders", ("3", "c"));
 
         Assert.Matches("orders +promoted", promoted.Output);
         Assert.DoesNotContain("schema", promoted.Error);
         Assert.Empty(await targetCluster.Catalog.ListAsync());
-        Assert.Equal(["0 a", "1 b", "2 c"], (await targetCluster.ReadAsync("orders", 3)).Select(record => $"{record.Offset} {record.Value}"));
+        Assert.Equal(
+            ["0 a", "1 b", "2 c"], (await targetCluster.ReadAsync("orders", 3)).Select(record => $"{record.Offset} {record.Value}"));
         Assert.Equal("""["orders-value"]""", await RegistryAsync(targetCluster, "subjects"));
         Assert.Contains("string", await RegistryAsync(targetCluster, "schemas/ids/77"));
         Assert.Contains("long", await RegistryAsync(targetCluster, "schemas/ids/5"));
@@ -116,6 +118,7 @@ public sealed class MigrateTests
     private static Task<CliRun> MigrateAsync(ConnectHarness target, params string[] args) =>
         CliRun.OfAsync(["migrate", .. args, "-b", target.Node.Bootstrap]);
 
-    private static async Task<string> RegistryAsync(ConnectHarness bed, string path, string body = "") => (await new SchemaRegistry(bed.System)
+    private static async Task<string> RegistryAsync(ConnectHarness bed, string path, string body = "") =>
+        (await new SchemaRegistry(bed.System)
         .AnswerAsync(new(body.Length == 0 ? "GET" : "POST", path.Split('/'), _ => null, Encoding.UTF8.GetBytes(body)), default)).Body;
 }

@@ -14,7 +14,8 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => Task.WhenAll(_running.Select(each => each.Key.Catalog.PutAsync(each.Value with { Goal = ConnectorGoal.Delete })));
+    public Task DisposeAsync() =>
+        Task.WhenAll(_running.Select(each => each.Key.Catalog.PutAsync(each.Value with { Goal = ConnectorGoal.Delete })));
 
     [Fact]
     public async Task Committed_records_are_copied_once_and_unchanged_across_restarts_and_new_partitions()
@@ -26,12 +27,14 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
             if (round == 4) await _source.Client.Admin.AddPartitionsAsync("shop", 3);
             if (round != 4) await MirrorAsync("shop", $"exclude=shop.secret,restart-{round}");
             await using var transaction = await producer.BeginTransactionAsync();
-            await Task.WhenAll(Enumerable.Range(round * 100, 100).Select(number => producer.SendAsync(new("shop", number % 5 == 0 ? null : $"{number}", number % 7 == 0 ? null : $"{number}")
-            {
-                Partition = number % (round < 4 ? 2 : 3),
-                Timestamp = DateTimeOffset.UtcNow.AddMinutes(-number),
-                Headers = [new("twice", [(byte)number]), new("twice", null)],
-            })));
+            await Task.WhenAll(
+                Enumerable.Range(round * 100, 100).Select(
+                    number => producer.SendAsync(new("shop", number % 5 == 0 ? null : $"{number}", number % 7 == 0 ? null : $"{number}")
+                    {
+                        Partition = number % (round < 4 ? 2 : 3),
+                        Timestamp = DateTimeOffset.UtcNow.AddMinutes(-number),
+                        Headers = [new("twice", [(byte)number]), new("twice", null)],
+                    })));
             await (round == 1 ? transaction.AbortAsync() : transaction.CommitAsync());
             if (round % 2 == 0) await _target.ReadAsync("shop", Math.Max(1, round) * 100);
         }
@@ -43,20 +46,29 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         Assert.Null(await _target.Client.Admin.FindTopicAsync("shop.secret"));
         await _target.StatusAsync(_running[_target], status => status.Lag is { Amount: 0, Alarm: null });
 
-        static async Task<IEnumerable<string>> ContentAsync(ConnectHarness bed) => (await bed.ReadAsync("shop", 500)).OrderBy(record => record.Partition).Select(record =>
-            $"{record.Partition} {record.Key ?? "null"} {record.Value ?? "null"} {record.TimestampMs} {string.Concat(record.Headers.Where(each => each.Key != ProvenanceHeader.Header).Select(each => (each.Key, each.Value?[0])))}");
+        static async Task<IEnumerable<string>> ContentAsync(ConnectHarness bed) =>
+            (await bed.ReadAsync("shop", 500)).OrderBy(record => record.Partition).Select(record =>
+            $"{record.Partition} {record.Key ?? "null"} {record.Value ?? "null"} {record.TimestampMs} "
+                + string.Concat(
+                    record.Headers.Where(each => each.Key != ProvenanceHeader.Header).Select(each => (each.Key, each.Value?[0]))));
     }
 
     [Fact]
     public async Task Settings_are_copied_except_those_that_would_change_timestamps()
     {
-        await _source.Client.Admin.EnsureTopicAsync(new NewTopic("set", 1, Configs: ConnectHarness.Settings("cleanup.policy=compact", "segment.ms=777777", "message.timestamp.type=LogAppendTime")));
+        await _source.Client.Admin.EnsureTopicAsync(
+            new NewTopic(
+                "set", 1,
+                Configs: ConnectHarness.Settings("cleanup.policy=compact", "segment.ms=777777", "message.timestamp.type=LogAppendTime")));
         await _source.ProduceAsync("set", ("1", "one"));
         await MirrorAsync("set");
         Assert.Equal((await _source.ReadAsync("set", 1))[0].TimestampMs, (await _target.ReadAsync("set", 1))[0].TimestampMs);
         Assert.Equal(("compact", "777777"), (await SettingAsync("set", "cleanup.policy"), await SettingAsync("set", "segment.ms")));
-        await _source.Client.Admin.AlterConfigsAsync("set", ConnectHarness.Settings("retention.ms=-1", "delivery.delay.ms=1000"), ["segment.ms"]);
-        await Eventually.TrueAsync(async () => await SettingAsync("set", "retention.ms") == "-1" && await SettingAsync("set", "segment.ms") != "777777", ConnectHarness.TimeLimit);
+        await _source.Client.Admin.AlterConfigsAsync(
+            "set", ConnectHarness.Settings("retention.ms=-1", "delivery.delay.ms=1000"), ["segment.ms"]);
+        await Eventually.TrueAsync(
+            async () => await SettingAsync("set", "retention.ms") == "-1" && await SettingAsync("set", "segment.ms") != "777777",
+            ConnectHarness.TimeLimit);
         Assert.Equal("0", await SettingAsync("set", "delivery.delay.ms"));    // the source has already applied the delay
     }
 
@@ -86,7 +98,10 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         var positions = new MirrorOffsets(new Dictionary<string, string>());
         var settings = new SettingsMirror(_target.Client.Admin, positions);
         settings.Begin("odd", isFollowed: true);
-        await settings.AlignAsync("odd", "odd", [new("vendor.magic", "on", ConfigSource.Topic), new("retention.ms", "5", ConfigSource.Topic), new("cleanup.policy", "compact", ConfigSource.NodeFile)], default);
+        await settings.AlignAsync(
+            "odd", "odd",
+            [new("vendor.magic", "on", ConfigSource.Topic), new("retention.ms", "5", ConfigSource.Topic),
+                new("cleanup.policy", "compact", ConfigSource.NodeFile)], default);
         Assert.StartsWith("vendor.magic is not mirrored", Assert.Single(positions.Alarms));
         await Eventually.TrueAsync(async () => await SettingAsync("odd", "cleanup.policy") == "compact");
         Assert.Equal("-1", await SettingAsync("odd", "retention.ms"));
@@ -104,7 +119,8 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         await _target.ProduceAsync("old.jobs", (null, "local"));
         await _source.ProduceAsync("jobs", (null, "6"));
         var offsets = (await _target.ReadAsync("old.jobs", 6)).ToDictionary(record => record.Value, record => record.Offset.Value);
-        await using var member = _target.Client.CreateConsumer<string, string>(new() { GroupId = "active", CommitMode = CommitMode.Manual });
+        await using var member = _target.Client.CreateConsumer<string, string>(
+            new() { GroupId = "active", CommitMode = CommitMode.Manual });
         member.Subscribe("old.jobs");
         await member.FirstAsync();
         await CommitAsync(_target, "further", "old.jobs", offsets["5"]);
@@ -114,7 +130,8 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         foreach (var (committed, next) in new[] { (0, "2"), (3, "3"), (4, "4"), (5, "5"), (7, "local") })
         {
             await CommitAsync(_source, "moving", "jobs", committed);
-            await Eventually.GetAsync(() => _target.Node.CommittedAsync("moving", "old.jobs"), offset => offset == offsets[next], ConnectHarness.TimeLimit);
+            await Eventually.GetAsync(
+                () => _target.Node.CommittedAsync("moving", "old.jobs"), offset => offset == offsets[next], ConnectHarness.TimeLimit);
         }
 
         Assert.Equal(offsets["5"], await _target.Node.CommittedAsync("further", "old.jobs"));
@@ -168,7 +185,8 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         await using var transaction = await producer.BeginTransactionAsync();
         foreach (var name in new[] { "deliver-at", "deliver-after" })
         {
-            await producer.SendAsync(new("history", name, name) { Headers = [new(name, "1h"u8.ToArray()), new(ProvenanceHeader.Header, [])] });
+            await producer.SendAsync(
+                new("history", name, name) { Headers = [new(name, "1h"u8.ToArray()), new(ProvenanceHeader.Header, [])] });
         }
 
         await transaction.CommitAsync();
@@ -180,26 +198,42 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
 
     [Fact]
     public async Task A_cluster_is_not_mirrored_into_itself() =>
-        Assert.Contains("this cluster itself", await _target.ErrorAsync(_running[_target] = await _target.CreateAsync("self", "mirror", $"from={_target.Node.Bootstrap}")));
+        Assert.Contains(
+            "this cluster itself",
+            await _target.ErrorAsync(_running[_target] = await _target.CreateAsync("self", "mirror", $"from={_target.Node.Bootstrap}")));
 
     [Fact]
     public async Task Mirror_authenticates_to_the_source()
     {
-        const string Hashed = "SCRAM-SHA-256$4096:AAECAwQFBgcICQoLDA0ODw==$OSTazgL6R+hQ03IvFVeLfeU+JB2xPmoY7liQuSXN/OU=:NdqaHc/sWlZIWLdjALgs9iMzMA+8+TWRmqKrk01+rBc=";
-        await using var node = await BrokerNode.StartAsync(new() { Set = ["broker.kafka.protocol=sasl_plaintext", $"broker.security.administrators.ada={Hashed}"] });
-        using var admin = new BrokerAdmin(new AdminOptions(node.Bootstrap) { Security = new() { Mechanism = "SCRAM-SHA-256", User = "ada", Password = "open-sesame-please" } });
+        const string Hashed =
+            "SCRAM-SHA-256$4096:AAECAwQFBgcICQoLDA0ODw==$OSTazgL6R+hQ03IvFVeLfeU+JB2xPmoY7liQuSXN/OU=:"
+                + "NdqaHc/sWlZIWLdjALgs9iMzMA+8+TWRmqKrk01+rBc=";
+        await using var node = await BrokerNode.StartAsync(
+            new() { Set = ["broker.kafka.protocol=sasl_plaintext", $"broker.security.administrators.ada={Hashed}"] });
+        using var admin = new BrokerAdmin(
+            new AdminOptions(
+                node.Bootstrap)
+            { Security = new() { Mechanism = "SCRAM-SHA-256", User = "ada", Password = "open-sesame-please" } });
         await admin.CreateTopicAsync(new NewTopic("guarded", 1));
         File.WriteAllText(Path.Combine(_target.Folder, "password"), "open-sesame-please\n");
-        _running[_target] = await _target.CreateAsync("guarded", "mirror", $"from={node.Bootstrap}", "security.protocol=sasl_plaintext", "sasl.username=ada", "sasl.password={file:password}");
+        _running[_target] = await _target.CreateAsync(
+            "guarded", "mirror", $"from={node.Bootstrap}", "security.protocol=sasl_plaintext", "sasl.username=ada",
+            "sasl.password={file:password}");
         await Eventually.TrueAsync(() => _target.Node.Topics.ContainsKey("guarded"), ConnectHarness.TimeLimit);
     }
 
     private static Task CommitAsync(ConnectHarness bed, string group, string topic, long offset) =>
         bed.Client.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, Offset> { [new(topic, 0)] = new(offset) });
 
-    private async Task<string?> SettingAsync(string topic, string name) => (await _target.Client.Admin.DescribeConfigsAsync(topic)).Single(entry => entry.Name == name).Value;
+    private async Task<string?> SettingAsync(string topic, string name) =>
+        (await _target.Client.Admin.DescribeConfigsAsync(topic)).Single(entry => entry.Name == name).Value;
 
     /// <summary>Starts the test's mirror, or starts it again with other settings.</summary>
-    private async Task<ConnectorDescription> MirrorAsync(string name, params string[] settings) => _running[_target] = await _target.Catalog.PutAsync(
-        new(name, "mirror", ConnectHarness.Settings([$"from={_source.Node.Bootstrap}", $"topics={name}*", "interval=200ms", .. settings])) { Lineage = _running.GetValueOrDefault(_target)?.Lineage ?? "" });
+    private async Task<ConnectorDescription> MirrorAsync(string name, params string[] settings) =>
+        _running[_target] = await _target.Catalog.PutAsync(
+        new(name, "mirror",
+            ConnectHarness.Settings([$"from={_source.Node.Bootstrap}", $"topics={name}*", "interval=200ms", .. settings]))
+        {
+            Lineage = _running.GetValueOrDefault(_target)?.Lineage ?? "",
+        });
 }

@@ -57,7 +57,8 @@ internal sealed record CaptureHarness(ConnectHarness Bed, TestDatabase Database,
         Assert.Equal(expected, (await ValuesAsync(table, expected.Length)).Select(value => Short(JsonNode.Parse(value.Json))));
 
     public Task<List<(string Json, DataType? Type)>> ValuesAsync(string table, int countMin) => Eventually.GetAsync(
-        () => ReadAsync($"{Name}.public.{table}"), values => values.Count >= countMin, ConnectHarness.TimeLimit, table, $"{countMin} records");
+        () => ReadAsync($"{Name}.public.{table}"), values => values.Count >= countMin, ConnectHarness.TimeLimit, table,
+        $"{countMin} records");
 
     private async Task<List<(string Json, DataType? Type)>> ReadAsync(string topic)
     {

@@ -8,7 +8,8 @@ using static ActorBroker.Connect.Tests.Postgres.CaptureHarness;
 namespace ActorBroker.Connect.Tests.Postgres;
 
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class PostgresCaptureTests(PostgresServer server, SharedHarness shared) : IClassFixture<PostgresServer>, IClassFixture<SharedHarness>
+public sealed class PostgresCaptureTests(PostgresServer server, SharedHarness shared) : IClassFixture<PostgresServer>,
+    IClassFixture<SharedHarness>
 {
     [SkippableFact]
     public async Task A_pattern_follows_new_and_dropped_tables_and_raises_an_alarm_for_unfit_ones()

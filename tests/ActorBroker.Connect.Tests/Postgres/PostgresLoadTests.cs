@@ -5,11 +5,13 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
-/// <summary>Sends a large volume through a node process. With ACTORBROKER_CONNECT_SCALE=100, it prints the results that the connector's documentation quotes.</summary>
+/// <summary>Sends a large volume through a node process. With ACTORBROKER_CONNECT_SCALE=100, it prints the results that the connector's
+/// documentation quotes.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper output) : IClassFixture<PostgresServer>
 {
-    private static readonly int Scale = int.Parse(Environment.GetEnvironmentVariable("ACTORBROKER_CONNECT_SCALE") ?? "1", CultureInfo.InvariantCulture);
+    private static readonly int Scale = int.Parse(
+        Environment.GetEnvironmentVariable("ACTORBROKER_CONNECT_SCALE") ?? "1", CultureInfo.InvariantCulture);
 
     [SkippableFact]
     public async Task Snapshot_and_backlog_arrive_completely_and_a_busy_neighbouring_database_retains_little_WAL()
@@ -27,7 +29,9 @@ public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper o
         var connector = await bed.CreateAsync("load", "postgres", $"from={database.Address}", "tables=orders");
         await TimeAsync("snapshot", 0, rows);
         await bed.PauseAsync(connector);
-        await database.RunAsync($"DO $$ BEGIN FOR i IN 0..{(changes / 10) - 1} LOOP UPDATE orders SET paid = true WHERE id BETWEEN i * 10 + 1 AND i * 10 + 10; COMMIT; END LOOP; END $$");
+        await database.RunAsync(
+            $"DO $$ BEGIN FOR i IN 0..{(changes / 10) - 1} LOOP UPDATE orders SET paid = true WHERE id BETWEEN i * 10 + 1 AND i * 10 + 10; "
+                + "COMMIT; END LOOP; END $$");
         var start = await EndAsync();
         connector = await bed.Catalog.PutAsync(connector);
         await TimeAsync("changes", start, changes);
@@ -42,10 +46,12 @@ public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper o
             heldMax = Math.Max(heldMax, long.Parse((await neighbour.QueryAsync(Held, default))[0][0]!, CultureInfo.InvariantCulture));
         }
 
-        output.WriteLine($"a neighbour wrote {20 * Scale} MB in {watch.Elapsed.TotalSeconds:0} s: the slot held back {heldMax / 1e6:0} MB at most");
+        output.WriteLine(
+            $"a neighbour wrote {20 * Scale} MB in {watch.Elapsed.TotalSeconds:0} s: the slot held back {heldMax / 1e6:0} MB at most");
         Assert.InRange(heldMax, 0, 100_000_000);
 
-        async Task<long> EndAsync() => (await bed.Client.Admin.OffsetsAsync([new("load.public.orders", 0)], OffsetSpec.Latest)).Single().Value.Offset.Value;
+        async Task<long> EndAsync() =>
+            (await bed.Client.Admin.OffsetsAsync([new("load.public.orders", 0)], OffsetSpec.Latest)).Single().Value.Offset.Value;
 
         async Task TimeAsync(string what, long from, int count)
         {

@@ -170,7 +170,8 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedHarness 
 
         await capture.RunAsync("CREATE TABLE two PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (2, 'two'); DELETE FROM parted");
 
-        await shared.Harness.StatusAsync(connector, status => status.Error?.Contains("its partition two", StringComparison.Ordinal) == true);
+        await shared.Harness.StatusAsync(
+            connector, status => status.Error?.Contains("its partition two", StringComparison.Ordinal) == true);
         await capture.RunAsync("ALTER TABLE two REPLICA IDENTITY FULL");
         await capture.ExpectAsync("parted", "r{id:1,v:one}", "c{id:2,v:two}", "d{id:1,v:one}", "tombstone", "d{id:2}", "tombstone");
     }

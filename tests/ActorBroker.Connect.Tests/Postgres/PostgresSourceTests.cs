@@ -8,7 +8,8 @@ namespace ActorBroker.Connect.Tests.Postgres;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
-    private const string Items = "CREATE TABLE items (id int PRIMARY KEY, n int, body text); ALTER TABLE items ALTER body SET STORAGE EXTERNAL;";
+    private const string Items =
+        "CREATE TABLE items (id int PRIMARY KEY, n int, body text); ALTER TABLE items ALTER body SET STORAGE EXTERNAL;";
     private static readonly string Large = new('x', 5000);
 
     [SkippableFact]
@@ -19,7 +20,9 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         var connector = await bed.CreateAsync("kinds", "postgres", $"from={database.Address}", "tables=items", "transactions=on");
         await bed.ReadAsync("kinds.public.items", 1);
 
-        await database.RunAsync("UPDATE items SET n = 2; UPDATE items SET id = 2; ALTER TABLE items REPLICA IDENTITY FULL; UPDATE items SET n = NULL; TRUNCATE items");
+        await database.RunAsync(
+            "UPDATE items SET n = 2; UPDATE items SET id = 2; ALTER TABLE items REPLICA IDENTITY FULL; UPDATE items SET n = NULL; TRUNCATE "
+                + "items");
 
         Assert.Equal(
             [
@@ -32,19 +35,28 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
                 "{} t   ",
             ],
             (await bed.ReadAsync("kinds.public.items", 7)).Select(record => Short(record.Key, record.Value)));
-        Assert.Equal(["BEGIN ", "END 4"], (await bed.ReadAsync("kinds.transaction", 2)).Select(record => JsonNode.Parse(record.Value)!).Select(value => $"{value["status"]} {value["event_count"]}"));
-        await database.RunAsync($"ALTER TABLE items REPLICA IDENTITY DEFAULT; INSERT INTO items VALUES (1, 1, '{Large}'); UPDATE items SET id = 3");
+        Assert.Equal(
+            ["BEGIN ", "END 4"], (await bed.ReadAsync("kinds.transaction", 2)).Select(record => JsonNode.Parse(record.Value)!)
+                .Select(value => $"{value["status"]} {value["event_count"]}"));
+        await database.RunAsync(
+            $"ALTER TABLE items REPLICA IDENTITY DEFAULT; INSERT INTO items VALUES (1, 1, '{Large}'); UPDATE items SET id = 3");
         Assert.Equal("3 c   {id:3,n:1,body:LARGE}", Short("3", (await bed.ReadAsync("kinds.public.items", 11))[^1].Value));
-        Assert.Equal("t", await database.RunAsync("SELECT coalesce((to_jsonb(s)->'failover')::bool, true) FROM pg_replication_slots s WHERE slot_name = 'actorbroker_kinds'"));
+        Assert.Equal(
+            "t",
+            await database.RunAsync(
+                "SELECT coalesce((to_jsonb(s)->'failover')::bool, true) FROM pg_replication_slots s WHERE slot_name = "
+                    + "'actorbroker_kinds'"));
 
         await bed.Catalog.PutAsync(connector with { Goal = ConnectorGoal.Delete });
-        await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() UNION SELECT pubname FROM pg_publication");
+        await database.BecomesAsync(
+            "", "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() UNION SELECT pubname FROM pg_publication");
     }
 
     [SkippableFact]
     public async Task Values_are_the_same_in_snapshots_and_in_changes()
     {
-        const string Values = """true, 12345678901234567890.50, 'NaN', '2026-01-02 03:04:05+02', '\x00ff', '{"a": [1]}', '{1,2}', 'glad', 'ä"', ''""";
+        const string Values =
+            """true, 12345678901234567890.50, 'NaN', '2026-01-02 03:04:05+02', '\x00ff', '{"a": [1]}', '{1,2}', 'glad', 'ä"', ''""";
         var database = await server.CreateAsync($"""
             CREATE TYPE mood AS ENUM ('glad');
             CREATE TABLE "All" (id text PRIMARY KEY, b bool, n numeric, f float8, t timestamptz, y bytea, j jsonb, a int[], m mood, "x y" text, e text) PARTITION BY LIST (id);
@@ -56,7 +68,9 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         var row = Assert.Single(await ReadAsync(database, positions, 1, settings));
         await database.RunAsync($"DELETE FROM rest; INSERT INTO rest VALUES ('a', {Values})");
 
-        Assert.Equal("""{"id":"a","b":true,"n":12345678901234567890.50,"f":"NaN","t":"2026-01-02 01:04:05+00","y":"\\x00ff","j":{"a": [1]},"a":"{1,2}","m":"glad","x y":"ä\"","e":""}""", row);
+        Assert.Equal(
+            """{"id":"a","b":true,"n":12345678901234567890.50,"f":"NaN","t":"2026-01-02 01:04:05+00","y":"\\x00ff","j":{"a": """
+                + """[1]},"a":"{1,2}","m":"glad","x y":"ä\"","e":""}""", row);
         Assert.Equal(["", row], await ReadAsync(database, positions, 2, settings));
     }
 
@@ -94,12 +108,16 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     public async Task All_missing_prerequisites_are_reported_and_nothing_is_created()
     {
         var database = await server.CreateAsync($"{Items} CREATE TABLE keyless (n int); CREATE ROLE guest LOGIN");
-        await database.RunAsync("CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF whole DEFAULT; ALTER TABLE part REPLICA IDENTITY NOTHING");
+        await database.RunAsync(
+            "CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF whole DEFAULT; ALTER TABLE "
+                + "part REPLICA IDENTITY NOTHING");
 
-        var refused = await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(new($"{database.Address};Username=guest"), [], 1, "tables=items,keyless,none,whole"));
+        var refused = await Assert.ThrowsAsync<ConnectorException>(
+            () => ReadAsync(new($"{database.Address};Username=guest"), [], 1, "tables=items,keyless,none,whole"));
 
         Assert.All(
-            ["ALTER ROLE guest REPLICATION", "GRANT CREATE ON DATABASE", "GRANT SELECT ON public.items", "only its owner", "keyless has no primary key", "no table none", "part would refuse updates"],
+            ["ALTER ROLE guest REPLICATION", "GRANT CREATE ON DATABASE", "GRANT SELECT ON public.items", "only its owner",
+                "keyless has no primary key", "no table none", "part would refuse updates"],
             part => Assert.Contains(part, refused.Message, StringComparison.Ordinal));
         Assert.Empty(await database.RunAsync("SELECT pubname FROM pg_publication"));
     }
@@ -110,18 +128,22 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         const string Write = "SELECT pg_logical_emit_message(true, 'other', repeat('x', 12000000))";
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
         await using var bed = await ConnectHarness.StartAsync();
-        var connector = await bed.CreateAsync("held", "postgres", $"from={database.Address}", "tables=items", "slot-alarm=10MiB", "slot-limit=20MiB", "truncate-first=on");
+        var connector = await bed.CreateAsync(
+            "held", "postgres", $"from={database.Address}", "tables=items", "slot-alarm=10MiB", "slot-limit=20MiB", "truncate-first=on");
         await bed.ReadAsync("held.public.items", 2);
         var paused = await bed.PauseAsync(connector);
 
         await database.RunAsync(Write);
-        await bed.StatusAsync(paused, status => status.Lag is { Amount: > 10_000_000, Alarm: { } alarm } && alarm.Contains("slot-alarm", StringComparison.Ordinal));
+        await bed.StatusAsync(
+            paused,
+            status => status.Lag is { Amount: > 10_000_000, Alarm: { } alarm } && alarm.Contains("slot-alarm", StringComparison.Ordinal));
         await database.RunAsync(Write);
         await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE database = current_database()");
 
         Assert.Contains("offsets held --reset", await bed.ErrorAsync(await bed.Catalog.PutAsync(connector)), StringComparison.Ordinal);
         await bed.Catalog.PutAsync(connector with { Lineage = "" });
-        Assert.Equal("trtr", string.Concat((await bed.ReadAsync("held.public.items", 4)).Select(record => JsonNode.Parse(record.Value)!["op"])));
+        Assert.Equal(
+            "trtr", string.Concat((await bed.ReadAsync("held.public.items", 4)).Select(record => JsonNode.Parse(record.Value)!["op"])));
     }
 
     [SkippableFact]
@@ -135,12 +157,16 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await bed.ReadAsync("idle.public.items", 2);
 
         await server.CreateAsync($"{Items} INSERT INTO items SELECT i, 0, '{Large}' FROM generate_series(1, 5000) i");
-        await database.BecomesAsync("t", $"SELECT confirmed_flush_lsn >= '{await database.RunAsync("SELECT pg_current_wal_flush_lsn()")}' FROM pg_replication_slots WHERE slot_name = 'actorbroker_idle'");
+        await database.BecomesAsync(
+            "t",
+            $"SELECT confirmed_flush_lsn >= '{await database.RunAsync("SELECT pg_current_wal_flush_lsn()")}' FROM pg_replication_slots "
+                + "WHERE slot_name = 'actorbroker_idle'");
         await server.StopAsync("fast");
         await server.StartAsync();
 
         await database.RunAsync("INSERT INTO items VALUES (3)");
-        Assert.Equal(["""{"id":1}""", """{"id":2}""", """{"id":3}"""], (await bed.ReadAsync("idle.public.items", 3)).Select(record => record.Key));
+        Assert.Equal(
+            ["""{"id":1}""", """{"id":2}""", """{"id":3}"""], (await bed.ReadAsync("idle.public.items", 3)).Select(record => record.Key));
     }
 
     [SkippableFact]
@@ -157,7 +183,10 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await failOver();
         await database.RunAsync("INSERT INTO items VALUES (3); CREATE TABLE filler AS SELECT generate_series(1, 50000)");
 
-        Assert.Contains("standby that lagged", (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, ahead, 1, "tables=items"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "standby that lagged",
+            (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, ahead, 1, "tables=items"))).Message,
+            StringComparison.Ordinal);
         Assert.Equal(" c   {id:3,n:null,body:null}", Short("", Assert.Single(await ReadAsync(database, behind, 1, "tables=items"))));
     }
 
@@ -169,11 +198,16 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await ReadAsync(database, positions, 1, "tables=items", "mask=body");
 
         await database.RunAsync("ALTER TABLE items RENAME body TO other; UPDATE items SET n = 1");
-        Assert.Contains("masked column body", (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, positions, 1, "tables=items", "mask=body"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "masked column body",
+            (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, positions, 1, "tables=items", "mask=body"))).Message,
+            StringComparison.Ordinal);
         await ReadAsync(database, positions, 2, "tables=items", "mask=body,other");
 
         await database.RunAsync($"DROP TABLE items; {Items} INSERT INTO items VALUES (5)");
-        Assert.Equal([" t   ", " r   {id:5,n:null,body:null}"], (await ReadAsync(database, positions, 2, "tables=items")).Select(value => Short("", value)));
+        Assert.Equal(
+            [" t   ", " r   {id:5,n:null,body:null}"],
+            (await ReadAsync(database, positions, 2, "tables=items")).Select(value => Short("", value)));
     }
 
     [SkippableTheory]
@@ -183,7 +217,9 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     [InlineData("ALTER TABLE items ALTER id TYPE text USING 'k' || id", " t   ", " r   {id:k1,mood:sad,note:old}")]
     public async Task DDL_that_changes_rows_triggers_a_snapshot_without_any_row_change(string alteration, params string[] expected)
     {
-        var database = await server.CreateAsync("CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE items (id int PRIMARY KEY, mood mood, note text); INSERT INTO items VALUES (1, 'sad', 'old')");
+        var database = await server.CreateAsync(
+            "CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE items (id int PRIMARY KEY, mood mood, note text); INSERT INTO items VALUES (1, "
+                + "'sad', 'old')");
         Dictionary<string, string> positions = [];
         await ReadAsync(database, positions, 1, "tables=items");
         await database.RunAsync("UPDATE items SET note = note");
@@ -191,7 +227,9 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
 
         await database.RunAsync(alteration);
 
-        Assert.Equal(expected, (await ReadAsync(database, positions, expected.Length, "tables=items", "heartbeat=100ms")).Select(value => Short("", value)));
+        Assert.Equal(
+            expected,
+            (await ReadAsync(database, positions, expected.Length, "tables=items", "heartbeat=100ms")).Select(value => Short("", value)));
     }
 
     [SkippableTheory]
@@ -200,9 +238,12 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     [InlineData("no table s.A b", "tables=s.A b")]
     public async Task Unusable_settings_are_rejected_before_anything_is_created(string expected, params string[] settings)
     {
-        var database = await server.CreateAsync("CREATE SCHEMA s; CREATE SCHEMA s_a; CREATE TABLE s.a_b (id int PRIMARY KEY); CREATE TABLE s_a.b (id int PRIMARY KEY)");
+        var database = await server.CreateAsync(
+            "CREATE SCHEMA s; CREATE SCHEMA s_a; CREATE TABLE s.a_b (id int PRIMARY KEY); CREATE TABLE s_a.b (id int PRIMARY KEY)");
 
-        Assert.Contains(expected, (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, [], 0, settings))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            expected, (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, [], 0, settings))).Message,
+            StringComparison.Ordinal);
     }
 
     [SkippableFact]
@@ -221,15 +262,21 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     private static string Short(string key, string? value) =>
-        (JsonNode.Parse(value ?? "null") is { } change ? $"{key} {change["op"]} {change["before_has"]} {change["before"]?.ToJsonString()} {change["after"]?.ToJsonString()}" : $"{key} tombstone")
+        (JsonNode.Parse(value ?? "null") is { } change
+            ? $"{key} {change["op"]} {change["before_has"]} {change["before"]?.ToJsonString()} {change["after"]?.ToJsonString()}"
+            : $"{key} tombstone")
         .Replace("\"", "", StringComparison.Ordinal).Replace(Large, "LARGE", StringComparison.Ordinal);
 
     /// <summary>Runs the source once, until it has emitted at least this many records.</summary>
-    private static async Task<List<string>> ReadAsync(TestDatabase database, Dictionary<string, string> positions, int count, params string[] settings)
+    private static async Task<List<string>> ReadAsync(
+        TestDatabase database, Dictionary<string, string> positions, int count, params string[] settings)
     {
         await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE active AND database = current_database()");
         using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
-        await using var source = new PostgresSource(Batches.Context(".", [$"from={database.Address}", .. settings]) with { Name = await database.RunAsync("SELECT current_database()") });
+        await using var source = new PostgresSource(
+            Batches.Context(
+                ".", [$"from={database.Address}", .. settings]) with
+            { Name = await database.RunAsync("SELECT current_database()") });
         List<string> values = [];
         await foreach (var batch in source.ReadAsync(positions.ToDictionary(), limit.Token))
         {

@@ -4,7 +4,8 @@ using static ActorBroker.Connect.Tests.Postgres.CaptureHarness;
 namespace ActorBroker.Connect.Tests.Postgres;
 
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class PostgresTypeTests(PostgresServer server, SharedHarness shared) : IClassFixture<PostgresServer>, IClassFixture<SharedHarness>
+public sealed class PostgresTypeTests(PostgresServer server, SharedHarness shared) : IClassFixture<PostgresServer>,
+    IClassFixture<SharedHarness>
 {
     private const string Types = """
         CREATE DOMAIN cents AS bigint; CREATE DOMAIN price AS cents; CREATE DOMAIN flag AS bool; CREATE DOMAIN document AS jsonb;

@@ -11,7 +11,9 @@ public sealed class SettingsTests
     [InlineData("pick=a,c", "{'a':1,'b':2,'_unchanged':['c','d']}", "{'a':1,'_unchanged':['c']}")]
     [InlineData("rename.a=b rename.b=a", "{'a':1,'b':2}", "{'b':1,'a':2}")]
     [InlineData("flatten=on mask=a_b,d", "{'a':{'b':1,'c':2},'d':{'e':3}}", "{'a_b':'***','a_c':2,'d':'***'}")]
-    [InlineData("mask=a", "{'before':{'a':1},'after':{'a':2},'op':'u','source':{}}", "{'before':{'a':'***'},'after':{'a':'***'},'op':'u','source':{}}")]
+    [InlineData(
+        "mask=a", "{'before':{'a':1},'after':{'a':2},'op':'u','source':{}}",
+        "{'before':{'a':'***'},'after':{'a':'***'},'op':'u','source':{}}")]
     [InlineData("rename.a=b", "{'a':1,'b':2}", "two fields would have the name b")]
     [InlineData("mask=a", "{'a':1,'a':2}", "the value is not a JSON object")]
     [InlineData("mask=a", "{'b':'\\ud800'}", "the value is not a JSON object")]
@@ -52,7 +54,9 @@ public sealed class SettingsTests
     {
         var settings = Batches.Context("connect", $"from={path}").Settings;
 
-        Assert.Contains(expected, Assert.Throws<ConnectorException>(() => settings.AllowedPath(settings.Text("from", ""))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            expected, Assert.Throws<ConnectorException>(() => settings.AllowedPath(settings.Text("from", ""))).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]

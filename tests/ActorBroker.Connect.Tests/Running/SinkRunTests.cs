@@ -35,7 +35,8 @@ public sealed class SinkRunTests(SharedHarness shared) : IClassFixture<SharedHar
         async Task WriteAsync(int round, string workers)
         {
             await bed.ProduceAsync("items", [.. Enumerable.Range(round * 50, 50).Select(n => SinkDriver.Row(n, $$"""{"n":{{n}}}"""))]);
-            await Eventually.GetAsync(() => Batches.ParquetAsync(bed.Folder), rows => rows.Count >= (round + 1) * 50, ConnectHarness.TimeLimit);
+            await Eventually.GetAsync(
+                () => Batches.ParquetAsync(bed.Folder), rows => rows.Count >= (round + 1) * 50, ConnectHarness.TimeLimit);
             await bed.StatusAsync(
                 connector, status => status is { State: ConnectorState.Running, Lag.Amount: 0 } && status.Worker == workers);
         }

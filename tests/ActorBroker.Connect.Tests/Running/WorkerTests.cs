@@ -20,7 +20,8 @@ public sealed class WorkerTests
         var count = 0;
 
         await Conformance.CheckSourceAsync(() => new NumbersSource(Batches.Context(".", "topic=t", "count=25")), 25);
-        await Assert.ThrowsAsync<ConnectorException>(() => Conformance.CheckSinkAsync(() => new CallingSink(_ => count++), () => Task.FromResult($"{count}")));
+        await Assert.ThrowsAsync<ConnectorException>(
+            () => Conformance.CheckSinkAsync(() => new CallingSink(_ => count++), () => Task.FromResult($"{count}")));
     }
 
     [Fact]
@@ -29,18 +30,23 @@ public sealed class WorkerTests
         await using var bed = await StartAsync();
         var broken = await bed.CreateAsync("broken", "numbers");
         bed.Node.Faults.Refuse(ApiKey.Produce, ErrorCode.InvalidRecord, times: 2, topic: "n0");
-        var connectors = await Task.WhenAll(Enumerable.Range(0, 6).Select(n => bed.CreateAsync($"n{n}", "numbers", $"topic=n{n}", "count=2000")));
+        var connectors = await Task.WhenAll(
+            Enumerable.Range(0, 6).Select(n => bed.CreateAsync($"n{n}", "numbers", $"topic=n{n}", "count=2000")));
         await bed.ReadAsync("n0", 1);
 
         await using (ConnectWorker.Start(bed.System, bed.Options with { Worker = "second" }))
         {
-            await Eventually.GetAsync(() => bed.Catalog.ReadStatusesAsync(), all => all.Values.Any(status => status is { Worker: "second", State: ConnectorState.Running }), ConnectHarness.TimeLimit);
+            await Eventually.GetAsync(
+                () => bed.Catalog.ReadStatusesAsync(),
+                all => all.Values.Any(status => status is { Worker: "second", State: ConnectorState.Running }), ConnectHarness.TimeLimit);
         }
 
         foreach (var connector in connectors)
         {
             await bed.StatusAsync(connector, status => status is { Worker: not "second", State: ConnectorState.Running, Lag.Amount: 0 });
-            Assert.Equal(Enumerable.Range(0, 2000).Select(n => $$"""{"number":{{n}}}"""), (await bed.ReadAsync(connector.Name, 2000)).Select(record => record.Value));
+            Assert.Equal(
+                Enumerable.Range(0, 2000).Select(n => $$"""{"number":{{n}}}"""),
+                (await bed.ReadAsync(connector.Name, 2000)).Select(record => record.Value));
         }
 
         await bed.StatusAsync(broken, status => status is { State: ConnectorState.Failing, Failures: > 1 });
@@ -98,10 +104,13 @@ public sealed class WorkerTests
 
         await successor.TakeOverAsync(default);
 
-        await Assert.ThrowsAnyAsync<BrokerException>(() => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "2" }, 0, default));
+        await Assert.ThrowsAnyAsync<BrokerException>(
+            () => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "2" }, 0, default));
         Assert.Equal("1", successor.Positions["at"]);
 
-        ConnectorTransactions Log() => new(new(bed.Client, bed.Catalog, bed.Options, meter), new("one", "numbers", ConnectHarness.Settings()), new(bed.Context("one").Settings, "one", isSink: false), _ => { });
+        ConnectorTransactions Log() =>
+            new(new(bed.Client, bed.Catalog, bed.Options, meter), new("one", "numbers", ConnectHarness.Settings()),
+                new(bed.Context("one").Settings, "one", isSink: false), _ => { });
     }
 
     [Fact]
@@ -126,14 +135,19 @@ public sealed class WorkerTests
         await bed.StatusAsync(connector, status => status is { State: ConnectorState.Running, Lag.Amount: 0, Records: 2, DeadLetters: 1 });
         Assert.Equal(["0", "2"], batches.Except([""]));
         var deadLetter = Assert.Single(await bed.ReadAsync("sink-dead-letters", 1));
-        Assert.Equal(("poison", "items-0@1"), (deadLetter.Value, Encoding.UTF8.GetString(deadLetter.Headers.Single(header => header.Key == "dead-letter.origin").Value!)));
-        Assert.StartsWith("items-0@1: ", await bed.ErrorAsync(await bed.CreateAsync("strict", "calling", "topics=items", "dead-letters=off")), StringComparison.Ordinal);
+        Assert.Equal(
+            ("poison", "items-0@1"),
+            (deadLetter.Value, Encoding.UTF8.GetString(deadLetter.Headers.Single(header => header.Key == "dead-letter.origin").Value!)));
+        Assert.StartsWith(
+            "items-0@1: ", await bed.ErrorAsync(await bed.CreateAsync("strict", "calling", "topics=items", "dead-letters=off")),
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Deleted_topic_is_recreated_before_its_records_time_out()
     {
-        await using var bed = await ConnectHarness.StartAsync(options => options.WithKind("calling", _ => new CallingSink(batch => Assert.Empty(batch.Rows()))));
+        await using var bed = await ConnectHarness.StartAsync(
+            options => options.WithKind("calling", _ => new CallingSink(batch => Assert.Empty(batch.Rows()))));
         await bed.ProduceAsync("items", ("a", "poison"));
         var connector = await bed.CreateAsync("sink", "calling", "topics=items");
         await bed.StatusAsync(connector, status => status.DeadLetters == 1);
@@ -165,18 +179,24 @@ public sealed class WorkerTests
     {
         await using var bed = await StartAsync();
         var file = Path.Combine(bed.Folder, "connectors.hocon");
-        await File.WriteAllTextAsync(file, """counter { kind = numbers, topic = t, count = 2, pick = [number], rename { number = n }, route = "all-{topic}" }""");
+        await File.WriteAllTextAsync(
+            file, """counter { kind = numbers, topic = t, count = 2, pick = [number], rename { number = n }, route = "all-{topic}" }""");
 
         Assert.Contains("is running", (await RunAsync("create", file)).Ok().Output, StringComparison.Ordinal);
         Assert.Contains("already", (await RunAsync("create", file)).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("is paused", (await RunAsync("pause", "counter")).Ok().Output, StringComparison.Ordinal);
-        Assert.Contains("is left as it was: the setting cuont is unknown", (await RunAsync("resume", "counter", "--set", "cuont=3")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "is left as it was: the setting cuont is unknown",
+            (await RunAsync("resume", "counter", "--set", "cuont=3")).FailedWith(1).Error, StringComparison.Ordinal);
         (await RunAsync("resume", "counter", "--set", "count=3")).Ok();
         Assert.Equal("""{"of":"next","position":"3"}""", (await RunAsync("positions", "counter", "--json")).Ok().Lines.Single());
         (await RunAsync("positions", "counter", "--reset", "--set", "count=1")).Ok();
         Assert.Equal("""{"n":0}{"n":1}{"n":2}{"n":0}""", string.Concat((await bed.ReadAsync("all-t", 4)).Select(record => record.Value)));
-        Assert.Contains("is not created", (await RunAsync("lake", "--topics", "t", "--to", "/etc")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("leads to this cluster itself", (await RunAsync("mirror", "--from", bed.Node.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "is not created", (await RunAsync("lake", "--topics", "t", "--to", "/etc")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "leads to this cluster itself", (await RunAsync("mirror", "--from", bed.Node.Bootstrap)).FailedWith(1).Error,
+            StringComparison.Ordinal);
         Assert.Matches("^counter +numbers +running", Assert.Single((await RunAsync("status")).Ok().Lines[1..]));
         (await RunAsync("delete", "counter")).Ok();
         Assert.DoesNotContain(bed.Node.Topics.Keys, topic => topic.Contains(".positions.", StringComparison.Ordinal));
@@ -184,7 +204,8 @@ public sealed class WorkerTests
         Task<CliRun> RunAsync(params string[] words) => CliRun.OfAsync(["connect", .. words, "-b", bed.Node.Bootstrap, "--timeout", "90"]);
     }
 
-    private static Task<ConnectHarness> StartAsync() => ConnectHarness.StartAsync(options => options.WithKind("numbers", context => new NumbersSource(context)));
+    private static Task<ConnectHarness> StartAsync() =>
+        ConnectHarness.StartAsync(options => options.WithKind("numbers", context => new NumbersSource(context)));
 
     private sealed class CallingSink(Action<SinkBatch> write) : SinkConnector
     {

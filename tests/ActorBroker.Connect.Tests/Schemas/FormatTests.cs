@@ -3,7 +3,8 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Tests.Schemas;
 
-/// <summary>Schema compatibility. Backward means that the new schema reads the old one's records. Single quotes stand for double ones.</summary>
+/// <summary>Schema compatibility. Backward means that the new schema reads the old one's records. Single quotes stand for double
+/// ones.</summary>
 public sealed class FormatTests
 {
     private const string Proto3 = "syntax = 'proto3'; ";
@@ -15,13 +16,20 @@ public sealed class FormatTests
     [InlineData("'long'", "{'type':'long','logicalType':'of-our-own'}", true, true)]
     [InlineData("{'type':'array','items':'int'}", "{'type':'array','items':'string'}", false, false)]
     [InlineData("{'type':'map','values':'float'}", "{'type':'map','values':'double'}", true, false)]
-    [InlineData("{'type':'fixed','name':'F','size':4,'logicalType':'decimal','precision':4}", "{'type':'fixed','name':'F','size':8}", false, false)]
+    [InlineData(
+        "{'type':'fixed','name':'F','size':4,'logicalType':'decimal','precision':4}", "{'type':'fixed','name':'F','size':8}", false, false)]
     [InlineData("{'type':'enum','name':'E','symbols':['A']}", "{'type':'enum','name':'E','symbols':['A','B']}", true, false)]
     [InlineData("{'type':'enum','name':'E','symbols':['A'],'default':'A'}", "{'type':'enum','name':'E','symbols':['A','B']}", true, true)]
-    [InlineData("{'type':'record','name':'R','fields':[]}", "{'type':'record','name':'R','fields':[{'name':'a','type':'int'}]}", false, true)]
-    [InlineData("{'type':'record','name':'R','fields':[]}", "{'type':'record','name':'R','fields':[{'name':'a','type':['null','R'],'default':null}]}", true, true)]
-    [InlineData("{'type':'record','name':'x.R','fields':[{'name':'a','type':'int'}]}", "{'type':'record','name':'x.S','aliases':['R'],'fields':[{'name':'b','aliases':['a'],'type':'int'}]}", true, false)]
-    public void Avro_resolves_as_specified(string old, string next, bool isBackward, bool isForward) => Check("AVRO", old, next, isBackward, isForward);
+    [InlineData(
+        "{'type':'record','name':'R','fields':[]}", "{'type':'record','name':'R','fields':[{'name':'a','type':'int'}]}", false, true)]
+    [InlineData(
+        "{'type':'record','name':'R','fields':[]}",
+        "{'type':'record','name':'R','fields':[{'name':'a','type':['null','R'],'default':null}]}", true, true)]
+    [InlineData(
+        "{'type':'record','name':'x.R','fields':[{'name':'a','type':'int'}]}",
+        "{'type':'record','name':'x.S','aliases':['R'],'fields':[{'name':'b','aliases':['a'],'type':'int'}]}", true, false)]
+    public void Avro_resolves_as_specified(string old, string next, bool isBackward, bool isForward) =>
+        Check("AVRO", old, next, isBackward, isForward);
 
     [Theory]
     [InlineData("{'type':'integer'}", "{'type':'number','title':'n'}", true, false)]
@@ -38,8 +46,12 @@ public sealed class FormatTests
     [InlineData("{'properties':{'a':{}}}", "{'properties':{'a':{}},'required':['a']}", false, true)]
     [InlineData("{'properties':{'a':{}}}", "{'properties':{'a':{'default':1}},'required':['a']}", true, true)]
     [InlineData("{'patternProperties':{'^a':{'type':'integer'}}}", "{'patternProperties':{'^a':{'type':'number'}}}", true, false)]
-    [InlineData("{'allOf':[{'type':'string'},{'minLength':2}]}", "{'$id':'urn:x:y','$ref':'#s','$defs':{'s':{'$anchor':'s','type':'string','minLength':2}}}", true, true)]
-    [InlineData("{'properties':{'next':{'$ref':'#'},'n':{'type':'integer'}}}", "{'$ref':'#/$defs/l','$defs':{'l':{'properties':{'next':{'$ref':'#/$defs/l'},'n':{'type':'number'}}}}}", true, false)]
+    [InlineData(
+        "{'allOf':[{'type':'string'},{'minLength':2}]}",
+        "{'$id':'urn:x:y','$ref':'#s','$defs':{'s':{'$anchor':'s','type':'string','minLength':2}}}", true, true)]
+    [InlineData(
+        "{'properties':{'next':{'$ref':'#'},'n':{'type':'integer'}}}",
+        "{'$ref':'#/$defs/l','$defs':{'l':{'properties':{'next':{'$ref':'#/$defs/l'},'n':{'type':'number'}}}}}", true, false)]
     [InlineData("{'unevaluatedProperties':false}", "{'properties':{'a':{'type':'string'}},'unevaluatedProperties':false}", true, false)]
     [InlineData("{'unevaluatedProperties':false}", "{'allOf':[{'properties':{'a':{}}}],'unevaluatedProperties':false}", true, false)]
     [InlineData("{'prefixItems':[{}],'unevaluatedItems':false}", "{'prefixItems':[{},{}],'unevaluatedItems':false}", true, false)]
@@ -59,7 +71,8 @@ public sealed class FormatTests
     [InlineData("{'oneOf':[{'type':'boolean'}]}", "{'allOf':[{'type':'boolean'}]}", true, true)]
     [InlineData("{'dependentSchemas':{'a':{'required':['b']}}}", "{'dependentSchemas':{}}", true, false)]
     [InlineData("{'required':['a']}", "{'required':['b']}", false, false)]
-    public void Json_schema_is_compatible_with_a_subset_of_itself(string old, string next, bool isBackward, bool isForward) => Check("JSON", old, next, isBackward, isForward);
+    public void Json_schema_is_compatible_with_a_subset_of_itself(string old, string next, bool isBackward, bool isForward) =>
+        Check("JSON", old, next, isBackward, isForward);
 
     [Theory]
     [InlineData("message M { int32 a = 1; }", "message M { int64 b = 1; optional string c = 2; /* } */ }", true, true)]
@@ -72,7 +85,10 @@ public sealed class FormatTests
     [InlineData("message M { map<string, int32> a = 1; }", "message M { map<string, string> a = 1; }", false, false)]
     [InlineData("message M { int32 a = 1; int32 b = 2; }", "message M { oneof o { int32 a = 1; int32 b = 2; } }", false, true)]
     [InlineData("message M { oneof o { int32 a = 1; } }", "message M { oneof o { int32 a = 1; int32 b = 2; } }", true, false)]
-    [InlineData("message M { M a = 1; }", "import 'google/protobuf/timestamp.proto'; option go_package = 'x//y'; message M { google.protobuf.Timestamp a = 1; }", false, false)]
+    [InlineData(
+        "message M { M a = 1; }",
+        "import 'google/protobuf/timestamp.proto'; option go_package = 'x//y'; message M { google.protobuf.Timestamp a = 1; }", false,
+        false)]
     public void Protobuf_compatibility_follows_the_wire_format(string old, string next, bool isBackward, bool isForward)
     {
         Check("PROTOBUF", Proto3 + old, Proto3 + next, isBackward, isForward);
@@ -123,7 +139,15 @@ public sealed class FormatTests
     {
         const byte MessageOfFile = 0x22, NestedMessage = 0x1a;
         var bytes = Enumerable.Range(0, 90_000).Reverse().Select(inner => 4 * inner)
-            .SelectMany((length, i) => new[] { i == 0 ? MessageOfFile : NestedMessage, (byte)(length | 0x80), (byte)((length >> 7) | 0x80), (byte)(length >> 14) });
+            .SelectMany(
+                (length, i) =>
+                    new[]
+                    {
+                        i == 0 ? MessageOfFile : NestedMessage,
+                        (byte)(length | 0x80),
+                        (byte)((length >> 7) | 0x80),
+                        (byte)(length >> 14),
+                    });
         Assert.Throws<RegistryException>(() => Parse("PROTOBUF", Convert.ToBase64String([.. bytes])));
     }
 
@@ -131,10 +155,14 @@ public sealed class FormatTests
     public void Long_reference_chain_does_not_overflow_the_stack()
     {
         var links = Enumerable.Range(1, 4000);
-        var avro = $"[{{'type':'fixed','name':'R0','size':1}},{string.Join(',', links.Select(i => $"{{'type':'record','name':'R{i}','fields':[{{'name':'a','type':'R{i - 1}'}},{{'name':'b','type':'R{i - 1}'}}]}}"))}]";
+        var records = links.Select(i =>
+            $"{{'type':'record','name':'R{i}','fields':[{{'name':'a','type':'R{i - 1}'}},{{'name':'b','type':'R{i - 1}'}}]}}");
+        var avro = $"[{{'type':'fixed','name':'R0','size':1}},{string.Join(',', records)}]";
         Assert.Null(Chained().FindProblemReading(Chained(), new(default)));
 
-        var json = $"{{'$ref':'#/$defs/4000','$defs':{{'0':true,{string.Join(',', links.Select(i => $"'{i}':{{'items':{{'$ref':'#/$defs/{i - 1}'}}}}"))}}}}}";
+        var json =
+            $"{{'$ref':'#/$defs/4000','$defs':{{'0':true,"
+                + $"{string.Join(',', links.Select(i => $"'{i}':{{'items':{{'$ref':'#/$defs/{i - 1}'}}}}"))}}}}}";
         Assert.Throws<RegistryException>(() => Problem("JSON", json, json));
         Assert.Throws<RegistryException>(() => Problem("JSON", "{'type':'string'}", "{'$ref':'#'}"));
 
@@ -143,7 +171,8 @@ public sealed class FormatTests
 
     private static IParsedSchema Parse(string type, string text) => CandidateSchema.Parse(new(), new(type, text.Replace('\'', '"'), []));
 
-    private static string? Problem(string type, string reader, string writer) => Parse(type, reader).FindProblemReading(Parse(type, writer), new(default));
+    private static string? Problem(string type, string reader, string writer) =>
+        Parse(type, reader).FindProblemReading(Parse(type, writer), new(default));
 
     private static void Check(string type, string old, string next, bool isBackward, bool isForward)
     {

@@ -28,7 +28,8 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         await RequestAsync("DELETE subjects/erased?permanent=true");
         var before = await RequestAsync("GET schemas");
         await cluster.Bed.Client.Admin.AlterConfigsAsync(
-            SchemaRegistry.Topic, new Dictionary<string, string> { ["segment.ms"] = "100", ["min.cleanable.dirty.ratio"] = "0", ["delete.retention.ms"] = "0" });
+            SchemaRegistry.Topic,
+            new Dictionary<string, string> { ["segment.ms"] = "100", ["min.cleanable.dirty.ratio"] = "0", ["delete.retention.ms"] = "0" });
         await Eventually.TrueAsync(
             async () =>
             {
@@ -50,12 +51,17 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         (string Request, string Response)[] steps =
         [
             ($"GET schemas/ids/{first}/subjects", """["life","twin"]"""), ("GET subjects?subjectPrefix=li", """["life"]"""),
-            ("GET subjects/nobody/versions", "40401"), ("GET subjects/life/versions/3", "40402"), ("GET subjects/life/versions/0", "42202"), ("GET config/life", "40408"),
+            ("GET subjects/nobody/versions", "40401"), ("GET subjects/life/versions/3", "40402"), ("GET subjects/life/versions/0", "42202"),
+            ("GET config/life", "40408"),
             ("GET config/life?defaultToGlobal=true", """{"compatibilityLevel":"BACKWARD"}"""), ("POST subjects/life/versions", "400"),
-            ("DELETE subjects/life/versions/2?permanent=true", "40407"), ("DELETE subjects/life/versions/latest", "2"), ("DELETE subjects/life/versions/2", "40406"),
-            ("GET subjects/life/versions", "[1]"), ("GET subjects/life/versions?deleted=true", "[1,2]"), ($"GET schemas/ids/{second}/schema", Record("x").Schema),
-            ("DELETE subjects/life?permanent=true", "40405"), ("DELETE subjects/life", "[1]"), ("DELETE subjects/life", "40404"), ("GET subjects?subjectPrefix=li", "[]"),
-            ("DELETE subjects/life?permanent=true", "[1,2]"), ($"GET schemas/ids/{second}", "40403"), ($"GET schemas/ids/{first}/versions", """[{"subject":"twin","version":1}]"""),
+            ("DELETE subjects/life/versions/2?permanent=true", "40407"), ("DELETE subjects/life/versions/latest", "2"),
+            ("DELETE subjects/life/versions/2", "40406"),
+            ("GET subjects/life/versions", "[1]"), ("GET subjects/life/versions?deleted=true", "[1,2]"),
+            ($"GET schemas/ids/{second}/schema", Record("x").Schema),
+            ("DELETE subjects/life?permanent=true", "40405"), ("DELETE subjects/life", "[1]"), ("DELETE subjects/life", "40404"),
+            ("GET subjects?subjectPrefix=li", "[]"),
+            ("DELETE subjects/life?permanent=true", "[1,2]"), ($"GET schemas/ids/{second}", "40403"),
+            ($"GET schemas/ids/{first}/versions", """[{"subject":"twin","version":1}]"""),
         ];
         foreach (var step in steps) Assert.Equal(step, (step.Request, await RequestAsync(step.Request)));
         Assert.Equal("40403", await RequestAsync("POST subjects/twin", Record("x")));
@@ -71,19 +77,27 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         await RegisterAsync("levels", Record("b", "c"));
         Given[] candidates = [Record("b"), Record("c"), Record("b", "c"), Record("a", "b", "c")];
         (string Level, string Fits)[] levels =
-            [("NONE", "++++"), ("BACKWARD", "+++-"), ("BACKWARD_TRANSITIVE", "+---"), ("FORWARD", "--++"), ("FORWARD_TRANSITIVE", "---+"), ("FULL", "--+-"), ("FULL_TRANSITIVE", "----")];
+            [("NONE", "++++"), ("BACKWARD", "+++-"), ("BACKWARD_TRANSITIVE", "+---"), ("FORWARD", "--++"), ("FORWARD_TRANSITIVE", "---+"),
+                ("FULL", "--+-"), ("FULL_TRANSITIVE", "----")];
         foreach (var each in levels)
         {
             await RequestAsync("PUT config/levels", new { compatibility = each.Level });
-            var responses = await Task.WhenAll(candidates.Select(candidate => RequestAsync("POST compatibility/subjects/levels/versions", candidate)));
-            Assert.Equal(each, (each.Level, string.Concat(responses.Select(response => (bool)JsonNode.Parse(response)!["is_compatible"]! ? '+' : '-'))));
+            var responses = await Task.WhenAll(
+                candidates.Select(candidate => RequestAsync("POST compatibility/subjects/levels/versions", candidate)));
+            Assert.Equal(
+                each,
+                (each.Level, string.Concat(responses.Select(response => (bool)JsonNode.Parse(response)!["is_compatible"]! ? '+' : '-'))));
         }
     }
 
     [Theory]
     [InlineData("AVRO", "x.Part", "{'type':'fixed','name':'x.Part','size':1}", "{'type':'array','items':'x.Part'}")]
-    [InlineData("JSON", "part.json", "{'$defs':{'p':{'const':1}}}", "{'$id':'https://example.com/whole.json','items':{'$ref':'part.json#/$defs/p'}}")]
-    [InlineData("PROTOBUF", "x/part.proto", "package x; message Part { required int32 a = 1; }", "import 'x/part.proto'; message Whole { optional x.Part part = 1; }")]
+    [InlineData(
+        "JSON", "part.json", "{'$defs':{'p':{'const':1}}}",
+        "{'$id':'https://example.com/whole.json','items':{'$ref':'part.json#/$defs/p'}}")]
+    [InlineData(
+        "PROTOBUF", "x/part.proto", "package x; message Part { required int32 a = 1; }",
+        "import 'x/part.proto'; message Whole { optional x.Part part = 1; }")]
     public async Task References_are_resolved_and_prevent_deletion_of_their_targets(string type, string name, string part, string whole)
     {
         var subject = $"{type}-part";
@@ -97,7 +111,8 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         Assert.Equal("40301", await RequestAsync($"POST subjects/{type}/versions", Whole(1), (_, topic) => topic == type));
         Assert.Equal($"[{id}]", await RequestAsync($"GET subjects/{subject}/versions/1/referencedby"));
         Assert.Equal("42206", await RequestAsync($"DELETE subjects/{subject}"));
-        Assert.Equal(id, await RegisterAsync(type, Whole(1) with { Schema = await RequestAsync($"GET schemas/ids/{id}/schema?format=serialized") }));
+        Assert.Equal(
+            id, await RegisterAsync(type, Whole(1) with { Schema = await RequestAsync($"GET schemas/ids/{id}/schema?format=serialized") }));
 
         Given Whole(int version) => new(whole.Replace('\'', '"'), type, [new(name, subject, version)]);
     }
@@ -189,7 +204,8 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         Assert.Equal(id, await RegisterAsync($"descriptor{text.Length}", new(returned, "PROTOBUF")));
     }
 
-    private static Given Record(params string[] fields) => new(JsonSerializer.Serialize(new { type = "record", name = "R", fields = fields.Select(name => new { name, type = "int" }) }));
+    private static Given Record(params string[] fields) =>
+        new(JsonSerializer.Serialize(new { type = "record", name = "R", fields = fields.Select(name => new { name, type = "int" }) }));
 
     private async Task<int> RegisterAsync(string subject, Given schema)
     {
@@ -203,8 +219,10 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
     {
         using var timeout = new CancellationTokenSource(ConnectHarness.TimeLimit);
         var parts = $"{line}?".Split(' ', '?');
-        var request = new RegistryRequest(parts[0], parts[1].Split('/'), HttpUtility.ParseQueryString(parts[2]).Get, RegistryJson.Write(body));
-        var response = await _registries[_requestCount++ % _registries.Length].AnswerAsync(request with { Allows = allows ?? request.Allows }, timeout.Token);
+        var request = new RegistryRequest(
+            parts[0], parts[1].Split('/'), HttpUtility.ParseQueryString(parts[2]).Get, RegistryJson.Write(body));
+        var response = await _registries[_requestCount++ % _registries.Length].AnswerAsync(
+            request with { Allows = allows ?? request.Allows }, timeout.Token);
         Assert.True(response.Status < 500, response.Body);
         return response.Status == 200 ? response.Body : JsonNode.Parse(response.Body)!["error_code"]!.ToString();
     }

@@ -36,7 +36,9 @@ public sealed class SearchSinkTests(SharedHarness shared) : IClassFixture<Shared
             batches.Add([.. Enumerable.Range(0, 15).Select(_ => Next(random.Next(8)))]);
             Assert.Empty(await WriteAsync(batches[^1]));
             Assert.Empty(await WriteAsync(batches[random.Next(batches.Count)]));
-            Assert.Equal(table.Select(row => $"{row.Key} {row.Value.Small} {row.Value.Large}"), _index.Ids.Select(id => $"{id} {_index[id]["small"]} {_index[id]["large"]}"));
+            Assert.Equal(
+                table.Select(row => $"{row.Key} {row.Value.Small} {row.Value.Large}"),
+                _index.Ids.Select(id => $"{id} {_index[id]["small"]} {_index[id]["large"]}"));
         }
 
         Change Next(int id)
@@ -71,7 +73,9 @@ public sealed class SearchSinkTests(SharedHarness shared) : IClassFixture<Shared
     public async Task A_request_that_is_too_large_is_halved_and_any_key_makes_an_id()
     {
         _index.BytesMax = 500;
-        var rejected = await WriteAsync(Row("", "{}"), Row("big", $$"""{"a":"{{new string('x', 500)}}"}"""), Row(new string('ü', 300), "{}"), Row("""{"a":1,"b":2}""", "{}"));
+        var rejected = await WriteAsync(
+            Row("", "{}"), Row("big", $$"""{"a":"{{new string('x', 500)}}"}"""), Row(new string('ü', 300), "{}"),
+            Row("""{"a":1,"b":2}""", "{}"));
         Assert.Contains("413", Assert.Single(rejected));
         Assert.Equal(3, _index.Ids.Count());
     }
@@ -87,20 +91,25 @@ public sealed class SearchSinkTests(SharedHarness shared) : IClassFixture<Shared
 
     [Fact]
     public async Task Key_that_moved_to_another_partition_is_not_silently_dropped() =>
-        Assert.Contains("higher version from Shop-0", Assert.Single(await WriteAsync(Row("1", "{}") with { Offset = new(100) }, Row("1", "{}", partition: 1))));
+        Assert.Contains(
+            "higher version from Shop-0",
+            Assert.Single(await WriteAsync(Row("1", "{}") with { Offset = new(100) }, Row("1", "{}", partition: 1))));
 
     [Fact]
     public async Task Topic_is_indexed_except_records_that_violate_the_mapping()
     {
         _index.InjectError = id => id == "2" ? (400, "document_parsing_exception") : null;
-        await shared.Harness.ProduceAsync("goods", ("""{"id":1}""", """{"op":"c","source":{},"after":{"price":5}}"""), ("2", """{"price":"low"}"""));
+        await shared.Harness.ProduceAsync(
+            "goods", ("""{"id":1}""", """{"op":"c","source":{},"after":{"price":5}}"""), ("2", """{"price":"low"}"""));
         await shared.Harness.CreateAsync("find", "opensearch", "topics=goods", "route=shop", $"to={_server.Address}");
         Assert.Equal("2", Assert.Single(await shared.Harness.ReadAsync("find-dead-letters", 1)).Key);
         Assert.Equal(5, (int)_index["1"]["price"]!);
     }
 
     private Change Row(string key, string? value, int partition = 0) =>
-        new(new("Shop", partition), new(_offset++), 0, Encoding.UTF8.GetBytes(key), value is null ? null! : Encoding.UTF8.GetBytes(value), [], LeaderEpoch.None);
+        new(new("Shop", partition), new(_offset++), 0, Encoding.UTF8.GetBytes(key), value is null
+            ? null!
+            : Encoding.UTF8.GetBytes(value), [], LeaderEpoch.None);
 
     /// <returns>Why records were rejected.</returns>
     private async Task<IEnumerable<string>> WriteAsync(params Change[] records)

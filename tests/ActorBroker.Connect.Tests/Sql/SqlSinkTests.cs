@@ -29,9 +29,13 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         _database = isPostgres ? await server.CreateAsync() : null;
 
         await WriteAsync(0, (One, """{"n":1,"late":null,"body":"large"}"""), (Two, """{"n":2,"body":"old"}"""), (Three, "{}"));
-        await WriteAsync(3, (One, """{"n":1.5,"late":7,"_unchanged":["body"]}"""), (Two, null), (Two, """{"n":12345678901234567890.1,"a\";'--":"x"}"""), (Three, null));
+        await WriteAsync(
+            3, (One, """{"n":1.5,"late":7,"_unchanged":["body"]}"""), (Two, null), (Two, """{"n":12345678901234567890.1,"a\";'--":"x"}"""),
+            (Three, null));
 
-        Assert.Equal("1|1.5|8|large|\n2|12345678901234567890.1|||x", await RunAsync("""SELECT id, n, late + 1, body, "a"";'--" FROM items ORDER BY id"""));
+        Assert.Equal(
+            "1|1.5|8|large|\n2|12345678901234567890.1|||x",
+            await RunAsync("""SELECT id, n, late + 1, body, "a"";'--" FROM items ORDER BY id"""));
         await WriteAsync(7, (One, "{}"), ("{}", """{"op":"t","after":null,"source":{}}"""), (Three, """{"n":"many"}"""));
         Assert.Equal("3|many", await RunAsync("SELECT id, n FROM items"));
     }
@@ -41,7 +45,8 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
     {
         _database = isPostgres ? await server.CreateAsync() : null;
         await RunAsync("CREATE TABLE items (id int PRIMARY KEY, n int CHECK (n > 0), body text NOT NULL)");
-        (string?, string?)[] records = [(One, """{"n":1,"body":""}"""), (Two, """{"n":-1,"body":""}"""), ("no id", "{}"), (One, """{"":1}"""), (One, """{"n":2}""")];
+        (string?, string?)[] records =
+            [(One, """{"n":1,"body":""}"""), (Two, """{"n":-1,"body":""}"""), ("no id", "{}"), (One, """{"":1}"""), (One, """{"n":2}""")];
 
         Assert.Equal([1, 2, 3], await WriteAsync(0, records));
         Assert.Equal([1], await WriteAsync(0, records[..2]));
@@ -83,7 +88,8 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         await WriteAsync(0, (One, "{}"));
         await RunAsync(loss);
 
-        Assert.Contains("--reset", (await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(1, (Two, "{}")))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "--reset", (await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(1, (Two, "{}")))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -160,7 +166,8 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         Assert.Equal([2], await WriteAsync(2, (Three, "{}")));
     }
 
-    private SqlSink Sink(params string[] settings) => new(Batches.Context(_folder.Path, [$"to={_database?.Address ?? "sqlite:test.db"}", .. settings]));
+    private SqlSink Sink(params string[] settings) =>
+        new(Batches.Context(_folder.Path, [$"to={_database?.Address ?? "sqlite:test.db"}", .. settings]));
 
     private async Task<List<long>> WriteAsync(long start, params (string?, string?)[] records)
     {

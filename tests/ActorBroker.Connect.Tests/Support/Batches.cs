@@ -10,11 +10,14 @@ namespace ActorBroker.Connect.Tests.Support;
 internal static class Batches
 {
     public static ConnectorContext Context(string folder, params string[] settings) =>
-        new("test", "first", new ConnectorSettings(ConnectHarness.Settings(settings), new() { Folders = [folder], SecretsFolder = folder }), null!, TimeProvider.System);
+        new("test", "first", new ConnectorSettings(ConnectHarness.Settings(settings), new() { Folders = [folder], SecretsFolder = folder }),
+            null!, TimeProvider.System);
 
     /// <summary>Creates a batch of the topic <c>items</c>.</summary>
     public static SinkBatch At(long start, params (string? Key, string? Value)[] records) => new(
-        [.. records.Select((record, place) => new ConsumeResult<byte[], byte[]>(new("items", 0), new Offset(start + place), 0, Bytes(record.Key), Bytes(record.Value), [], default))],
+        [.. records.Select(
+            (record, place) => new ConsumeResult<byte[], byte[]>(
+                new("items", 0), new Offset(start + place), 0, Bytes(record.Key), Bytes(record.Value), [], default))],
         new Dictionary<TopicPartition, Offset> { [new("items", 0)] = new(start) });
 
     public static byte[] Bytes(string? text) => text is null ? null! : Encoding.UTF8.GetBytes(text);

@@ -54,19 +54,25 @@ internal sealed class ConnectHarness : IAsyncDisposable
     }
 
     /// <param name="settings">Each as <c>name=value</c>.</param>
-    public static Dictionary<string, string> Settings(params string[] settings) => settings.Select(each => each.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]);
+    public static Dictionary<string, string> Settings(params string[] settings) =>
+        settings.Select(each => each.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]);
 
     /// <summary>For a connector that the test calls itself.</summary>
-    public ConnectorContext Context(string name, params string[] settings) => new(name, "first", new ConnectorSettings(Settings(settings), Options), Client, Options.Clock);
+    public ConnectorContext Context(string name, params string[] settings) =>
+        new(name, "first", new ConnectorSettings(Settings(settings), Options), Client, Options.Clock);
 
-    public Task<ConnectorDescription> CreateAsync(string name, string kind, params string[] settings) => Catalog.PutAsync(new(name, kind, Settings(settings)));
+    public Task<ConnectorDescription> CreateAsync(string name, string kind, params string[] settings) =>
+        Catalog.PutAsync(new(name, kind, Settings(settings)));
 
     /// <summary>Waits for a status of this revision.</summary>
-    public async Task<ConnectorStatus> StatusAsync(ConnectorDescription connector, Func<ConnectorStatus, bool> isWanted) => (await Eventually.GetAsync(
-        async () => (await Catalog.ReadStatusesAsync()).GetValueOrDefault(connector.Name), status => status?.Revision == connector.Revision && isWanted(status), TimeLimit))!;
+    public async Task<ConnectorStatus> StatusAsync(ConnectorDescription connector, Func<ConnectorStatus, bool> isWanted) =>
+        (await Eventually.GetAsync(
+        async () => (await Catalog.ReadStatusesAsync()).GetValueOrDefault(connector.Name),
+        status => status?.Revision == connector.Revision && isWanted(status), TimeLimit))!;
 
     /// <summary>Waits until the connector fails, and returns its error.</summary>
-    public async Task<string> ErrorAsync(ConnectorDescription connector) => (await StatusAsync(connector, status => status.State == ConnectorState.Failing)).Error!;
+    public async Task<string> ErrorAsync(ConnectorDescription connector) =>
+        (await StatusAsync(connector, status => status.State == ConnectorState.Failing)).Error!;
 
     public async Task<ConnectorDescription> PauseAsync(ConnectorDescription connector)
     {
@@ -88,7 +94,9 @@ internal sealed class ConnectHarness : IAsyncDisposable
         List<ConsumeResult<string, string>> records = [];
         try
         {
-            await Eventually.GetAsync(async () => (records = await ReadAsync(topic)).Count, count => count >= countMin, TimeLimit, $"records of {topic}", $"{countMin}");
+            await Eventually.GetAsync(
+                async () => (records = await ReadAsync(topic)).Count, count => count >= countMin, TimeLimit, $"records of {topic}",
+                $"{countMin}");
             return records;
         }
         catch (TimeoutException late)

@@ -4,14 +4,17 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Connect.Tests.Support;
 
-/// <summary>A PostgreSQL server for one test class, started on first use. ACTORBROKER_POSTGRES names the folder of its programs, if they are not Debian's.</summary>
+/// <summary>A PostgreSQL server for one test class, started on first use. ACTORBROKER_POSTGRES names the folder of its programs, if they
+/// are not Debian's.</summary>
 public sealed class PostgresServer : IAsyncLifetime
 {
     private const string Debian = "/usr/lib/postgresql";
     private static readonly string? Programs = Environment.GetEnvironmentVariable("ACTORBROKER_POSTGRES")
-        ?? (Directory.Exists(Debian) ? Directory.GetDirectories(Debian) : []).Select(version => $"{version}/bin").LastOrDefault(folder => File.Exists($"{folder}/initdb"));
+        ?? (Directory.Exists(Debian) ? Directory.GetDirectories(Debian) : []).Select(version => $"{version}/bin")
+            .LastOrDefault(folder => File.Exists($"{folder}/initdb"));
 
-    private static readonly ClientProgram Program = new("PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Programs is not null));
+    private static readonly ClientProgram Program = new(
+        "PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Programs is not null));
     private readonly string _data = Path.Combine(Path.GetTempPath(), $"actorbroker-postgres-{Guid.NewGuid():N}");
     private readonly int _port = FreePorts.Take();
     private int _databases;
@@ -30,7 +33,9 @@ public sealed class PostgresServer : IAsyncLifetime
         if (_databases++ == 0)
         {
             await RunAsync("initdb", "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C");
-            await File.AppendAllTextAsync($"{_data}/postgresql.conf", $"port = {_port}\nwal_level = logical\nfsync = off\nunix_socket_directories = ''\nmax_replication_slots = 30\n");
+            await File.AppendAllTextAsync(
+                $"{_data}/postgresql.conf",
+                $"port = {_port}\nwal_level = logical\nfsync = off\nunix_socket_directories = ''\nmax_replication_slots = 30\n");
             await StartAsync();
         }
 
@@ -70,7 +75,9 @@ public sealed class PostgresServer : IAsyncLifetime
     /// <summary>Drops root privileges, because the server refuses to run as root.</summary>
     private async Task RunAsync(string program, params string[] arguments)
     {
-        string[] all = [.. Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : (string[])[], $"{Programs}/{program}", "--pgdata", _data, .. arguments];
+        string[] all = [.. Environment.IsPrivilegedProcess
+            ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
+            : (string[])[], $"{Programs}/{program}", "--pgdata", _data, .. arguments];
         var (exitCode, output) = await ChildProcess.RunAsync(all[0], all[1..], ConnectHarness.TimeLimit);
         Assert.True(exitCode == 0, output);
     }
@@ -87,5 +94,6 @@ internal sealed record TestDatabase(string Address)
         return string.Join('\n', (await database.QueryAsync(sql, default)).Select(row => string.Join('|', row)));
     }
 
-    public Task BecomesAsync(string expected, string sql) => Eventually.GetAsync(() => RunAsync(sql), found => found == expected, ConnectHarness.TimeLimit, sql, expected);
+    public Task BecomesAsync(string expected, string sql) =>
+        Eventually.GetAsync(() => RunAsync(sql), found => found == expected, ConnectHarness.TimeLimit, sql, expected);
 }

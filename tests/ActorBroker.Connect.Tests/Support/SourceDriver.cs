@@ -33,5 +33,6 @@ internal sealed class SourceDriver(string kind, ConnectOptions options, params s
         return (await source.MeasureAsync(Positions, default))!;
     }
 
-    private SourceConnector Create() => (SourceConnector)options.Kinds[kind](new(kind, "first", new(ConnectHarness.Settings(settings), options), null!, options.Clock));
+    private SourceConnector Create() =>
+        (SourceConnector)options.Kinds[kind](new(kind, "first", new(ConnectHarness.Settings(settings), options), null!, options.Clock));
 }

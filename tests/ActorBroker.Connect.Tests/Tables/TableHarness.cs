@@ -25,7 +25,8 @@ internal static class TableHarness
         try
         {
             return await Eventually.GetAsync(
-                () => bed.Catalog.ReadPositionsAsync(connector), entries => entries.GetValueOrDefault(name) == value, ConnectHarness.TimeLimit);
+                () => bed.Catalog.ReadPositionsAsync(connector), entries => entries.GetValueOrDefault(name) == value,
+                ConnectHarness.TimeLimit);
         }
         catch (TimeoutException late)
         {

@@ -11,5 +11,6 @@ internal sealed record Finding(string Target, int Seed, long Number, string Seed
     public override string ToString() =>
         $"{Target}, seed {Seed}, input {Number}, made from {SeedName}: {What}\n"
         + $"  again: dotnet run -c Release --project tests/ActorBroker.Fuzz -- --target {Target} --seed {Seed} --from {Number} --inputs 1\n"
-        + $"  smallest input, {Smallest.Length} bytes: {Convert.ToHexString(Smallest.AsSpan(0, Math.Min(Smallest.Length, PrintedBytesMax)))}";
+        + $"  smallest input, {Smallest.Length} bytes: "
+        + $"{Convert.ToHexString(Smallest.AsSpan(0, Math.Min(Smallest.Length, PrintedBytesMax)))}";
 }

@@ -42,12 +42,15 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
             if (began != 0 && Stopwatch.GetElapsedTime(began) > InputTimeout)
             {
                 hang($"{target.Name}, seed {seed}, input {Volatile.Read(ref _number)} takes longer than {InputTimeout}. Again: "
-                    + $"dotnet run -c Release --project tests/ActorBroker.Fuzz -- --target {target.Name} --seed {seed} --from {_number} --inputs 1");
+                    + $"dotnet run -c Release --project tests/ActorBroker.Fuzz -- --target {target.Name} --seed {seed} --from {_number} "
+                    + "--inputs 1");
                 return _findings.Values;
             }
         }
 
-        return broken is null ? _findings.Values : throw new InvalidOperationException($"{target.Name}, seed {seed}, input {_number}: the run itself failed", broken);
+        return broken is null
+            ? _findings.Values
+            : throw new InvalidOperationException($"{target.Name}, seed {seed}, input {_number}: the run itself failed", broken);
     }
 
     /// <summary>Generates an input, and returns it with the seed input from which it was mutated.</summary>
@@ -98,7 +101,9 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
             return;
         }
 
-        _findings.Add(failure.Kind, new Finding(target.Name, seed, _number, from.Name, failure.Kind, failure.What, Minimize(from, bytes, failure.Kind)));
+        _findings.Add(
+            failure.Kind,
+            new Finding(target.Name, seed, _number, from.Name, failure.Kind, failure.What, Minimize(from, bytes, failure.Kind)));
     }
 
     /// <summary>Runs an input, and describes its failure; null if it passes.</summary>
@@ -119,7 +124,9 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         catch (Exception wrong)
 #pragma warning restore CA1031
         {
-            var frame = wrong.StackTrace?.Split('\n').FirstOrDefault(line => line.Contains("ActorBroker", StringComparison.Ordinal) || line.Contains("Akka", StringComparison.Ordinal))?.Trim() ?? "";
+            var frame = wrong.StackTrace?.Split('\n').FirstOrDefault(
+                line => line.Contains("ActorBroker", StringComparison.Ordinal) || line.Contains("Akka", StringComparison.Ordinal))?.Trim()
+                    ?? "";
             return ($"{wrong.GetType().Name} {frame}", wrong.ToString());
         }
         finally

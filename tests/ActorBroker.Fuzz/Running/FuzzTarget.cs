@@ -1,7 +1,8 @@
 namespace ActorBroker.Fuzz.Running;
 
 /// <summary>A part of the broker that parses external input, and the checks that must hold for any input.</summary>
-/// <remarks>Owner: the thread of a <see cref="FuzzRun"/>. Any exception from <see cref="Try"/> is a finding, so a target catches only the documented errors.</remarks>
+/// <remarks>Owner: the thread of a <see cref="FuzzRun"/>. Any exception from <see cref="Try"/> is a finding, so a target catches only the
+/// documented errors.</remarks>
 internal abstract class FuzzTarget : IDisposable
 {
     /// <summary>The name on the command line. It is also mixed into the random seed of each input.</summary>

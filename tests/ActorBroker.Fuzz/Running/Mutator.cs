@@ -11,7 +11,8 @@ internal sealed class Mutator(IReadOnlyList<FuzzSeed> seeds, IReadOnlyList<byte[
     private static readonly byte[] InterestingBytes = [0x00, 0x01, 0x02, 0x7f, 0x80, 0x81, 0xfe, 0xff, 0x0f, 0x10, 0x3f, 0x40];
 
     private static readonly long[] InterestingNumbers =
-        [0, 1, -1, -2, 127, 128, 255, 256, 32767, 32768, 65535, 65536, int.MaxValue, int.MaxValue - 1, int.MinValue, 1L << 32, long.MaxValue, long.MinValue, 1 << 20, 1 << 30, 1_000_000];
+        [0, 1, -1, -2, 127, 128, 255, 256, 32767, 32768, 65535, 65536, int.MaxValue, int.MaxValue - 1, int.MinValue, 1L << 32,
+            long.MaxValue, long.MinValue, 1 << 20, 1 << 30, 1_000_000];
 
     /// <summary>One to four changes, mostly one or two.</summary>
     public byte[] Mutate(byte[] original, Random random)
@@ -49,10 +50,13 @@ internal sealed class Mutator(IReadOnlyList<FuzzSeed> seeds, IReadOnlyList<byte[
                 bytes[at] = (byte)random.Next(256);
                 break;
             case 4 or 5:
-                Number(bytes, at, random, (_, length) => random.Next(4) == 0 ? length + random.Next(-2, 3) : InterestingNumbers[random.Next(InterestingNumbers.Length)]);
+                Number(
+                    bytes, at, random, (_, length) =>
+                        random.Next(4) == 0 ? length + random.Next(-2, 3) : InterestingNumbers[random.Next(InterestingNumbers.Length)]);
                 break;
             case 6:
-                Number(bytes, at, random, (before, _) => unchecked(before + (random.Next(2) == 0 ? random.Next(1, 17) : -random.Next(1, 17))));
+                Number(
+                    bytes, at, random, (before, _) => unchecked(before + (random.Next(2) == 0 ? random.Next(1, 17) : -random.Next(1, 17))));
                 break;
             case 7:
                 bytes.RemoveRange(at, bytes.Count - at);

@@ -5,7 +5,8 @@ using Akka.Serialization;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>The Akka port of a running node: gateway messages through one association, and handshakes on separate connections. The gateway must keep responding, and no broker actor may fail.</summary>
+/// <summary>The Akka port of a running node: gateway messages through one association, and handshakes on separate connections. The gateway
+/// must keep responding, and no broker actor may fail.</summary>
 internal sealed class AkkaPortTarget : FuzzTarget
 {
     private const string Handshake = "handshake";
@@ -20,7 +21,8 @@ internal sealed class AkkaPortTarget : FuzzTarget
     public override int Weight => 2;
 
     /// <summary>Handshakes are rare, because an association costs as much as many messages.</summary>
-    public override IReadOnlyList<FuzzSeed> Seeds { get; } = [.. Enumerable.Repeat(GatewayMessageTarget.All, 7).SelectMany(seeds => seeds), new(Handshake, Associate())];
+    public override IReadOnlyList<FuzzSeed> Seeds { get; } =
+        [.. Enumerable.Repeat(GatewayMessageTarget.All, 7).SelectMany(seeds => seeds), new(Handshake, Associate())];
 
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 1 << 20;
 
@@ -56,7 +58,8 @@ internal sealed class AkkaPortTarget : FuzzTarget
         base.Dispose();
     }
 
-    /// <summary>Akka.Remote's WireFormats.proto: an instruction to associate, with the origin's system, host, port and protocol, and its uid.</summary>
+    /// <summary>Akka.Remote's WireFormats.proto: an instruction to associate, with the origin's system, host, port and protocol, and its
+    /// uid.</summary>
     private static byte[] Associate()
     {
         byte[] origin = [.. Text(1, "other"), .. Text(2, "127.0.0.1"), 3 << 3, 1, .. Text(4, "akka.tcp")];

@@ -5,7 +5,8 @@ namespace ActorBroker.Fuzz.Targets;
 /// <summary>The factories of all targets.</summary>
 internal static class AllTargets
 {
-    public static IReadOnlyDictionary<string, Func<FuzzTarget>> Factories { get; } = new Dictionary<string, Func<FuzzTarget>>(StringComparer.Ordinal)
+    public static IReadOnlyDictionary<string, Func<FuzzTarget>> Factories { get; } = new Dictionary<string, Func<FuzzTarget>>(
+        StringComparer.Ordinal)
     {
         ["requests"] = () => new RequestTarget(),
         ["responses"] = () => new ResponseTarget(),

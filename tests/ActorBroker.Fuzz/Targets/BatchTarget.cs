@@ -55,7 +55,9 @@ internal sealed class BatchTarget : FuzzTarget
         var isStamped = batch.TimestampType == TimestampType.LogAppendTime;
         if (records.Error != BatchError.None || count != batch.RecordCount || (!isStamped && newest != times.Newest))
         {
-            throw new FuzzFailure($"accepted, and read: {records.Error} after {count} of {batch.RecordCount} records, largest time {newest} for {times.Newest}");
+            throw new FuzzFailure(
+                $"accepted, and read: {records.Error} after {count} of {batch.RecordCount} records, largest time {newest} for "
+                    + $"{times.Newest}");
         }
 
         Search(input, times.Newest);

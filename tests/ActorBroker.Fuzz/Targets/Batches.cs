@@ -26,10 +26,19 @@ internal static class Batches
 
     public static byte[] Make(CompressionCodec codec, long producerId, long? maxTimestamp = null)
     {
-        var batch = new BatchWriter { Codec = codec, MaxTimestamp = maxTimestamp, ProducerId = producerId, ProducerEpoch = (short)(producerId < 0 ? -1 : 0), BaseSequence = producerId < 0 ? -1 : 0 };
+        var batch = new BatchWriter
+        {
+            Codec = codec,
+            MaxTimestamp = maxTimestamp,
+            ProducerId = producerId,
+            ProducerEpoch = (short)(producerId < 0 ? -1 : 0),
+            BaseSequence = producerId < 0 ? -1 : 0,
+        };
         for (var i = 0; i < 20; i++)
         {
-            batch.Add(1_700_000_000_000 + (i * 250), Encoding.UTF8.GetBytes($"key {i % 3}"), Encoding.UTF8.GetBytes($"value {i} of this batch, and some words that come again and again"));
+            batch.Add(
+                1_700_000_000_000 + (i * 250), Encoding.UTF8.GetBytes($"key {i % 3}"),
+                Encoding.UTF8.GetBytes($"value {i} of this batch, and some words that come again and again"));
         }
 
         return batch.ToArray();

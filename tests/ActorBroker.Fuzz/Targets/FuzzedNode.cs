@@ -17,7 +17,9 @@ internal sealed class FuzzedNode : IDisposable
     public const string CanaryTopic = "kept-by-a-healthy-client";
 
     /// <summary>The setting for an administrator whose hash matches no known password.</summary>
-    public const string Administrator = "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
+    public const string Administrator =
+        "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:"
+            + "gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(25);
 
@@ -70,7 +72,8 @@ internal sealed class FuzzedNode : IDisposable
             {
             }
         }
-        catch (SocketException closed) when (closed.SocketErrorCode != SocketError.TimedOut && closed.SocketErrorCode != SocketError.WouldBlock)
+        catch (SocketException closed)
+            when (closed.SocketErrorCode != SocketError.TimedOut && closed.SocketErrorCode != SocketError.WouldBlock)
         {
             // The node may close the connection at any point.
         }
@@ -80,7 +83,8 @@ internal sealed class FuzzedNode : IDisposable
         }
     }
 
-    /// <summary>Checks that the node serves requests, has all acknowledged records and had no actor failure. Deletes the topics that mutated requests created.</summary>
+    /// <summary>Checks that the node serves requests, has all acknowledged records and had no actor failure. Deletes the topics that
+    /// mutated requests created.</summary>
     public void Inspect(IReadOnlySet<string> topics)
     {
         if (!_errors.IsEmpty)
@@ -121,7 +125,9 @@ internal sealed class FuzzedNode : IDisposable
                 while (records.MoveNext())
                 {
                     var value = System.Text.Encoding.UTF8.GetString(records.Current.Value.Span);
-                    next = value == $"record {records.Current.Offset}" ? records.Current.Offset.Value + 1 : throw new FuzzFailure($"acknowledged data: {value} at {records.Current.Offset}");
+                    next = value == $"record {records.Current.Offset}"
+                        ? records.Current.Offset.Value + 1
+                        : throw new FuzzFailure($"acknowledged data: {value} at {records.Current.Offset}");
                 }
             }
 
@@ -135,7 +141,8 @@ internal sealed class FuzzedNode : IDisposable
     private void DeleteOthers(IReadOnlySet<string> topics)
     {
         var all = Ask<MetadataResponse>(new MetadataRequest { Topics = null }, 9);
-        var others = all.Topics.Where(topic => !topic.IsInternal && topic.Name is { } name && name != CanaryTopic && !topics.Contains(name)).Select(topic => topic.Name!).ToList();
+        var others = all.Topics.Where(topic => !topic.IsInternal && topic.Name is { } name && name != CanaryTopic && !topics.Contains(name))
+            .Select(topic => topic.Name!).ToList();
         if (others.Count > 0)
         {
             Ask<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = others, TimeoutMs = 20_000 }, 5);
@@ -167,6 +174,8 @@ internal sealed class FuzzedNode : IDisposable
     private sealed class Listener : ReceiveActor
     {
         public Listener(FuzzedNode node) =>
-            Receive<Error>(error => error.LogSource.Contains(node.Watched, StringComparison.Ordinal), error => node._errors.Enqueue($"{error.LogSource}: {error.Message} {error.Cause}"));
+            Receive<Error>(
+                error => error.LogSource.Contains(node.Watched, StringComparison.Ordinal),
+                error => node._errors.Enqueue($"{error.LogSource}: {error.Message} {error.Cause}"));
     }
 }

@@ -11,7 +11,8 @@ internal sealed class GatewayMessageTarget : FuzzTarget
 
     private static readonly IDoorMessage[] Messages =
     [
-        new Produce("orders", "key", "value", 7) { Partition = 3, TimestampMs = 5, Headers = [new("name", null), new("name", "x"u8.ToArray())] },
+        new Produce(
+            "orders", "key", "value", 7) { Partition = 3, TimestampMs = 5, Headers = [new("name", null), new("name", "x"u8.ToArray())] },
         new Produced("orders", 3, 8, 7),
         new ProduceFailed("orders", "no leader", true, 7),
         new Read("orders", 3, Read.Latest, 1000) { WaitMax = TimeSpan.FromSeconds(1), Correlation = 9 },
@@ -25,7 +26,8 @@ internal sealed class GatewayMessageTarget : FuzzTarget
     public override int Weight => 20;
 
     /// <summary>Each named by its manifest.</summary>
-    public static IReadOnlyList<FuzzSeed> All { get; } = [.. Messages.Select(message => new FuzzSeed(Serializer.Manifest(message), Serializer.ToBinary(message)))];
+    public static IReadOnlyList<FuzzSeed> All { get; } =
+        [.. Messages.Select(message => new FuzzSeed(Serializer.Manifest(message), Serializer.ToBinary(message)))];
 
     public override IReadOnlyList<FuzzSeed> Seeds => All;
 

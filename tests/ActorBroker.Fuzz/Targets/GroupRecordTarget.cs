@@ -22,7 +22,10 @@ internal sealed class GroupRecordTarget : FuzzTarget
 
     public override IReadOnlyList<FuzzSeed> Seeds { get; } =
     [
-        new("offset", Pair(GroupRecords.OffsetKey("billing", new TopicPartition("orders", 3)), GroupRecords.OffsetValue(new CommittedOffset(new Offset(42), new LeaderEpoch(3), "note", Now, Now + 1, new Guid(1, 2, 3, new byte[8]))))),
+        new("offset",
+            Pair(
+                GroupRecords.OffsetKey("billing", new TopicPartition("orders", 3)), GroupRecords.OffsetValue(
+                    new CommittedOffset(new Offset(42), new LeaderEpoch(3), "note", Now, Now + 1, new Guid(1, 2, 3, new byte[8]))))),
         new("group", Pair(GroupRecords.GroupKey("billing"), GroupRecords.GroupValue(WithMembers(), Now))),
         .. ConsumerGroupRecords.All(WithConsumers()).Select((record, i) => new FuzzSeed($"consumers-{i}", Pair(record.Key, record.Value))),
         .. ShareRecords().Select((record, i) => new FuzzSeed($"share-{i}", Pair(record.Key, record.Value!))),
@@ -71,8 +74,10 @@ internal sealed class GroupRecordTarget : FuzzTarget
     {
         var group = new Group("billing", Settings);
         group.Restore(3, "consumer", "range", "one",
-            new[] { "one", "two" }.Select(id => (new JoinGroup(default, "billing", id, id == "two" ? "static-2" : null, "client", "host", "consumer",
-                [new GroupProtocol("range", [0, 1, 2])], TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20), MustKnowMemberId: false), new byte[] { 4, 5, 6 })));
+            new[] { "one", "two" }.Select(
+                id => (new JoinGroup(default, "billing", id, id == "two" ? "static-2" : null, "client", "host", "consumer",
+                [new GroupProtocol("range", [0, 1, 2])], TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20), MustKnowMemberId: false),
+                    new byte[] { 4, 5, 6 })));
         return group;
     }
 
@@ -80,10 +85,13 @@ internal sealed class GroupRecordTarget : FuzzTarget
     {
         var group = new ConsumerGroup("billing", Settings);
         group.Restore(3, 3, [new TopicShape("orders", new Guid(1, 2, 3, new byte[8]), 4)]);
-        group.RestoreProfile("one", new MemberProfile("static-1", "rack", "client", "host", Subscription.To(["orders"], "o.*"), TimeSpan.FromSeconds(20), "uniform",
+        group.RestoreProfile(
+            "one",
+            new MemberProfile("static-1", "rack", "client", "host", Subscription.To(["orders"], "o.*"), TimeSpan.FromSeconds(20), "uniform",
             new ClassicProfile(TimeSpan.FromSeconds(10), [new GroupProtocol("range", [0, 1, 2])])));
         var member = group.RestoreMember("one");
-        member.Assigned = member.Target = PartitionSet.Of([new GroupPartition(new Guid(1, 2, 3, new byte[8]), 0), new GroupPartition(new Guid(1, 2, 3, new byte[8]), 2)]);
+        member.Assigned = member.Target = PartitionSet.Of(
+            [new GroupPartition(new Guid(1, 2, 3, new byte[8]), 0), new GroupPartition(new Guid(1, 2, 3, new byte[8]), 2)]);
         return group;
     }
 

@@ -5,7 +5,8 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Single and pipelined requests on the HTTP port of a secured node. None may cause an internal error, and an unauthenticated client may learn only the node's health.</summary>
+/// <summary>Single and pipelined requests on the HTTP port of a secured node. None may cause an internal error, and an unauthenticated
+/// client may learn only the node's health.</summary>
 internal sealed class HttpPortTarget : FuzzTarget
 {
     private const long ResidentBytesMax = 512L * 1024 * 1024;
@@ -39,7 +40,21 @@ internal sealed class HttpPortTarget : FuzzTarget
     ];
 
     public override IReadOnlyList<byte[]> Words { get; } =
-        [.. new[] { "\r\n", ":", "%00", "%2f", "/..", "/metrics", "xn--", "=", "Authorization: Basic Og==\r\n", "Origin: null\r\n", "Content-Length: 9\r\n", "Connection: upgrade\r\n" }.Select(Encoding.ASCII.GetBytes)];
+        [.. new[]
+        {
+            "\r\n",
+            ":",
+            "%00",
+            "%2f",
+            "/..",
+            "/metrics",
+            "xn--",
+            "=",
+            "Authorization: Basic Og==\r\n",
+            "Origin: null\r\n",
+            "Content-Length: 9\r\n",
+            "Connection: upgrade\r\n",
+        }.Select(Encoding.ASCII.GetBytes)];
 
     public override void Try(FuzzSeed seed, byte[] input) => (_connections ??= Start()).Send([.. input, .. Last]);
 
@@ -63,10 +78,15 @@ internal sealed class HttpPortTarget : FuzzTarget
     private UnauthenticatedClients Start()
     {
         var port = FreePorts.Take();
-        string[] settings = [FuzzedNode.Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext", "broker.http.connections-max=1000"];
+        string[] settings =
+        [
+            FuzzedNode.Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext",
+            "broker.http.connections-max=1000",
+        ];
         _folder = Directory.CreateTempSubdirectory("actorbroker-fuzz-");
         _node = new NodeProcess(
-            ["--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", .. settings.SelectMany(setting => new[] { "--set", setting })], Path.Combine(_folder.FullName, "node.log"));
+            ["--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}",
+                .. settings.SelectMany(setting => new[] { "--set", setting })], Path.Combine(_folder.FullName, "node.log"));
         _node.Ready.GetAwaiter().GetResult();
         return new UnauthenticatedClients(port) { WaitsForResponse = true };
     }

@@ -8,14 +8,16 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActorBroker.Fuzz.Targets;
 
 /// <summary>Corrupts one file of a partition's log: a segment, an index, a checkpoint or a producer snapshot.</summary>
-/// <remarks>A log that opens must contain a prefix of what was written, and nothing else. It must have all flushed records, or fail to open. Unflushed records may be truncated.</remarks>
+/// <remarks>A log that opens must contain a prefix of what was written, and nothing else. It must have all flushed records, or fail to
+/// open. Unflushed records may be truncated.</remarks>
 internal sealed class LogFilesTarget : FuzzTarget
 {
     private const string Folder = "/data/orders-0";
     private const int CrcBytes = 4;
 
     private static readonly LogSettings Settings = new(
-        SegmentBytes: 2000, SegmentAge: TimeSpan.FromDays(7), IndexIntervalBytes: 200, BatchBytesMax: 4096, ProducerExpiry: TimeSpan.FromHours(1));
+        SegmentBytes: 2000, SegmentAge: TimeSpan.FromDays(7), IndexIntervalBytes: 200, BatchBytesMax: 4096,
+        ProducerExpiry: TimeSpan.FromHours(1));
 
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
@@ -23,7 +25,12 @@ internal sealed class LogFilesTarget : FuzzTarget
 
     public LogFilesTarget()
     {
-        foreach (var scenario in new[] { Written("closed", flush: true, close: true), Written("killed", flush: true, close: false), Written("unflushed", flush: false, close: false) })
+        foreach (var scenario in new[]
+        {
+            Written("closed", flush: true, close: true),
+            Written("killed", flush: true, close: false),
+            Written("unflushed", flush: false, close: false),
+        })
         {
             _scenarios.Add(scenario.Name, scenario);
         }
@@ -34,7 +41,10 @@ internal sealed class LogFilesTarget : FuzzTarget
             foreach (var (offset, batch) in longest) scenario.Batches.TryAdd(offset, batch);
         }
 
-        Seeds = [.. _scenarios.Values.SelectMany(scenario => scenario.Disk.Contents().Select(file => new FuzzSeed($"{scenario.Name} {Path.GetFileName(file.Key)}", file.Value)))];
+        Seeds =
+            [.. _scenarios.Values.SelectMany(
+                scenario => scenario.Disk.Contents()
+                    .Select(file => new FuzzSeed($"{scenario.Name} {Path.GetFileName(file.Key)}", file.Value)))];
     }
 
     public override string Name => "log-files";
@@ -43,7 +53,8 @@ internal sealed class LogFilesTarget : FuzzTarget
 
     public override IReadOnlyList<FuzzSeed> Seeds { get; }
 
-    /// <summary>Sometimes recomputes the checksum of a small file, or of a segment's first batch. No disk fault does that, but it must still not cause a crash.</summary>
+    /// <summary>Sometimes recomputes the checksum of a small file, or of a segment's first batch. No disk fault does that, but it must
+    /// still not cause a crash.</summary>
     public override byte[] Repair(FuzzSeed seed, byte[] input, Random random)
     {
         if (random.Next(3) > 0 || input.Length < CrcBytes || Path.GetExtension(seed.Name) is not (".checkpoint" or ".snapshot" or ".log"))
@@ -53,12 +64,14 @@ internal sealed class LogFilesTarget : FuzzTarget
 
         if (seed.Name.EndsWith(".log", StringComparison.Ordinal))
         {
-            var first = input.AsSpan(0, Math.Min(input.Length, 12 + (int)Math.Clamp(BinaryPrimitives.ReadInt32BigEndian(seed.Bytes.AsSpan(8)), 0, 4096)));
+            var first = input.AsSpan(
+                0, Math.Min(input.Length, 12 + (int)Math.Clamp(BinaryPrimitives.ReadInt32BigEndian(seed.Bytes.AsSpan(8)), 0, 4096)));
             Batches.FixLengthAndCrc(first);
         }
         else
         {
-            BinaryPrimitives.WriteUInt32BigEndian(input.AsSpan(input.Length - CrcBytes), Crc32C.Of(input.AsSpan(0, input.Length - CrcBytes)));
+            BinaryPrimitives.WriteUInt32BigEndian(
+                input.AsSpan(input.Length - CrcBytes), Crc32C.Of(input.AsSpan(0, input.Length - CrcBytes)));
         }
 
         return input;
@@ -113,7 +126,8 @@ internal sealed class LogFilesTarget : FuzzTarget
     private static bool IsForged(string file, byte[] input) => Path.GetExtension(file) switch
     {
         ".checkpoint" or ".snapshot" => input.Length >= CrcBytes
-            && BinaryPrimitives.ReadUInt32BigEndian(input.AsSpan(input.Length - CrcBytes)) == Crc32C.Of(input.AsSpan(0, input.Length - CrcBytes)),
+            && BinaryPrimitives.ReadUInt32BigEndian(input.AsSpan(input.Length - CrcBytes)) == Crc32C.Of(
+                input.AsSpan(0, input.Length - CrcBytes)),
         ".log" => BatchView.Read(input, 1 << 20, out _) == BatchError.None,
         _ => false,
     };
@@ -122,9 +136,12 @@ internal sealed class LogFilesTarget : FuzzTarget
     {
         var isLog = file.EndsWith(".log", StringComparison.Ordinal);
         // The mutator may have spliced in valid batches from a longer scenario of the same log.
-        if ((log.Offsets.End > scenario.End && !isLog) || (log.Offsets.End < scenario.End && scenario.Flushed && file != LogCheckpoints.RecoveryPointName))
+        if ((log.Offsets.End > scenario.End && !isLog)
+            || (log.Offsets.End < scenario.End && scenario.Flushed && file != LogCheckpoints.RecoveryPointName))
         {
-            throw new FuzzFailure($"another end: {file}, {log.Offsets.Start}..{log.Offsets.End}, written were {scenario.Start}..{scenario.End}, {(scenario.Flushed ? "" : "not ")}flushed");
+            throw new FuzzFailure(
+                $"another end: {file}, {log.Offsets.Start}..{log.Offsets.End}, written were {scenario.Start}..{scenario.End}, "
+                    + $"{(scenario.Flushed ? "" : "not ")}flushed");
         }
 
         if (log.Offsets.Start != scenario.Start && file != LogCheckpoints.LogStartName)
@@ -175,7 +192,8 @@ internal sealed class LogFilesTarget : FuzzTarget
             // A consumer detects a wrong checksum itself. The checksum does not cover the leader epoch.
             var isWhole = BatchView.Read(bytes, 1 << 20, out _) == BatchError.None;
             var written = scenario.Batches.GetValueOrDefault(batch.BaseOffset.Value) ?? [];
-            if ((isWhole || !isLog) && !(written.AsSpan().Length == batch.SizeInBytes && written.AsSpan(16).SequenceEqual(batch.Bytes[16..])))
+            if ((isWhole || !isLog)
+                && !(written.AsSpan().Length == batch.SizeInBytes && written.AsSpan(16).SequenceEqual(batch.Bytes[16..])))
             {
                 throw new FuzzFailure($"another batch: {file}, at {batch.BaseOffset}, {Convert.ToHexString(batch.Bytes)}");
             }
@@ -298,8 +316,15 @@ internal sealed class LogFilesTarget : FuzzTarget
     private static byte[] Batch(int number)
     {
         var hasProducer = number % 2 == 0 && number < 50;
-        var batch = new BatchWriter { ProducerId = hasProducer ? 7 : -1, ProducerEpoch = (short)(hasProducer ? 0 : -1), BaseSequence = hasProducer ? number / 2 : -1 };
-        batch.Add(1_700_000_000_000 + (number * 100), NullableBytes.Null, Encoding.UTF8.GetBytes($"value {number} {new string('.', number % 40)}"));
+        var batch = new BatchWriter
+        {
+            ProducerId = hasProducer ? 7 : -1,
+            ProducerEpoch = (short)(hasProducer ? 0 : -1),
+            BaseSequence = hasProducer ? number / 2 : -1,
+        };
+        batch.Add(
+            1_700_000_000_000 + (number * 100), NullableBytes.Null,
+            Encoding.UTF8.GetBytes($"value {number} {new string('.', number % 40)}"));
         return batch.ToArray();
     }
 

@@ -13,11 +13,13 @@ namespace ActorBroker.Fuzz.Targets;
 /// <remarks>Events that can be parsed must be applicable.</remarks>
 internal sealed class MetadataTarget : FuzzTarget
 {
-    private static readonly MetadataState StateBefore = MetadataState.Empty.Apply(Enumerable.Range(1, 30).SelectMany(number => new RandomEvents(number).Record()), 100);
+    private static readonly MetadataState StateBefore = MetadataState.Empty.Apply(
+        Enumerable.Range(1, 30).SelectMany(number => new RandomEvents(number).Record()), 100);
 
     public override string Name => "metadata";
 
-    public override IReadOnlyList<FuzzSeed> Seeds { get; } = [.. Enumerable.Range(1, 30).Select(number => new FuzzSeed($"record-{number}", Value(new RandomEvents(number).Record())))];
+    public override IReadOnlyList<FuzzSeed> Seeds { get; } =
+        [.. Enumerable.Range(1, 30).Select(number => new FuzzSeed($"record-{number}", Value(new RandomEvents(number).Record())))];
 
     public override IReadOnlyList<byte[]> Words => JsonWords.All;
 

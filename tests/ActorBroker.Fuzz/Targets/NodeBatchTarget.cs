@@ -6,15 +6,18 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Mutated batches in valid Produce requests. Each must be rejected with a protocol error, or stored and served unchanged.</summary>
+/// <summary>Mutated batches in valid Produce requests. Each must be rejected with a protocol error, or stored and served
+/// unchanged.</summary>
 internal sealed class NodeBatchTarget : FuzzTarget
 {
     private const string Topic = "batches";
 
     private static readonly ErrorCode[] Refusals =
     [
-        ErrorCode.CorruptMessage, ErrorCode.InvalidRecord, ErrorCode.MessageTooLarge, ErrorCode.UnsupportedForMessageFormat, ErrorCode.InvalidTimestamp, ErrorCode.OutOfOrderSequenceNumber,
-        ErrorCode.InvalidProducerEpoch, ErrorCode.UnsupportedCompressionType, ErrorCode.DuplicateSequenceNumber, ErrorCode.UnknownProducerId, ErrorCode.InvalidTxnState,
+        ErrorCode.CorruptMessage, ErrorCode.InvalidRecord, ErrorCode.MessageTooLarge, ErrorCode.UnsupportedForMessageFormat,
+        ErrorCode.InvalidTimestamp, ErrorCode.OutOfOrderSequenceNumber,
+        ErrorCode.InvalidProducerEpoch, ErrorCode.UnsupportedCompressionType, ErrorCode.DuplicateSequenceNumber,
+        ErrorCode.UnknownProducerId, ErrorCode.InvalidTxnState,
     ];
 
     private FuzzedNode? _node;
@@ -25,7 +28,8 @@ internal sealed class NodeBatchTarget : FuzzTarget
 
     public override IReadOnlyList<FuzzSeed> Seeds => Batches.Seeds;
 
-    /// <summary>Covers a node's pools, and the state of up to 100,000 mutated producer IDs. After 8,000, 32,000 and 96,000 inputs, 32, 77 and 88 MB are retained.</summary>
+    /// <summary>Covers a node's pools, and the state of up to 100,000 mutated producer IDs. After 8,000, 32,000 and 96,000 inputs, 32, 77
+    /// and 88 MB are retained.</summary>
     public override long GrowthMax => 160L * 1024 * 1024;
 
     private FuzzedNode Node
@@ -77,7 +81,8 @@ internal sealed class NodeBatchTarget : FuzzTarget
         base.Dispose();
     }
 
-    /// <summary>The stored batch must equal the sent one, except for the offset, the epoch and a corrected maximum timestamp. It must also be found by timestamp.</summary>
+    /// <summary>The stored batch must equal the sent one, except for the offset, the epoch and a corrected maximum timestamp. It must also
+    /// be found by timestamp.</summary>
     private void Compare(byte[] sent, long offset)
     {
         if (BatchCheck.Check(sent, int.MaxValue, out var batch, out var times) != BatchError.None)
@@ -86,11 +91,16 @@ internal sealed class NodeBatchTarget : FuzzTarget
         }
 
         BatchView.StampCreateTime(sent, times.Newest);
-        var search = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = Topic, Partitions = [new() { Timestamp = Math.Max(times.Newest, 0) }] }] };
+        var search = new ListOffsetsRequest
+        {
+            ReplicaId = -1,
+            Topics = [new() { Name = Topic, Partitions = [new() { Timestamp = Math.Max(times.Newest, 0) }] }],
+        };
         var hit = Node.Ask<ListOffsetsResponse>(search, 7).Topics[0].Partitions[0];
         if (hit.ErrorCode != 0 || (times.Newest >= 0 && hit.Offset < 0))
         {
-            throw new FuzzFailure($"accepted: by its time {times.Newest} it is answered with {(ErrorCode)hit.ErrorCode} and offset {hit.Offset}");
+            throw new FuzzFailure(
+                $"accepted: by its time {times.Newest} it is answered with {(ErrorCode)hit.ErrorCode} and offset {hit.Offset}");
         }
 
         var fetched = Node.Ask<FetchResponse>(KafkaRequests.Fetch(Topic, 0, offset, partitionMaxBytes: 1), 11).Responses[0].Partitions[0];
@@ -98,7 +108,9 @@ internal sealed class NodeBatchTarget : FuzzTarget
         if (BatchView.Read(stored, int.MaxValue, out var found) != BatchError.None || found.BaseOffset.Value != offset
             || (batch.ProducerId < 0 && !found.Bytes[16..].SequenceEqual(batch.Bytes[16..])))
         {
-            throw new FuzzFailure($"accepted: at {offset} another batch is read, {(ErrorCode)fetched.ErrorCode}, {Convert.ToHexString(stored[..Math.Min(200, stored.Length)])}");
+            throw new FuzzFailure(
+                $"accepted: at {offset} another batch is read, {(ErrorCode)fetched.ErrorCode}, "
+                    + $"{Convert.ToHexString(stored[..Math.Min(200, stored.Length)])}");
         }
     }
 }

@@ -8,7 +8,8 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Mutated requests on the Kafka port of a running node. It must respond or close the connection, and keep serving other clients.</summary>
+/// <summary>Mutated requests on the Kafka port of a running node. It must respond or close the connection, and keep serving other
+/// clients.</summary>
 internal sealed class NodeTarget : FuzzTarget
 {
     private static readonly IReadOnlyList<FuzzSeed> Captured = TestData.Vectors("ActorBroker.Kafka.Tests/Vectors", "req-");
@@ -17,7 +18,8 @@ internal sealed class NodeTarget : FuzzTarget
 
     public NodeTarget()
     {
-        _topics = [.. Captured.SelectMany(seed => Read(seed.Bytes) is ProduceRequest produce ? produce.TopicData.Select(topic => topic.Name) : []), "fuzzed"];
+        _topics = [.. Captured.SelectMany(
+            seed => Read(seed.Bytes) is ProduceRequest produce ? produce.TopicData.Select(topic => topic.Name) : []), "fuzzed"];
         Seeds =
         [
             .. Captured,
@@ -26,9 +28,17 @@ internal sealed class NodeTarget : FuzzTarget
                 KafkaRequests.Produce("fuzzed", 0, KafkaRequests.Batch("one", "two")),
                 KafkaRequests.Produce("fuzzed", 0, KafkaRequests.Batch("no answer"), acks: 0),
                 KafkaRequests.Fetch("fuzzed", 0, 0),
-                new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "fuzzed", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] },
+                new ListOffsetsRequest
+                {
+                    ReplicaId = -1,
+                    Topics = [new() { Name = "fuzzed", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }],
+                },
                 new MetadataRequest { Topics = [new() { Name = "fuzzed" }] },
-                new DeleteRecordsRequest { TimeoutMs = 100, Topics = [new() { Name = "fuzzed", Partitions = [new() { PartitionIndex = 0, Offset = 1 }] }] },
+                new DeleteRecordsRequest
+                {
+                    TimeoutMs = 100,
+                    Topics = [new() { Name = "fuzzed", Partitions = [new() { PartitionIndex = 0, Offset = 1 }] }],
+                },
                 new DescribeLogDirsRequest { Topics = [new() { Topic = "fuzzed", Partitions = [0] }] },
                 new PeerHelloRequest { From = 2, To = 1, Nonce = new byte[32] },
                 new PeerMessagesRequest { Messages = [new() { Kind = "rejected", Body = new byte[4] }] },
@@ -37,8 +47,18 @@ internal sealed class NodeTarget : FuzzTarget
                 {
                     Resources =
                     [
-                        new() { ResourceType = 2, ResourceName = "fuzzed", Configs = [new() { Name = "leader.replication.throttled.replicas", ConfigOperation = 2, Value = "0:1" }] },
-                        new() { ResourceType = 4, ResourceName = "1", Configs = [new() { Name = "leader.replication.throttled.rate", ConfigOperation = 0, Value = "1000" }] },
+                        new()
+                        {
+                            ResourceType = 2,
+                            ResourceName = "fuzzed",
+                            Configs = [new() { Name = "leader.replication.throttled.replicas", ConfigOperation = 2, Value = "0:1" }],
+                        },
+                        new()
+                        {
+                            ResourceType = 4,
+                            ResourceName = "1",
+                            Configs = [new() { Name = "leader.replication.throttled.rate", ConfigOperation = 0, Value = "1000" }],
+                        },
                     ],
                 },
             }.Select(request => new FuzzSeed($"own-{request.Api}", Frame(request))),
@@ -95,13 +115,16 @@ internal sealed class NodeTarget : FuzzTarget
     private static IRequest? Read(byte[] frame)
     {
         var reader = new WireReader(frame.AsMemory(FrameReader.LengthBytes));
-        return RequestHeader.TryRead(ref reader, out var header) && RequestDecoder.Decode(header, ref reader) is { } request && reader.Error == WireError.None ? request : null;
+        return RequestHeader.TryRead(ref reader, out var header) && RequestDecoder.Decode(header, ref reader) is { } request
+            && reader.Error == WireError.None ? request : null;
     }
 
     private static byte[] Frame(IRequest request)
     {
         using var writer = new WireWriter();
-        RequestEncoder.Encode(writer, Math.Min((short)9, ApiVersions.Served.TryGetValue(request.Api, out var versions) ? versions.Max : (short)0), 1, "fuzz", request);
+        RequestEncoder.Encode(
+            writer, Math.Min((short)9, ApiVersions.Served.TryGetValue(request.Api, out var versions) ? versions.Max : (short)0), 1, "fuzz",
+            request);
         return writer.ToArray();
     }
 }

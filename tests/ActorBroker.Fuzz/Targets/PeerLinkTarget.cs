@@ -20,7 +20,10 @@ internal sealed class PeerLinkTarget : FuzzTarget
         {
             new PeerHelloRequest { From = 2, To = 1, Nonce = new byte[PeerKey.Bytes] },
             new PeerProofRequest { Proof = new byte[PeerKey.Bytes] },
-            new PeerMessagesRequest { Messages = [new() { Kind = "raft", Body = new byte[8] }, new() { Kind = "leaving", Body = new byte[4] }] },
+            new PeerMessagesRequest
+            {
+                Messages = [new() { Kind = "raft", Body = new byte[8] }, new() { Kind = "leaving", Body = new byte[4] }],
+            },
         }.Select(request => new FuzzSeed($"{request.Api}", Frame(request))),
     ];
 
@@ -29,7 +32,8 @@ internal sealed class PeerLinkTarget : FuzzTarget
         var gate = new PeerAuthenticator(1, _key);
         gate.OnHello(new PeerHelloRequest { From = 2, To = 1, Nonce = new byte[PeerKey.Bytes] }, out _);
         var reader = new WireReader(input);
-        if (!RequestHeader.TryRead(ref reader, out var header) || RequestDecoder.Decode(header, ref reader) is not { } request || reader.Error != WireError.None)
+        if (!RequestHeader.TryRead(ref reader, out var header) || RequestDecoder.Decode(header, ref reader) is not { } request
+            || reader.Error != WireError.None)
         {
             return;
         }

@@ -12,7 +12,8 @@ internal sealed class PeerMessageTarget : FuzzTarget
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
 
     public PeerMessageTarget() =>
-        Seeds = [.. ControllerSamples.All().Select((sample, number) => new FuzzSeed($"{_serializer.Manifest(sample)} {number}", _serializer.ToBinary(sample)))];
+        Seeds = [.. ControllerSamples.All()
+            .Select((sample, number) => new FuzzSeed($"{_serializer.Manifest(sample)} {number}", _serializer.ToBinary(sample)))];
 
     public override string Name => "peer-messages";
 
@@ -25,7 +26,9 @@ internal sealed class PeerMessageTarget : FuzzTarget
     {
         if (input.Length >= 4 && random.Next(4) > 0)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(input, Math.Clamp(BinaryPrimitives.ReadInt32LittleEndian(seed.Bytes) + input.Length - seed.Bytes.Length, 0, input.Length - 4));
+            BinaryPrimitives.WriteInt32LittleEndian(
+                input,
+                Math.Clamp(BinaryPrimitives.ReadInt32LittleEndian(seed.Bytes) + input.Length - seed.Bytes.Length, 0, input.Length - 4));
         }
 
         return input;

@@ -14,7 +14,8 @@ internal sealed class ReplicaEnvelopeTarget : FuzzTarget
     public override string Name => "replica-mails";
 
     public override IReadOnlyList<FuzzSeed> Seeds { get; } =
-        [.. ControllerSamples.RaftMessages().Select(message => new FuzzSeed($"{message.GetType().Name} {message.From.Node} {message.To.Node}", Bytes(message)))];
+        [.. ControllerSamples.RaftMessages()
+            .Select(message => new FuzzSeed($"{message.GetType().Name} {message.From.Node} {message.To.Node}", Bytes(message)))];
 
     public override void Try(FuzzSeed seed, byte[] input)
     {
@@ -28,7 +29,8 @@ internal sealed class ReplicaEnvelopeTarget : FuzzTarget
         var (from, to) = (seed.Name.Contains(" 1 ", StringComparison.Ordinal) ? 1 : 2, seed.Name.EndsWith('1') ? 1 : 2);
         foreach (var envelope in request.Mails)
         {
-            if (ReplicaEnvelopeCodec.TryRead(envelope, from, to, out _, out var message, out _) && (message.From.Node, message.To.Node) != (from, to))
+            if (ReplicaEnvelopeCodec.TryRead(envelope, from, to, out _, out var message, out _)
+                && (message.From.Node, message.To.Node) != (from, to))
             {
                 throw new FuzzFailure($"a message from {message.From} to {message.To} was taken from node {from}");
             }

@@ -27,7 +27,8 @@ internal sealed class RequestTarget : FuzzTarget
 
         // Also decode the frames that the length check would have rejected.
         var reader = new WireReader(input.AsMemory(Math.Min(FrameReader.LengthBytes, input.Length)));
-        if (RequestHeader.TryRead(ref reader, out var header) && RequestDecoder.Decode(header, ref reader) is { } body && reader.Error == WireError.None
+        if (RequestHeader.TryRead(ref reader, out var header) && RequestDecoder.Decode(header, ref reader) is { } body
+            && reader.Error == WireError.None
             && ApiVersions.Known(header.Key) is { } known && header.Version >= known.Min && header.Version <= known.Max
             && reader.LongestString <= short.MaxValue)    // longer ones are refused: not all versions can write them
         {

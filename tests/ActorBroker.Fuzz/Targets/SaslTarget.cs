@@ -11,10 +11,13 @@ namespace ActorBroker.Fuzz.Targets;
 internal sealed class SaslTarget : FuzzTarget
 {
     private const char Next = '\n';
-    private static readonly ScramCredential Known = ScramCredential.FromSalted(ScramMechanism.Sha256, new byte[32], [1, 2, 3, 4], Scram.IterationsMin);    // no password has this hash
+    // No password has this hash.
+    private static readonly ScramCredential Known = ScramCredential.FromSalted(
+        ScramMechanism.Sha256, new byte[32], [1, 2, 3, 4], Scram.IterationsMin);
 
     private readonly SaslMechanisms _authenticator = new(
-        new LoginSettings(ImmutableDictionary<string, ScramCredential>.Empty, new TokenSettings(new Uri("https://x/keys"), "x", "y", "sub")),
+        new LoginSettings(
+            ImmutableDictionary<string, ScramCredential>.Empty, new TokenSettings(new Uri("https://x/keys"), "x", "y", "sub")),
         user => user == "alice" ? [Known] : [],
         count => new byte[count],
         _ => Task.FromResult("""{"keys":[]}"""),
@@ -27,12 +30,18 @@ internal sealed class SaslTarget : FuzzTarget
     public override IReadOnlyList<FuzzSeed> Seeds { get; } =
     [
         new("PLAIN", "\0alice\0secret"u8.ToArray()),
-        new("SCRAM-SHA-256", Encoding.UTF8.GetBytes($"n,,n=alice,r=abc{Next}c=biws,r=abcAAAAAAAAAAAAAAAAAAAAAAAA,p=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=")),
-        new("SCRAM-SHA-512", Encoding.UTF8.GetBytes($"y,a=alice,n=alice,r=abc{Next}c=eSxhPWFsaWNlLA==,r=abcAAAAAAAAAAAAAAAAAAAAAAAA,p=AAAA")),
-        new("OAUTHBEARER", "n,,\u0001auth=Bearer eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJhbGljZSIsImlzcyI6IngiLCJhdWQiOiJ5IiwiZXhwIjo0MTAyNDQ0ODAwfQ.AAAA\u0001\u0001"u8.ToArray()),
+        new("SCRAM-SHA-256", Encoding.UTF8.GetBytes(
+            $"n,,n=alice,r=abc{Next}c=biws,r=abcAAAAAAAAAAAAAAAAAAAAAAAA,p=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=")),
+        new("SCRAM-SHA-512",
+            Encoding.UTF8.GetBytes($"y,a=alice,n=alice,r=abc{Next}c=eSxhPWFsaWNlLA==,r=abcAAAAAAAAAAAAAAAAAAAAAAAA,p=AAAA")),
+        new("OAUTHBEARER",
+            ("n,,\u0001auth=Bearer eyJhbGciOiJSUzI1NiJ9."u8
+                + "eyJzdWIiOiJhbGljZSIsImlzcyI6IngiLCJhdWQiOiJ5IiwiZXhwIjo0MTAyNDQ0ODAwfQ.AAAA\u0001\u0001"u8).ToArray()),
     ];
 
-    public override IReadOnlyList<byte[]> Words { get; } = [.. new[] { "n=", "r=", "a=", "p=", "=2C", "=3D", ",", "\0", "\u0001", "auth=Bearer ", "eyJhbGciOiJub25lIn0." }.Select(Encoding.UTF8.GetBytes)];
+    public override IReadOnlyList<byte[]> Words { get; } =
+        [.. new[] { "n=", "r=", "a=", "p=", "=2C", "=3D", ",", "\0", "\u0001", "auth=Bearer ", "eyJhbGciOiJub25lIn0." }.Select(
+            Encoding.UTF8.GetBytes)];
 
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => (200L * inputBytes) + (256 * 1024);
 

@@ -8,7 +8,8 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Sequences of frames, one of them mutated, on a Kafka port that requires authentication. An unauthenticated client must not see or write to any topic.</summary>
+/// <summary>Sequences of frames, one of them mutated, on a Kafka port that requires authentication. An unauthenticated client must not see
+/// or write to any topic.</summary>
 internal sealed class SecuredPortTarget : FuzzTarget
 {
     private const string Secret = "known-to-no-stranger";
@@ -47,7 +48,8 @@ internal sealed class SecuredPortTarget : FuzzTarget
 
         return [.. Steps(), .. input, .. Steps(), .. Seeds[^1].Bytes];
 
-        IEnumerable<byte> Steps() => Enumerable.Range(0, random.Next(StepsMax + 1)).SelectMany(_ => Seeds[random.Next(Seeds.Count - 1)].Bytes);
+        IEnumerable<byte> Steps() =>
+            Enumerable.Range(0, random.Next(StepsMax + 1)).SelectMany(_ => Seeds[random.Next(Seeds.Count - 1)].Bytes);
     }
 
     public override void Try(FuzzSeed seed, byte[] input) => (_connections ??= Start()).Send(input);
@@ -65,7 +67,8 @@ internal sealed class SecuredPortTarget : FuzzTarget
         base.Dispose();
     }
 
-    private static FuzzSeed Token(string message, short version) => Step(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }, version);
+    private static FuzzSeed Token(string message, short version) =>
+        Step(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }, version);
 
     private static FuzzSeed Step(IRequest request, short version)
     {
@@ -77,7 +80,9 @@ internal sealed class SecuredPortTarget : FuzzTarget
     private UnauthenticatedClients Start()
     {
         _node = new FuzzedNode(
-            FuzzedNode.Administrator, """broker.kafka.listeners.closed={ host = "127.0.0.1", protocol = sasl_plaintext, mechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512" }""");
+            FuzzedNode.Administrator,
+            """broker.kafka.listeners.closed={ host = "127.0.0.1", protocol = sasl_plaintext, mechanisms = "PLAIN, SCRAM-SHA-256, """
+                + """SCRAM-SHA-512" }""");
         _node.CreateTopic(Secret);
         return new UnauthenticatedClients(_node.PortOf("closed"));
     }

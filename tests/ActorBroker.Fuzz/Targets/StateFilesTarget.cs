@@ -15,17 +15,21 @@ using ActorBroker.Tests.Replication;
 namespace ActorBroker.Fuzz.Targets;
 
 /// <summary>A node's small files: persisted actor events, known peers and the metadata snapshot.</summary>
-/// <remarks>The events read must be among those written, or the file must be rejected. A metadata snapshot that is accepted must be usable for startup.</remarks>
+/// <remarks>The events read must be among those written, or the file must be rejected. A metadata snapshot that is accepted must be usable
+/// for startup.</remarks>
 internal sealed class StateFilesTarget : FuzzTarget
 {
     private static readonly StateEvent[] Events =
-        [.. Enumerable.Range(4, 6).Select(number => new StateEvent($"partition:t-{number % 3}/1", number, true, 4711, "term-started-1", Encoding.UTF8.GetBytes($"{{\"Epoch\":{number}}}")))];
+        [.. Enumerable.Range(4, 6).Select(
+            number => new StateEvent(
+                $"partition:t-{number % 3}/1", number, true, 4711, "term-started-1", Encoding.UTF8.GetBytes($"{{\"Epoch\":{number}}}")))];
 
     public override string Name => "state-files";
 
     public override int Weight => 15;
 
-    public override IReadOnlyList<FuzzSeed> Seeds { get; } = [new("events", EventsFile()), new("former events", FormerFile()), new("peers", Peers()), new("snapshot", Snapshot().ToBytes())];
+    public override IReadOnlyList<FuzzSeed> Seeds { get; } =
+        [new("events", EventsFile()), new("former events", FormerFile()), new("peers", Peers()), new("snapshot", Snapshot().ToBytes())];
 
     public override IReadOnlyList<byte[]> Words => JsonWords.All;
 
@@ -76,7 +80,10 @@ internal sealed class StateFilesTarget : FuzzTarget
         disk.CreateFolder(storage.MetadataFolder);
         disk.Replace(HardStates.PathIn(storage), input);
         var read = HardStatesFile.Read(input).Events;
-        if (read.Exists(each => !Array.Exists(Events, written => written.Id == each.Id && written.SequenceNr == each.SequenceNr && written.Payload.AsSpan().SequenceEqual(each.Payload))))
+        if (read.Exists(
+            each => !Array.Exists(
+                Events, written => written.Id == each.Id && written.SequenceNr == each.SequenceNr
+                    && written.Payload.AsSpan().SequenceEqual(each.Payload))))
         {
             throw new FuzzFailure("events: one is read that was not written");
         }
@@ -144,12 +151,15 @@ internal sealed class StateFilesTarget : FuzzTarget
         return file.ToArray();
     }
 
-    private static byte[] FormerFile() => FormerStates.File(3, (4, "term-started-1", Events[0].Payload), (5, "term-started-1", Events[1].Payload));
+    private static byte[] FormerFile() =>
+        FormerStates.File(3, (4, "term-started-1", Events[0].Payload), (5, "term-started-1", Events[1].Payload));
 
     private static byte[] Peers()
     {
         var disk = new MemoryDisk();
-        PeersFile.Write(disk, "/data", [(new NodeId(2), "akka.tcp://ActorBroker@10.0.0.2:2551"), (new NodeId(3), "akka.tcp://ActorBroker@host-3:2551")]);
+        PeersFile.Write(
+            disk, "/data",
+            [(new NodeId(2), "akka.tcp://ActorBroker@10.0.0.2:2551"), (new NodeId(3), "akka.tcp://ActorBroker@host-3:2551")]);
         return disk.ReadAll("/data/cluster.peers")!;
     }
 

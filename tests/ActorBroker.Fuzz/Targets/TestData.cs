@@ -13,7 +13,10 @@ internal static class TestData
     public static IReadOnlyList<FuzzSeed> Vectors(string folder, string prefix) =>
     [
         .. Directory.EnumerateDirectories(Path.Combine(Tests, folder), prefix + "*").Order(StringComparer.Ordinal)
-            .Select(path => new FuzzSeed(Path.GetFileName(path), Convert.FromHexString(string.Concat(File.ReadLines(Path.Combine(path, "vector.hex")).Select(line => line.Trim()))))),
+            .Select(
+                path => new FuzzSeed(
+                    Path.GetFileName(path),
+                    Convert.FromHexString(string.Concat(File.ReadLines(Path.Combine(path, "vector.hex")).Select(line => line.Trim()))))),
     ];
 
     /// <summary>The files of a folder.</summary>
@@ -21,10 +24,12 @@ internal static class TestData
     public static IReadOnlyList<FuzzSeed> FilesOf(string folder, string pattern, int bytesMax) =>
     [
         .. Directory.EnumerateFiles(Path.Combine(Tests, folder), pattern).Order(StringComparer.Ordinal)
-            .Where(path => new FileInfo(path).Length <= bytesMax).Select(path => new FuzzSeed(Path.GetFileName(path), File.ReadAllBytes(path))),
+            .Where(path => new FileInfo(path).Length <= bytesMax)
+            .Select(path => new FuzzSeed(Path.GetFileName(path), File.ReadAllBytes(path))),
     ];
 
     public static string Text(string file) => File.ReadAllText(Path.Combine(Tests, file));
 
-    private static string FolderOfTests([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
+    private static string FolderOfTests([CallerFilePath] string here = "") =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
 }

@@ -5,18 +5,25 @@ using ActorBroker.Fuzz.Running;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Unauthenticated connections to a port, one per input. The responses are read later in bulk, because the node delays rejections.</summary>
+/// <summary>Unauthenticated connections to a port, one per input. The responses are read later in bulk, because the node delays
+/// rejections.</summary>
 internal sealed class UnauthenticatedClients(int port) : IDisposable
 {
     private readonly Queue<(Socket Socket, byte[] Input)> _open = new();
     private readonly byte[] _buffer = new byte[16 * 1024];
 
-    /// <summary>Keeps the sending side open until a response starts, for a port that drops the requests of a half-closed connection.</summary>
+    /// <summary>Keeps the sending side open until a response starts, for a port that drops the requests of a half-closed
+    /// connection.</summary>
     public bool WaitsForResponse { get; init; }
 
     public void Send(byte[] input)
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = (int)FuzzRun.InputTimeout.TotalMilliseconds };
+        var socket = new Socket(
+            AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+            ReceiveTimeout = (int)FuzzRun.InputTimeout.TotalMilliseconds,
+        };
         _open.Enqueue((socket, input));
         socket.Connect(IPAddress.Loopback, port);
         socket.Send(input, SocketFlags.None, out _);
@@ -33,7 +40,8 @@ internal sealed class UnauthenticatedClients(int port) : IDisposable
         while (_open.TryDequeue(out var next))
         {
             using var socket = next.Socket;
-            var response = ReadToEnd(socket) ?? throw new FuzzFailure($"no end: the node neither responds nor closes after {Convert.ToHexString(next.Input)}");
+            var response = ReadToEnd(socket)
+                ?? throw new FuzzFailure($"no end: the node neither responds nor closes after {Convert.ToHexString(next.Input)}");
             if (Array.Find(forbidden, text => response.Contains(text, StringComparison.Ordinal)) is { } leaked)
             {
                 throw new FuzzFailure($"an unauthenticated client received '{leaked}': after {Convert.ToHexString(next.Input)}");

@@ -30,7 +30,8 @@ public sealed class CodeSampleTests
 
     [Fact]
     public void A_broken_sample_is_reported_with_its_page_and_line() =>
-        Assert.StartsWith("page.md(8,", Assert.Single(Compile([("page.md", 7, "using Akka;\nclient.Missing();")])), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "page.md(8,", Assert.Single(Compile([("page.md", 7, "using Akka;\nclient.Missing();")])), StringComparison.Ordinal);
 
     private static string[] Compile(IEnumerable<(string Page, int Line, string Code)> samples)
     {

@@ -1,13 +1,18 @@
 namespace ActorBroker.Kafka.Tests.Generator;
 
-/// <summary>The generated messages must match their definitions. After changing a definition, run <c>ACTORBROKER_REGENERATE=1 dotnet test tests/ActorBroker.Kafka.Tests --filter GeneratedCodeTests</c>.</summary>
+/// <summary>The generated messages must match their definitions. After changing a definition, run <c>ACTORBROKER_REGENERATE=1 dotnet test
+/// tests/ActorBroker.Kafka.Tests --filter GeneratedCodeTests</c>.</summary>
 public sealed class GeneratedCodeTests
 {
     [Fact]
     public void Keys_in_the_definitions_match_ApiKey()
     {
-        var definitions = Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "src", "ActorBroker.Kafka", "Messages", "Definitions"), "*.msg").SelectMany(MessageDefinition.ParseFile);
-        Assert.All(definitions.Where(message => message.Key >= 0), message => Assert.Equal(message.Name.Replace("Request", "").Replace("Response", ""), ((ApiKey)message.Key).ToString()));
+        var definitions = Directory.EnumerateFiles(
+            Path.Combine(SourceFolder.Root, "src", "ActorBroker.Kafka", "Messages", "Definitions"), "*.msg")
+                .SelectMany(MessageDefinition.ParseFile);
+        Assert.All(
+            definitions.Where(message => message.Key >= 0),
+            message => Assert.Equal(message.Name.Replace("Request", "").Replace("Response", ""), ((ApiKey)message.Key).ToString()));
     }
 
     [Fact]
@@ -36,7 +41,9 @@ public sealed class GeneratedCodeTests
             }
         }
 
-        Assert.Equal(expected.Keys.Order(StringComparer.Ordinal), Directory.EnumerateFiles(target).Select(Path.GetFileName).Order(StringComparer.Ordinal)!);
+        Assert.Equal(
+            expected.Keys.Order(StringComparer.Ordinal),
+            Directory.EnumerateFiles(target).Select(Path.GetFileName).Order(StringComparer.Ordinal)!);
         foreach (var (name, code) in expected)
         {
             Assert.Equal(code, File.ReadAllText(Path.Combine(target, name)).ReplaceLineEndings("\n"));

@@ -233,7 +233,8 @@ internal sealed class MessageGenerator(MessageDefinition message)
     {
         var isNullable = field is { IsNullable: true };
         var sometimes = isNullable ? In(field!.Nullable) : "";
-        string Choose(string nullable, string plain) => !isNullable ? plain : sometimes!.Length == 0 ? nullable : $"{sometimes} ? {nullable} : {plain}";
+        string Choose(string nullable, string plain) =>
+            !isNullable ? plain : sometimes!.Length == 0 ? nullable : $"{sometimes} ? {nullable} : {plain}";
         return type switch
         {
             "bool" => "reader.ReadBool()",
@@ -314,7 +315,9 @@ internal sealed class MessageGenerator(MessageDefinition message)
                 Line($"if ({value} is null)");
                 Open();
                 // A version that does not allow null gets an empty array instead.
-                var absent = In(field.Nullable) is { Length: > 0 } sometimesNull ? $"{sometimesNull.Replace("version", version, StringComparison.Ordinal)} ? -1 : 0" : "-1";
+                var absent = In(field.Nullable) is { Length: > 0 } sometimesNull
+                    ? $"{sometimesNull.Replace("version", version, StringComparison.Ordinal)} ? -1 : 0"
+                    : "-1";
                 Line($"{writer}.WriteArrayCount({absent}, {flexible});");
                 Close();
                 Line("else");
@@ -324,7 +327,10 @@ internal sealed class MessageGenerator(MessageDefinition message)
             Line($"{writer}.WriteArrayCount({value}{(IsLazy(field) ? "?.Count ?? 0" : ".Count")}, {flexible});");
             Line($"foreach (var element in CollectionsMarshal.AsSpan({value}))");
             Open();
-            Line(_structs.ContainsKey(field.ElementType) ? $"element.Write({writer}, {version});" : WriteValue(field.ElementType, flexible, writer, "element", false));
+            Line(
+                _structs.ContainsKey(field.ElementType)
+                    ? $"element.Write({writer}, {version});"
+                    : WriteValue(field.ElementType, flexible, writer, "element", false));
             Close();
             if (field.IsNullable)
             {
@@ -379,7 +385,8 @@ internal sealed class MessageGenerator(MessageDefinition message)
         "float64" => $"{writer}.WriteFloat64({value});",
         "uuid" => $"{writer}.WriteUuid({value});",
         "string" => isNullable ? $"{writer}.WriteNullableString({value}, {flexible});" : $"{writer}.WriteString({value}, {flexible});",
-        "bytes" or "records" => isNullable ? $"{writer}.WriteNullableBytes({value}, {flexible});" : $"{writer}.WriteBytes({value}, {flexible});",
+        "bytes" or "records" =>
+            isNullable ? $"{writer}.WriteNullableBytes({value}, {flexible});" : $"{writer}.WriteBytes({value}, {flexible});",
         _ => throw new FormatException($"type {type} is not known"),
     };
 
@@ -462,13 +469,18 @@ internal sealed class MessageGenerator(MessageDefinition message)
         "uuid" => 16,
         "string" => message.Flexible == Versions.None ? 2 : 1,
         "bytes" or "records" => message.Flexible == Versions.None ? 4 : 1,
-        _ => Math.Max(1, Enumerable.Range(message.Versions.Min, message.Versions.Max - message.Versions.Min + 1).Min(version => StructBytes(type, version))),
+        _ =>
+            Math.Max(
+                1, Enumerable.Range(message.Versions.Min, message.Versions.Max - message.Versions.Min + 1)
+                    .Min(version => StructBytes(type, version))),
     };
 
     private int StructBytes(string type, int version) =>
         (message.Flexible.Contains(version) ? 1 : 0) + _structs[type].Fields
             .Where(field => field.Versions.Contains(version) && !field.Tagged.Contains(version))
-            .Sum(field => field.IsArray ? (message.Flexible.Contains(version) ? 1 : 4) : field.IsNullable && _structs.ContainsKey(field.ElementType) ? 1 : MinBytes(field.ElementType));
+            .Sum(
+                field => field.IsArray ? (message.Flexible.Contains(version) ? 1 : 4)
+                    : field.IsNullable && _structs.ContainsKey(field.ElementType) ? 1 : MinBytes(field.ElementType));
 
     /// <summary>The condition for the versions in which the field is untagged; null if it is always tagged.</summary>
     private string? UntaggedCondition(FieldDefinition field)

@@ -30,19 +30,27 @@ internal static class TableGenerator
         foreach (var request in requests)
         {
             var flexible = request.Flexible == Generator.Versions.None ? short.MaxValue : request.Flexible.Min;
-            code.Append(CultureInfo.InvariantCulture, $"        ApiKey.{NameOf(request)} => ({request.Versions.Min}, {request.Versions.Max}, {flexible}),\n");
+            code.Append(
+                CultureInfo.InvariantCulture,
+                $"        ApiKey.{NameOf(request)} => ({request.Versions.Min}, {request.Versions.Max}, {flexible}),\n");
         }
 
-        code.Append("        _ => null,\n    };\n\n    public static IRequest? ReadRequest(ApiKey key, ref WireReader reader, short version) => key switch\n    {\n");
+        code.Append(
+            "        _ => null,\n    };\n\n    public static IRequest? ReadRequest(ApiKey key, ref WireReader reader, short version) => "
+                + "key switch\n    {\n");
         foreach (var request in requests)
         {
             code.Append(CultureInfo.InvariantCulture, $"        ApiKey.{NameOf(request)} => {request.Name}.Read(ref reader, version),\n");
         }
 
-        code.Append("        _ => null,\n    };\n\n    public static IResponse? ReadResponse(ApiKey key, ref WireReader reader, short version) => key switch\n    {\n");
+        code.Append(
+            "        _ => null,\n    };\n\n    public static IResponse? ReadResponse(ApiKey key, ref WireReader reader, short version) => "
+                + "key switch\n    {\n");
         foreach (var request in requests)
         {
-            code.Append(CultureInfo.InvariantCulture, $"        ApiKey.{NameOf(request)} => {NameOf(request)}Response.Read(ref reader, version),\n");
+            code.Append(
+                CultureInfo.InvariantCulture,
+                $"        ApiKey.{NameOf(request)} => {NameOf(request)}Response.Read(ref reader, version),\n");
         }
 
         code.Append("        _ => null,\n    };\n}\n");

@@ -48,7 +48,8 @@ public sealed class BatchReadWriteTests
     [Fact]
     public void Changing_the_producer_of_a_batch_keeps_its_records_byte_for_byte()
     {
-        var writer = new BatchWriter { ProducerId = 9, ProducerEpoch = 4, BaseSequence = 70, IsTransactional = true, Codec = CompressionCodec.Lz4 };
+        var writer =
+            new BatchWriter { ProducerId = 9, ProducerEpoch = 4, BaseSequence = 70, IsTransactional = true, Codec = CompressionCodec.Lz4 };
         for (var i = 0; i < 3; i++) writer.Add(i, "key"u8, "value"u8);
         var bytes = writer.ToArray();
         var payload = bytes[BatchView.HeaderBytes..];

@@ -9,7 +9,11 @@ public sealed class OwnRecordsTests
     {
         var user = new BatchWriter();
         user.Add(5, "k"u8, "v"u8);
-        byte[][] batches = [user.ToArray(), ControlRecord.Batch(ControlType.RaftVoters, Encoding.UTF8.GetBytes("1,2,3"), 7), ControlRecord.EndMarker(ControlType.Commit, 1, 0, 0, 9), user.ToArray()];
+        byte[][] batches =
+        [
+            user.ToArray(), ControlRecord.Batch(ControlType.RaftVoters, Encoding.UTF8.GetBytes("1,2,3"), 7),
+            ControlRecord.EndMarker(ControlType.Commit, 1, 0, 0, 9), user.ToArray(),
+        ];
         for (var i = 0; i < batches.Length; i++)
         {
             BatchView.Stamp(batches[i], new Offset(i), new LeaderEpoch(3));
@@ -25,6 +29,8 @@ public sealed class OwnRecordsTests
             rest = rest[batch.SizeInBytes..];
         }
 
-        Assert.Equal([(0, 3, 1, false, batches[0].Length), (1, 3, 0, true, BatchView.HeaderBytes), (2, 3, 1, true, batches[2].Length), (3, 3, 1, false, batches[3].Length)], seen);
+        Assert.Equal(
+            [(0, 3, 1, false, batches[0].Length), (1, 3, 0, true, BatchView.HeaderBytes), (2, 3, 1, true, batches[2].Length),
+                (3, 3, 1, false, batches[3].Length)], seen);
     }
 }

@@ -41,7 +41,8 @@ public sealed class RecompressionTests
             Assert.Equal(Records(batch), Records(again));
             Assert.Equal(
                 (batch.LastOffsetDelta, batch.BaseTimestamp, batch.MaxTimestamp, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence),
-                (again.LastOffsetDelta, again.BaseTimestamp, again.MaxTimestamp, again.ProducerId, again.ProducerEpoch, again.BaseSequence));
+                (again.LastOffsetDelta, again.BaseTimestamp, again.MaxTimestamp, again.ProducerId, again.ProducerEpoch,
+                    again.BaseSequence));
         }
     }
 
@@ -61,7 +62,8 @@ public sealed class RecompressionTests
         Assert.Equal(whole.Length, exact!.Length);
         Assert.Null(Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), whole.Length - 1));
         Assert.Null(Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), 100));
-        using var next = Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), whole.Length);    // abandoned attempts leave no state behind
+        // Abandoned attempts leave no state behind.
+        using var next = Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), whole.Length);
         Assert.True(next!.Bytes.Span.SequenceEqual(whole.Bytes.Span));
     }
 
@@ -89,7 +91,9 @@ public sealed class RecompressionTests
         while (reader.MoveNext())
         {
             var record = reader.Current;
-            records.Add($"{record.Offset} {record.Timestamp} {record.Key.IsNull} {Convert.ToHexString(record.Key.Span)} {Crc32C.Of(record.Value.Span)} {record.Value.Span.Length} {record.HeaderCount}");
+            records.Add(
+                $"{record.Offset} {record.Timestamp} {record.Key.IsNull} {Convert.ToHexString(record.Key.Span)} "
+                    + $"{Crc32C.Of(record.Value.Span)} {record.Value.Span.Length} {record.HeaderCount}");
         }
 
         return records;

@@ -27,7 +27,8 @@ public sealed class RecordScanTests
         {
             var bytes = Records(random, 1 + random.Next(4)).ToArray();
             bytes[random.Next(BatchView.HeaderBytes, bytes.Length)] ^= (byte)(1 << random.Next(8));
-            BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(BatchHeaderLayout.CrcAt), Crc32C.Of(bytes.AsSpan(BatchHeaderLayout.CrcFrom)));
+            BinaryPrimitives.WriteUInt32BigEndian(
+                bytes.AsSpan(BatchHeaderLayout.CrcAt), Crc32C.Of(bytes.AsSpan(BatchHeaderLayout.CrcFrom)));
             Assert.Equal(BatchError.None, BatchView.Read(bytes, BatchBytesMax, out var batch));
             using var records = new RecordReader(batch);
             while (records.MoveNext())
@@ -86,8 +87,12 @@ public sealed class RecordScanTests
         var writer = new BatchWriter();
         for (var i = 0; i < count; i++)
         {
-            RecordHeader[] headers = [.. Enumerable.Range(0, random.Next(3)).Select(n => new RecordHeader($"h{n}", random.Next(3) == 0 ? null : Text(random, random.Next(5))))];
-            writer.Add(random.Next(4) == 0 ? -1 : random.NextInt64(1L << 40), random.Next(2) == 0 ? null : Text(random, random.Next(90)), random.Next(4) == 0 ? null : Text(random, random.Next(200)), headers);
+            RecordHeader[] headers =
+                [.. Enumerable.Range(0, random.Next(3))
+                    .Select(n => new RecordHeader($"h{n}", random.Next(3) == 0 ? null : Text(random, random.Next(5))))];
+            writer.Add(
+                random.Next(4) == 0 ? -1 : random.NextInt64(1L << 40), random.Next(2) == 0 ? null : Text(random, random.Next(90)),
+                random.Next(4) == 0 ? null : Text(random, random.Next(200)), headers);
         }
 
         return writer;

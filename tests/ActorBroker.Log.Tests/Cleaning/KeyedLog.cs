@@ -8,7 +8,8 @@ public sealed class KeyedLog
 {
     public static readonly CleaningRules AtOnce = new(0, TimeSpan.Zero, null, TimeSpan.FromHours(1), Offset.Zero);
 
-    private static readonly CompressionCodec[] Codecs = [CompressionCodec.None, CompressionCodec.None, CompressionCodec.Lz4, CompressionCodec.Snappy];
+    private static readonly CompressionCodec[] Codecs =
+        [CompressionCodec.None, CompressionCodec.None, CompressionCodec.Lz4, CompressionCodec.Snappy];
 
     /// <summary>The ID of the transactional producer, which writes a separate set of keys.</summary>
     private const long Transactional = 100;
@@ -21,7 +22,12 @@ public sealed class KeyedLog
     public KeyedLog(int seed)
     {
         _random = new Random(seed);
-        Fixture.Settings = LogFixture.Small with { SegmentBytes = 600 + _random.Next(1500), IndexIntervalBytes = _random.Next(400), ProducerExpiry = TimeSpan.FromDays(100) };
+        Fixture.Settings = LogFixture.Small with
+        {
+            SegmentBytes = 600 + _random.Next(1500),
+            IndexIntervalBytes = _random.Next(400),
+            ProducerExpiry = TimeSpan.FromDays(100),
+        };
         Log = Fixture.Open();
     }
 
@@ -75,7 +81,8 @@ public sealed class KeyedLog
     public void EndTransaction(bool isCommitted)
     {
         if (_inTransaction.Count == 0) return;
-        var marker = ControlRecord.EndMarker(isCommitted ? ControlType.Commit : ControlType.Abort, Transactional, 0, 0, Fixture.Clock.NowMs, ++_transactions);
+        var marker = ControlRecord.EndMarker(
+            isCommitted ? ControlType.Commit : ControlType.Abort, Transactional, 0, 0, Fixture.Clock.NowMs, ++_transactions);
         Assert.Equal(AppendVerdict.Appended, Log.Append(marker, new LeaderEpoch(Epoch)).Verdict);
         foreach (var (key, value) in isCommitted ? _inTransaction : [])
         {
@@ -107,7 +114,8 @@ public sealed class KeyedLog
     /// <summary>Runs compaction.</summary>
     /// <param name="beforeCompletion">Called after a step has run and before the log applies its result.</param>
     /// <returns>Whether there was anything to do.</returns>
-    public bool Clean(CleaningRules? rules = null, int keysMax = 1000, int bytesAtOnce = 500, Action? inBetween = null, Action? beforeCompletion = null)
+    public bool Clean(
+        CleaningRules? rules = null, int keysMax = 1000, int bytesAtOnce = 500, Action? inBetween = null, Action? beforeCompletion = null)
     {
         Log.Flush();
         Log.Offsets.Committed(Log.Offsets.End);
@@ -141,13 +149,20 @@ public sealed class KeyedLog
                 Assert.True(batch.Epoch >= epoch);
                 while (aborted.TryPeek(out var first) && first.First <= batch.LastOffset) hidden.Add(aborted.Dequeue().ProducerId);
                 using var records = new RecordReader(batch);
-                if (batch.IsControl && records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type) && type == ControlType.Abort) hidden.Remove(batch.ProducerId);
+                if (batch.IsControl && records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type)
+                    && type == ControlType.Abort)
+                {
+                    hidden.Remove(batch.ProducerId);
+                }
+
                 var isShown = !batch.IsControl && !(batch.IsTransactional && hidden.Contains(batch.ProducerId));
                 while (isShown && records.MoveNext())
                 {
                     var record = records.Current;
                     var value = record.Value.IsNull ? null : Encoding.UTF8.GetString(record.Value.Span);
-                    Assert.Equal(Written[record.Offset.Value], (Encoding.UTF8.GetString(record.Key.Span), value, record.Timestamp, batch.Epoch.Value));
+                    Assert.Equal(
+                        Written[record.Offset.Value],
+                        (Encoding.UTF8.GetString(record.Key.Span), value, record.Timestamp, batch.Epoch.Value));
                     if (record.Offset >= Log.Offsets.Start) found.Add((record.Offset.Value, Written[record.Offset.Value].Key, value));
                 }
 
@@ -178,7 +193,8 @@ public sealed class KeyedLog
         Assert.All(read.Where(each => each.Offset < Log.CleanedTo.Value).GroupBy(each => each.Key), each => Assert.Single(each));
         foreach (var (producer, next) in _sequences)
         {
-            Assert.Equal(AppendVerdict.OutOfOrderSequence, Log.Stage(LogFixture.Produced(producer, 0, next + 1), new LeaderEpoch(Epoch)).Verdict);
+            Assert.Equal(
+                AppendVerdict.OutOfOrderSequence, Log.Stage(LogFixture.Produced(producer, 0, next + 1), new LeaderEpoch(Epoch)).Verdict);
         }
     }
 

@@ -6,7 +6,8 @@ namespace ActorBroker.Log.Tests.Cleaning;
 public sealed class LogCleaningTests
 {
     [Fact]
-    public void A_compacted_log_has_the_last_value_of_each_key_and_covers_all_offsets() => Properties.Holds(Gen.Choose(0, int.MaxValue), seed =>
+    public void A_compacted_log_has_the_last_value_of_each_key_and_covers_all_offsets() =>
+        Properties.Holds(Gen.Choose(0, int.MaxValue), seed =>
     {
         var keyed = new KeyedLog(seed);
         var random = new Random(seed);
@@ -54,7 +55,9 @@ public sealed class LogCleaningTests
             keyed.Check();
             keyed.Clean();
             keyed.Check();
-            Assert.False(keyed.Fixture.Disk.FolderExists(LogFixture.PathOf("cleaned")) && keyed.Fixture.Disk.ListFiles(LogFixture.PathOf("cleaned")).Count > 0);
+            Assert.False(
+                keyed.Fixture.Disk.FolderExists(LogFixture.PathOf("cleaned"))
+                    && keyed.Fixture.Disk.ListFiles(LogFixture.PathOf("cleaned")).Count > 0);
             if (isDone) break;
         }
     }

@@ -9,7 +9,8 @@ public sealed class FrameTests
     private const int BytesMax = 64 << 20;
     private const byte Lz4Plain = 0x60, Lz4BlockChecksum = 0x10, Lz4ContentSize = 0x08, Lz4ContentChecksum = 0x04, Lz4Dictionary = 0x01;
 
-    /// <summary>librdkafka and kafka-python read the first stream alone, or refuse the batch. No producer is known to write more than one.</summary>
+    /// <summary>librdkafka and kafka-python read the first stream alone, or refuse the batch. No producer is known to write more than
+    /// one.</summary>
     [Theory]
     [InlineData(CompressionCodec.Gzip)]
     [InlineData(CompressionCodec.Snappy)]

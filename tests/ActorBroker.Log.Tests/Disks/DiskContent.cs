@@ -82,7 +82,10 @@ internal sealed class DiskContent
             }
         }
 
-        if (whole < changes.Length && changes[whole].Bytes is { } torn) Apply(torn.AsSpan(0, random.Next(torn.Length + 1)), changes[whole].Position);
+        if (whole < changes.Length && changes[whole].Bytes is { } torn)
+        {
+            Apply(torn.AsSpan(0, random.Next(torn.Length + 1)), changes[whole].Position);
+        }
     }
 
     private void LoseSectors(Random random)

@@ -4,7 +4,9 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Testing;
 
 /// <summary>A disk in memory that can fail, fill up, and crash: what was not flushed may be lost, torn or kept in part.</summary>
-/// <remarks><see cref="ILogFile.Flush"/> makes contents durable, and only <see cref="FlushFolder"/> makes names durable. Name changes reach the disk in order, as on a journaling file system. All randomness comes from the generator passed to <see cref="Crash"/>. Thread-safe.</remarks>
+/// <remarks><see cref="ILogFile.Flush"/> makes contents durable, and only <see cref="FlushFolder"/> makes names durable. Name changes reach
+/// the disk in order, as on a journaling file system. All randomness comes from the generator passed to <see cref="Crash"/>.
+/// Thread-safe.</remarks>
 public sealed class MemoryDisk : ILogFiles
 {
     private readonly Lock _gate = new();
@@ -38,7 +40,8 @@ public sealed class MemoryDisk : ILogFiles
     /// <summary>Behaves like Linux after an injected flush fault: see <see cref="DiskContent.DropUnflushed"/>.</summary>
     public bool DropsPagesOfFailedFlush { get; set; }
 
-    /// <summary>Flushes of this file, or of the files in this folder, succeed but do nothing: an injected bug that node-level tests must detect.</summary>
+    /// <summary>Flushes of this file, or of the files in this folder, succeed but do nothing: an injected bug that node-level tests must
+    /// detect.</summary>
     public string? IgnoresFlushesIn { get; set; }
 
     /// <summary>The source of file modification times.</summary>
@@ -113,7 +116,11 @@ public sealed class MemoryDisk : ILogFiles
         {
             var copy = new MemoryDisk { Clock = Clock };
             foreach (var folder in _names.Folders) copy._names.Folders.Add(folder);
-            foreach (var (path, content) in _names.Files) copy._names.Files.Add(path, new DiskContent(content.Bytes) { LastWriteMs = content.LastWriteMs });
+            foreach (var (path, content) in _names.Files)
+            {
+                copy._names.Files.Add(path, new DiskContent(content.Bytes) { LastWriteMs = content.LastWriteMs });
+            }
+
             copy._durableNames = copy._names.Copy();
             return copy;
         }
@@ -193,7 +200,11 @@ public sealed class MemoryDisk : ILogFiles
         {
             // One step a file, so that a crash may leave half of it.
             Call(DiskOperation.Delete, path);
-            foreach (var file in _names.Files.Keys.Where(file => IsIn(file, path)).ToArray()) ChangeNames(names => names.Files.Remove(file));
+            foreach (var file in _names.Files.Keys.Where(file => IsIn(file, path)).ToArray())
+            {
+                ChangeNames(names => names.Files.Remove(file));
+            }
+
             ChangeNames(names => names.Folders.RemoveWhere(folder => folder == path || IsIn(folder, path)));
         }
     }
@@ -242,10 +253,12 @@ public sealed class MemoryDisk : ILogFiles
     }
 
     internal static bool IsIn(string path, string folder) =>
-        path.Length > folder.Length && path.StartsWith(folder, StringComparison.Ordinal) && path[folder.Length] == Path.DirectorySeparatorChar;
+        path.Length > folder.Length && path.StartsWith(folder, StringComparison.Ordinal)
+            && path[folder.Length] == Path.DirectorySeparatorChar;
 
     private static string[] NamesIn(IEnumerable<string> paths, string folder) =>
-        [.. paths.Where(path => Path.GetDirectoryName(path) == folder).Select(path => Path.GetFileName(path)!).Order(StringComparer.Ordinal)];
+        [.. paths.Where(path => Path.GetDirectoryName(path) == folder).Select(path => Path.GetFileName(path)!)
+            .Order(StringComparer.Ordinal)];
 
     private static LogIOException Refused(string operation, string path, string cause) =>
         new($"{path}: cannot {operation}: {cause}", path);

@@ -55,7 +55,9 @@ public sealed class EpochHistoryTests
 
         Assert.Equal(new EpochEnd(Epoch(1), At(2)), log.EndOfEpoch(Epoch(1)));
         Assert.Equal(new EpochEnd(Epoch(2), At(4)), log.EndOfEpoch(Epoch(2)));
-        Assert.Equal((LeaderEpoch.None, Epoch(2), Epoch(2), Epoch(3)), (log.EpochAt(At(0)), log.EpochAt(At(1)), log.EpochAt(At(3)), log.EpochAt(At(4))));
+        Assert.Equal(
+            (LeaderEpoch.None, Epoch(2), Epoch(2), Epoch(3)),
+            (log.EpochAt(At(0)), log.EpochAt(At(1)), log.EpochAt(At(3)), log.EpochAt(At(4))));
     }
 
     [Theory]

@@ -56,7 +56,8 @@ public sealed class DiskFilesTests : IDisposable
         });
         if (OperatingSystem.IsLinux())
         {
-            var open = Directory.GetFiles("/proc/self/fd").Count(fd => new FileInfo(fd).LinkTarget?.StartsWith(_root, StringComparison.Ordinal) == true);
+            var open = Directory.GetFiles("/proc/self/fd")
+                .Count(fd => new FileInfo(fd).LinkTarget?.StartsWith(_root, StringComparison.Ordinal) == true);
             Assert.True(open <= Max + 8, $"{open} are open");
         }
 

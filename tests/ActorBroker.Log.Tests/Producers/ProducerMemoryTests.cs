@@ -183,8 +183,10 @@ public sealed class ProducerMemoryTests
         return (result.Verdict, result.BaseOffset);
     }
 
-    private string[] Snapshots() => [.. _fixture.Disk.ListFiles(Folder).Where(name => name.EndsWith(".snapshot", StringComparison.Ordinal))];
+    private string[] Snapshots() =>
+        [.. _fixture.Disk.ListFiles(Folder).Where(name => name.EndsWith(".snapshot", StringComparison.Ordinal))];
 
     private long LastSegment() =>
-        _fixture.Disk.ListFiles(Folder).Select(name => SegmentFileName.TryParse(name, SegmentFileName.Log, out var at) ? at.Value : -1).Max();
+        _fixture.Disk.ListFiles(Folder).Select(name => SegmentFileName.TryParse(name, SegmentFileName.Log, out var at) ? at.Value : -1)
+            .Max();
 }

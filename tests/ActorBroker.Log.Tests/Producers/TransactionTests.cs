@@ -138,7 +138,8 @@ public sealed class TransactionTests
     }
 
     private static AppendVerdict End(PartitionLog log, long producer, bool isCommitted, long number, short epoch = 0) =>
-        log.Append(ControlRecord.EndMarker(isCommitted ? ControlType.Commit : ControlType.Abort, producer, epoch, 0, 1, number), Epoch(1)).Verdict;
+        log.Append(
+            ControlRecord.EndMarker(isCommitted ? ControlType.Commit : ControlType.Abort, producer, epoch, 0, 1, number), Epoch(1)).Verdict;
 
     private void Write(PartitionLog log, long producer)
     {

@@ -106,7 +106,11 @@ public sealed class CleanCloseTests
 
         Assert.Equal("41424350" + "01" + "03" + "0005", Convert.ToHexString(marker.AsSpan(0, 8)));
         long[] values = [25, 20, 500, 8, 0];
-        for (var i = 0; i < 5; i++) Assert.Equal(values[i], System.Buffers.Binary.BinaryPrimitives.ReadInt64BigEndian(marker.AsSpan(8 + (8 * i))));
+        for (var i = 0; i < 5; i++)
+        {
+            Assert.Equal(values[i], System.Buffers.Binary.BinaryPrimitives.ReadInt64BigEndian(marker.AsSpan(8 + (8 * i))));
+        }
+
         Assert.Equal(8 + 40 + 4, marker.Length);
         Assert.Equal(Crc32C.Of(marker.AsSpan(0, 48)), System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(marker.AsSpan(48)));
     }

@@ -121,7 +121,8 @@ public sealed class IndexTests
     }
 
     [Theory]
-    [InlineData("0.log"), InlineData("0000000000000000000a.log"), InlineData("09223372036854775808.log"), InlineData("00000000000000000000.LOG")]
+    [InlineData("0.log"), InlineData("0000000000000000000a.log"), InlineData("09223372036854775808.log"), InlineData(
+        "00000000000000000000.LOG")]
     [InlineData("00000000000000000000.log.deleted"), InlineData("+0000000000000000001.log"), InlineData("00000000000000000000")]
     public void Any_other_name_is_not_a_segments(string name) =>
         Assert.False(SegmentFileName.TryParse(name, SegmentFileName.Log, out _));

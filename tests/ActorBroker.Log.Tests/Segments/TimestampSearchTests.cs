@@ -43,7 +43,8 @@ public sealed class TimestampSearchTests
         var times = new List<long>();
         for (var i = 0; i < 60; i++)
         {
-            long[] batch = [.. Enumerable.Range(0, 1 + random.Next(4)).Select(_ => random.Next(10) == 0 ? -1L : 1000 + (i * 3) + random.Next(60))];
+            long[] batch =
+                [.. Enumerable.Range(0, 1 + random.Next(4)).Select(_ => random.Next(10) == 0 ? -1L : 1000 + (i * 3) + random.Next(60))];
             times.AddRange(batch);
             log.Append(BatchOfTimes(CompressionCodec.None, batch), Epoch(1));
         }

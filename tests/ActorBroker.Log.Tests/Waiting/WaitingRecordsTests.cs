@@ -118,7 +118,10 @@ public sealed class WaitingRecordsTests : IDisposable
         Compact();
         Assert.Equal(1, Bytes().AsSpan().Count("waits\nwaits"));    // key, length, value
 
-        string Bytes() => string.Concat(_fixture.Disk.Contents().Where(file => file.Key.EndsWith(".log", StringComparison.Ordinal)).Select(file => Encoding.Latin1.GetString(file.Value)));
+        string Bytes() =>
+            string.Concat(
+                _fixture.Disk.Contents().Where(file => file.Key.EndsWith(".log", StringComparison.Ordinal))
+                    .Select(file => Encoding.Latin1.GetString(file.Value)));
     }
 
     [Fact]

@@ -5,7 +5,8 @@ using System.Text.Json;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>Coordinates the processes of a test from the test process: sends commands to each <see cref="RoleAgent"/> and opens barriers. Roles exit when the conductor is disposed or its process ends.</summary>
+/// <summary>Coordinates the processes of a test from the test process: sends commands to each <see cref="RoleAgent"/> and opens barriers.
+/// Roles exit when the conductor is disposed or its process ends.</summary>
 /// <remarks>Thread-safe. A timeout, or a command for a role that is not connected, throws a <see cref="MultiNodeException"/>.</remarks>
 public sealed class Conductor : IDisposable
 {
@@ -39,7 +40,8 @@ public sealed class Conductor : IDisposable
 
     /// <summary>Waits until the role is at the barrier, which stays closed.</summary>
     public Task ArrivedAsync(string role, string barrier) =>
-        AwaitAsync(() => _roles.TryGetValue(role, out var one) && one.IsAt(barrier), TimeLimit, () => $"{role} is not at barrier {barrier}");
+        AwaitAsync(
+            () => _roles.TryGetValue(role, out var one) && one.IsAt(barrier), TimeLimit, () => $"{role} is not at barrier {barrier}");
 
     /// <summary>Has a role run a command, and waits for the result.</summary>
     /// <param name="args">Serialized as JSON.</param>
@@ -57,7 +59,8 @@ public sealed class Conductor : IDisposable
     public async Task BarrierAsync(string name, IReadOnlyCollection<string> roles, TimeSpan? timeout = null)
     {
         string[] Missing() => [.. roles.Where(role => !_roles.TryGetValue(role, out var one) || !one.IsAt(name))];
-        await AwaitAsync(() => Missing().Length == 0, timeout ?? TimeLimit, () => $"barrier {name}: {Names(Missing())} did not come").ConfigureAwait(false);
+        await AwaitAsync(() => Missing().Length == 0, timeout ?? TimeLimit, () => $"barrier {name}: {Names(Missing())} did not come")
+            .ConfigureAwait(false);
         foreach (var role in roles)
         {
             await _roles[role].ReleaseAsync(name).ConfigureAwait(false);
@@ -150,5 +153,6 @@ public sealed class Conductor : IDisposable
 
     private static TaskCompletionSource NewChange() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private static string Names(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal)) is { Length: > 0 } text ? text : "none";
+    private static string Names(IEnumerable<string> names) =>
+        string.Join(", ", names.Order(StringComparer.Ordinal)) is { Length: > 0 } text ? text : "none";
 }

@@ -5,7 +5,8 @@ namespace ActorBroker.MultiNode.Conducting;
 /// <summary>A temporary folder that is deleted with its contents, even if this process is killed.</summary>
 public sealed class GuardedFolder : IDisposable
 {
-    /// <summary>A watchdog that detects this process's exit by the end of its input, and survives a signal to all processes of the test. It deletes repeatedly, because roles may still write and recreate the folder.</summary>
+    /// <summary>A watchdog that detects this process's exit by the end of its input, and survives a signal to all processes of the test. It
+    /// deletes repeatedly, because roles may still write and recreate the folder.</summary>
     private const string Script =
         "exec > /dev/null 2>&1; trap '' HUP INT TERM; read line || for again in 1 2 3 4 5 6 7 8 9 10; do rm -rf \"$0\"; sleep 1; done";
 

@@ -5,12 +5,14 @@ using System.Text;
 namespace ActorBroker.MultiNode.Conducting;
 
 /// <summary>The process of a role. It can be started, paused, stopped, killed, and restarted on the same data.</summary>
-/// <remarks>For one test at a time. Unix only, because it uses signals. Output goes to a file, and the last lines are kept. Dispose kills the process. If the test process is killed, its roles exit (<see cref="RoleAgent.RunAsync"/>), including paused ones.</remarks>
+/// <remarks>For one test at a time. Unix only, because it uses signals. Output goes to a file, and the last lines are kept. Dispose kills
+/// the process. If the test process is killed, its roles exit (<see cref="RoleAgent.RunAsync"/>), including paused ones.</remarks>
 /// <param name="role">Its name in messages.</param>
 /// <param name="assembly">Path of the program's .dll.</param>
 /// <param name="logFile">Takes standard output and standard error; appended to.</param>
 public sealed class MultiNodeProcess(
-    string role, string assembly, IReadOnlyList<string> arguments, string logFile, IReadOnlyDictionary<string, string>? environment = null) : IAsyncDisposable
+    string role, string assembly, IReadOnlyList<string> arguments, string logFile, IReadOnlyDictionary<string, string>? environment = null)
+        : IAsyncDisposable
 {
     private const int TailLinesMax = 200;
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(60);
@@ -75,10 +77,11 @@ public sealed class MultiNodeProcess(
     public void Pause()
     {
         // A stopped process cannot detect that the test has exited. The shell detects it by the end of its input.
-        _watchdog ??= Process.Start(new ProcessStartInfo("sh", ["-c", $"read line || kill -9 {ProcessId.ToString(CultureInfo.InvariantCulture)}"])
-        {
-            RedirectStandardInput = true,
-        });
+        _watchdog ??= Process.Start(
+            new ProcessStartInfo("sh", ["-c", $"read line || kill -9 {ProcessId.ToString(CultureInfo.InvariantCulture)}"])
+            {
+                RedirectStandardInput = true,
+            });
         Send(Signals.Stop);
         if (!SpinWait.SpinUntil(() => Signals.IsStopped(ProcessId), EndTimeout))
         {

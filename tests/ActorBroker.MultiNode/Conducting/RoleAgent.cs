@@ -101,7 +101,8 @@ public sealed class RoleAgent : IDisposable
         {
             var result = _commands.TryGetValue(line.Name!, out var handler)
                 ? await handler(line.Body ?? default).ConfigureAwait(false)
-                : throw new MultiNodeException($"no such command; there are {string.Join(", ", _commands.Keys.Order(StringComparer.Ordinal))}");
+                : throw new MultiNodeException(
+                    $"no such command; there are {string.Join(", ", _commands.Keys.Order(StringComparer.Ordinal))}");
             response = new Line(Kinds.Result, line.Id, Body: JsonLines.ToElement(result));
         }
         catch (Exception failed)

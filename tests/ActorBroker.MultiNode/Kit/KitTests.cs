@@ -33,7 +33,9 @@ public sealed class KitTests
         await using var roles = await EchoRoles.StartAsync("a");
 
         var unknown = await Assert.ThrowsAsync<MultiNodeException>(() => roles.Conductor.RunOnAsync("a", "dance"));
-        Assert.Contains("a: dance failed: MultiNodeException: no such command; there are address, ask, enter", unknown.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "a: dance failed: MultiNodeException: no such command; there are address, ask, enter", unknown.Message,
+            StringComparison.Ordinal);
         var absent = await Assert.ThrowsAsync<MultiNodeException>(() => roles.Conductor.RunOnAsync("c", "dance"));
         Assert.Contains("c: dance cannot run, the role is not connected; there are: a", absent.Message, StringComparison.Ordinal);
         var never = roles.Conductor.RunOnAsync("a", "enter", new { name = "never" });
@@ -100,7 +102,8 @@ public sealed class KitTests
         var late = await roles.AskAsync("a", "b", "late", Cluster.TimeLimit);
 
         Assert.Equal("late", late.Text);
-        Assert.InRange(late.TookMs, 2 * delay.TotalMilliseconds * 0.95, Cluster.TimeLimit.TotalMilliseconds);   // there and back; timers count in milliseconds
+        // There and back; timers count in milliseconds.
+        Assert.InRange(late.TookMs, 2 * delay.TotalMilliseconds * 0.95, Cluster.TimeLimit.TotalMilliseconds);
         roles.Links.Set("a", "b", FaultDirection.Both, LinkFault.None);
         Assert.Equal("after", (await roles.AskAsync("a", "b", "after", Cluster.TimeLimit)).Text);
     }

@@ -122,7 +122,8 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
         var (c, d) = await ConnectAsync();
         _links.Set("a", "b", FaultDirection.Send, new LinkFault(BytesPerSecond: 2_000_000));
         var clock = Stopwatch.StartNew();
-        await Task.WhenAll(a.SendAsync(bytes), c.SendAsync(bytes), ReadAsync(b, new byte[bytes.Length]), ReadAsync(d, new byte[bytes.Length]));
+        await Task.WhenAll(
+            a.SendAsync(bytes), c.SendAsync(bytes), ReadAsync(b, new byte[bytes.Length]), ReadAsync(d, new byte[bytes.Length]));
 
         Assert.InRange(clock.Elapsed, TimeSpan.FromSeconds(0.4), Cluster.TimeLimit);    // half a second, less what it makes up for
     }
@@ -189,7 +190,8 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    private static Task<int> ReceiveAsync(Socket from, Memory<byte> bytes) => from.ReceiveAsync(bytes).AsTask().WaitAsync(Cluster.TimeLimit);
+    private static Task<int> ReceiveAsync(Socket from, Memory<byte> bytes) =>
+        from.ReceiveAsync(bytes).AsTask().WaitAsync(Cluster.TimeLimit);
 
     private static async Task AssertSilentAsync(Socket socket)
     {
@@ -197,7 +199,8 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
         await Assert.ThrowsAsync<OperationCanceledException>(async () => await socket.ReceiveAsync(new byte[1], silence.Token));
     }
 
-    private static Task<SocketException> AssertResetAsync(Socket socket) => Assert.ThrowsAsync<SocketException>(() => ReceiveAsync(socket, new byte[1]));
+    private static Task<SocketException> AssertResetAsync(Socket socket) =>
+        Assert.ThrowsAsync<SocketException>(() => ReceiveAsync(socket, new byte[1]));
 
     private void Listen()
     {

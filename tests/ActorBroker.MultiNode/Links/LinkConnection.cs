@@ -44,7 +44,8 @@ internal sealed class LinkConnection : IDisposable
             await _there.LeaveAsync(TimeSpan.Zero, _reset.Token);
             if (await TryConnectAsync(port))
             {
-                await Task.WhenAll(PassAsync(_opener, head, _listener, _there, _back), PassAsync(_listener, default, _opener, _back, _there));
+                await Task.WhenAll(
+                    PassAsync(_opener, head, _listener, _there, _back), PassAsync(_listener, default, _opener, _back, _there));
             }
         }
         catch (OperationCanceledException)

@@ -18,7 +18,8 @@ internal sealed class LinkProxy : IDisposable
     private readonly ConcurrentBag<TcpListener> _listeners = [];
     private readonly CancellationTokenSource _end = new();
 
-    /// <summary>Identifies the initiator of a connection to the given node when the first bytes cannot. Null uses the first bytes.</summary>
+    /// <summary>Identifies the initiator of a connection to the given node when the first bytes cannot. Null uses the first
+    /// bytes.</summary>
     public Func<string, Socket, string?>? OpenerOf { get; set; }
 
     /// <summary>Begins to listen for a node.</summary>

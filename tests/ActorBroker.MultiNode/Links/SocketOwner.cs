@@ -22,8 +22,12 @@ internal static class SocketOwner
         var (local, remote) = (PortOf(accepted.RemoteEndPoint), PortOf(accepted.LocalEndPoint));
         var line = Enumerable.Range(0, AttemptsMax).SelectMany(_ => Tables).Where(File.Exists).SelectMany(File.ReadLines)
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .FirstOrDefault(columns => columns[LocalColumn].EndsWith(local, StringComparison.Ordinal) && columns[RemoteColumn].EndsWith(remote, StringComparison.Ordinal));
-        return line is null ? null : processIds.Where(id => Holds(id, $"socket:[{line[InodeColumn]}]")).Select(id => (int?)id).FirstOrDefault();
+            .FirstOrDefault(
+                columns => columns[LocalColumn].EndsWith(local, StringComparison.Ordinal)
+                    && columns[RemoteColumn].EndsWith(remote, StringComparison.Ordinal));
+        return line is null
+            ? null
+            : processIds.Where(id => Holds(id, $"socket:[{line[InodeColumn]}]")).Select(id => (int?)id).FirstOrDefault();
     }
 
     private static string PortOf(EndPoint? end) => string.Create(CultureInfo.InvariantCulture, $":{((IPEndPoint)end!).Port:X4}");
@@ -32,7 +36,8 @@ internal static class SocketOwner
     {
         try
         {
-            return Directory.EnumerateFileSystemEntries(string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/fd")).Any(file => new FileInfo(file).LinkTarget == socket);
+            return Directory.EnumerateFileSystemEntries(string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/fd"))
+                .Any(file => new FileInfo(file).LinkTarget == socket);
         }
         catch (IOException)
         {

@@ -27,7 +27,8 @@ internal static class BrokerRole
     /// <summary>Returns how often the node has started in this process.</summary>
     public const string StartCount = "lives";
 
-    /// <summary>Takes a <see cref="TimeSpan"/> and sets the node's wall clock offset to it. Requires a <see cref="SteppedClock"/>.</summary>
+    /// <summary>Takes a <see cref="TimeSpan"/> and sets the node's wall clock offset to it. Requires a
+    /// <see cref="SteppedClock"/>.</summary>
     public const string StepClock = "step-clock";
 
     /// <summary>Takes a <see cref="NewTopic"/>, and returns <see cref="TopicIsReady"/> or the failure reason.</summary>
@@ -73,7 +74,8 @@ internal static class BrokerRole
         while (isExpelled)
         {
             await using var node = await runner.BeginAsync();
-            await Console.Out.WriteLineAsync($"ready node={node.NodeId} kafka={node.Bootstrap} akka={node.AkkaAddress} data={node.DataFolder}");
+            await Console.Out.WriteLineAsync(
+                $"ready node={node.NodeId} kafka={node.Bootstrap} akka={node.AkkaAddress} data={node.DataFolder}");
             await Task.WhenAny(stopped, node.Ended);
             isExpelled = node.WasExpelled;
         }
@@ -92,10 +94,13 @@ internal static class BrokerRole
         return new ImageSummary(
             image.Version,
             metadata.Leader.Value,
-            [.. image.Nodes.Values.OrderBy(node => node.Id.Value).Select(node => new NodeSummary(node.Id.Value, node.Status.ToString(), node.Incarnation))],
-            [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(topic => new TopicSummary(topic.Name, [.. topic.Partitions.Select(
+            [.. image.Nodes.Values.OrderBy(node => node.Id.Value)
+                .Select(node => new NodeSummary(node.Id.Value, node.Status.ToString(), node.Incarnation))],
+            [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)
+                .Select(topic => new TopicSummary(topic.Name, [.. topic.Partitions.Select(
                 partition => new PartitionSummary(
-                    partition.Number, image.LeaderOf(partition).Value, partition.Epoch.Value, [.. partition.Replicas.Select(node => node.Value)], partition.Move is not null))]))]);
+                    partition.Number, image.LeaderOf(partition).Value, partition.Epoch.Value,
+                    [.. partition.Replicas.Select(node => node.Value)], partition.Move is not null))]))]);
     }
 
     private static string[] MembersOf(BrokerNode node)
@@ -113,7 +118,8 @@ internal static class BrokerRole
     {
         var timeout = TimeSpan.FromMilliseconds(topic.TimeoutMs);
         var command = new CreateTopic(
-            new RequestId(1, 0), topic.Name, topic.Partitions, topic.Replicas, [], ImmutableDictionary<string, string>.Empty, ValidateOnly: false, IsInternal: false);
+            new RequestId(1, 0), topic.Name, topic.Partitions, topic.Replicas, [], ImmutableDictionary<string, string>.Empty,
+            ValidateOnly: false, IsInternal: false);
         return await metadata.Controller.Ask<IReply>(command, timeout + TimeSpan.FromSeconds(5)) switch
         {
             TopicReady => TopicIsReady,

@@ -34,7 +34,8 @@ internal static class EchoRole
         string? text;
         try
         {
-            text = await system.ActorSelection(request.Address + "/user/echo").Ask<string>(request.Text, TimeSpan.FromMilliseconds(request.TimeoutMs));
+            text = await system.ActorSelection(request.Address + "/user/echo")
+                .Ask<string>(request.Text, TimeSpan.FromMilliseconds(request.TimeoutMs));
         }
         catch (AskTimeoutException)
         {

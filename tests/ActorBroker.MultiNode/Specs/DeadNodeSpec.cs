@@ -15,12 +15,14 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
     private const int Dead = 2;
 
     [Fact]
-    public Task Partitions_of_a_killed_node_have_no_leader_until_it_is_back_with_their_data() => Cluster.RunAsync(3, output, async cluster =>
+    public Task Partitions_of_a_killed_node_have_no_leader_until_it_is_back_with_their_data() =>
+        Cluster.RunAsync(3, output, async cluster =>
     {
         var lost = await StartAsync(cluster);
         await cluster.Kill9Async(Dead);
         await cluster.AwaitImagesAsync(
-            image => image.Topic("orders")!.Partitions.All(partition => partition.Leader == -1 == lost.Contains(partition.Number)), "its partitions alone have no leader");
+            image => image.Topic("orders")!.Partitions.All(partition => partition.Leader == -1 == lost.Contains(partition.Number)),
+            "its partitions alone have no leader");
         foreach (var node in cluster.Nodes.Where(node => node.IsUp))
         {
             await AssertMetadataAsync(node, lost);
@@ -56,7 +58,9 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
         var controller = cluster[await cluster.MetadataLeaderAsync()];
         var (killed, other) = (controller.Id % 3 + 1, (controller.Id + 1) % 3 + 1);
         cluster.SetFault(killed, other, LinkFault.Blackhole);
-        await cluster.AwaitAllAsync(async node => node != controller || (await node.MembersAsync()).Length == 1, "it has heard from both that they do not reach each other");
+        await cluster.AwaitAllAsync(
+            async node => node != controller || (await node.MembersAsync()).Length == 1,
+            "it has heard from both that they do not reach each other");
         await cluster.Kill9Async(killed);
         await cluster.AwaitImagesAsync(image => image.Node(killed)?.Status == "Offline", "it is missed");
         Assert.Equal("Online", (await controller.ImageAsync()).Node(other)?.Status);
@@ -68,7 +72,8 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster[1].CreateSpreadTopicAsync("orders", Partitions);
-        await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
+        await cluster.AwaitImagesAsync(
+            image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
         var partitions = (await cluster[1].ImageAsync()).Topic("orders")!.Partitions;
         foreach (var partition in partitions)
         {
@@ -94,7 +99,8 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
     private static async Task AssertBackAsync(Cluster cluster, HashSet<int> partitions)
     {
         await cluster.AwaitImagesAsync(
-            image => image.IsWhole(3) && image.Topic("orders")!.Partitions.All(partition => partition.Leader == Dead == partitions.Contains(partition.Number) && partition.Leader > 0),
+            image => image.IsWhole(3) && image.Topic("orders")!.Partitions.All(
+                partition => partition.Leader == Dead == partitions.Contains(partition.Number) && partition.Leader > 0),
             "it leads what it had");
         await using var client = await cluster[Dead].ConnectAsync();
         foreach (var partition in partitions)

@@ -23,13 +23,17 @@ public sealed class DelaySpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         using var application = ActorSystem.Create(
-            "application", $"akka.loglevel = ERROR, actorbroker.client.contact-points = [{string.Join(", ", cluster.Nodes.Select(node => $"\"127.0.0.1:{node.KafkaPort}\""))}]");
+            "application",
+            $"akka.loglevel = ERROR, actorbroker.client.contact-points = "
+                + $"[{string.Join(", ", cluster.Nodes.Select(node => $"\"127.0.0.1:{node.KafkaPort}\""))}]");
         var client = BrokerClient.Get(application);
         await client.Admin.CreateTopicAsync(new NewTopic(DeadLetters, 1, 3));
-        await client.Admin.CreateTopicAsync(new NewTopic(Retry, 1, 3, new Dictionary<string, string> { [DeliverySettingNames.RetryDelays] = "1h" }));
+        await client.Admin.CreateTopicAsync(
+            new NewTopic(Retry, 1, 3, new Dictionary<string, string> { [DeliverySettingNames.RetryDelays] = "1h" }));
         await using var producer = client.CreateProducer<string, string>();
         await using var consumer = client.CreateConsumer<string, string>();
-        consumer.Assign(new[] { Retry, DeadLetters }.Select(topic => new TopicPartitionStart(new TopicPartition(topic, 0), Start.Earliest)));
+        consumer.Assign(
+            new[] { Retry, DeadLetters }.Select(topic => new TopicPartitionStart(new TopicPartition(topic, 0), Start.Earliest)));
         await using var records = consumer.GetAsyncEnumerator();
         var (released, dead) = (new List<string>(), new HashSet<string>());
 
@@ -47,7 +51,9 @@ public sealed class DelaySpec(ITestOutputHelper output)
         await cluster.StartAsync(leader);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "all nodes are there");
         await client.Admin.MovePartitionsAsync([new TopicPartition(Retry, 0)], [new NodeId(leader)]);
-        await cluster.AwaitImagesAsync(image => image.Topic(Retry)!.Partitions[0] is { Replicas: [var only], IsMoving: false } && only == leader, "it is the only replica");
+        await cluster.AwaitImagesAsync(
+            image => image.Topic(Retry)!.Partitions[0] is { Replicas: [var only], IsMoving: false } && only == leader,
+            "it is the only replica");
         await Task.WhenAll(cluster.Nodes.Select(node => node.StepClockAsync(TimeSpan.FromHours(1))));
         await ReadAsync(2 * Count);
         await Task.WhenAll(cluster.Nodes.Select(node => node.StepClockAsync(TimeSpan.Zero)));
@@ -60,7 +66,10 @@ public sealed class DelaySpec(ITestOutputHelper output)
         Assert.Equal(Names("dead").ToHashSet(), dead);
 
         Task SendAsync(string kind, Func<int, Log.RecordHeader> header) =>
-            Task.WhenAll(Names(kind).Select((name, number) => producer.SendAsync(new ProducerRecord<string, string>(Retry, name, name) { Headers = [header(number)] })));
+            Task.WhenAll(
+                Names(kind).Select(
+                    (name, number) =>
+                        producer.SendAsync(new ProducerRecord<string, string>(Retry, name, name) { Headers = [header(number)] })));
 
         async Task ReadAsync(int count)
         {

@@ -44,7 +44,8 @@ public sealed class ForeignNodeSpec(ITestOutputHelper output)
     private static async Task AssertUnaffectedAsync(Cluster cluster)
     {
         await cluster[2].CreateTopicAsync("afterwards", partitions: 4);
-        await cluster.AwaitImagesAsync(image => image.IsWhole(2) && image.Topic("afterwards")?.IsSpreadOver(2) == true, "two nodes, as before");
+        await cluster.AwaitImagesAsync(
+            image => image.IsWhole(2) && image.Topic("afterwards")?.IsSpreadOver(2) == true, "two nodes, as before");
         await cluster.AwaitMembersAsync(1, 2);
     }
 }

@@ -17,7 +17,9 @@ public sealed class FormingSpec(ITestOutputHelper output)
         await cluster[2].CreateSpreadTopicAsync("orders", partitions: 6);
         output.WriteLine($"up, and the first topic created, after {clock.Elapsed.TotalSeconds:F1} s");
 
-        await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSettled == true, "three nodes online, one metadata leader, and the topic");
+        await cluster.AwaitImagesAsync(
+            image => image.IsWhole(3) && image.Topic("orders")?.IsSettled == true,
+            "three nodes online, one metadata leader, and the topic");
         var topic = (await cluster[3].ImageAsync()).Topic("orders")!;
         Assert.Equal([2, 2, 2], topic.Partitions.GroupBy(partition => partition.Leader).Select(group => group.Count()));
         foreach (var partition in topic.Partitions)
@@ -52,7 +54,8 @@ public sealed class FormingSpec(ITestOutputHelper output)
         await Task.WhenAll(cluster.Kill9Async(1), cluster.Kill9Async(2), cluster.Kill9Async(3));
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(
-            image => image.IsWhole(3) && image.Topic("orders") is { } topic && topic.Partitions.All(partition => partition.Leader > 0), "all is back");
+            image => image.IsWhole(3) && image.Topic("orders") is { } topic && topic.Partitions.All(partition => partition.Leader > 0),
+            "all is back");
         await using var again = await cluster[before.Partitions[0].Leader].ConnectAsync();
         Assert.Equal(["kept"], await again.ConsumeAsync("orders", 0));
     });

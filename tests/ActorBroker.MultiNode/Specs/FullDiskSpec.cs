@@ -97,6 +97,8 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
 
         Assert.True(HasNoMetadata());
 
-        bool HasNoMetadata() => cluster[1].Process.Tail().Contains("The controller stopped, the node's metadata cannot be read or written", StringComparison.Ordinal);
+        bool HasNoMetadata() =>
+            cluster[1].Process.Tail()
+                .Contains("The controller stopped, the node's metadata cannot be read or written", StringComparison.Ordinal);
     }
 }

@@ -25,7 +25,8 @@ public sealed class GatewaySpec(ITestOutputHelper output)
 
         for (var partition = 0; partition < Partitions; partition++)
         {
-            var written = await gateway.Ask<Produced>(new Produce("orders", "key", $"value {partition}") { Partition = partition }, TimeLimit);
+            var written = await gateway.Ask<Produced>(
+                new Produce("orders", "key", $"value {partition}") { Partition = partition }, TimeLimit);
             var read = await gateway.Ask<Records>(new Read("orders", partition, written.Offset), TimeLimit);
             Assert.Equal($"value {partition}", Assert.Single(read.Items).ValueText);
         }

@@ -12,7 +12,8 @@ public sealed class LeavingNodeSpec(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_leaving_node_transfers_its_partitions_and_loses_no_record(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
+    public Task A_leaving_node_transfers_its_partitions_and_loses_no_record(bool isMetadataLeader) =>
+        Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");
@@ -30,6 +31,8 @@ public sealed class LeavingNodeSpec(ITestOutputHelper output)
         output.WriteLine($"node {leaving} left, node {metadataLeader} led the metadata");
         load.Describe(output);
         await load.VerifyAsync();
-        Assert.DoesNotContain((await cluster.Nodes.First(node => node.IsUp).ImageAsync()).Topic("orders")!.Partitions, partition => partition.Leader == leaving);
+        Assert.DoesNotContain(
+            (await cluster.Nodes.First(node => node.IsUp).ImageAsync()).Topic("orders")!.Partitions,
+            partition => partition.Leader == leaving);
     });
 }

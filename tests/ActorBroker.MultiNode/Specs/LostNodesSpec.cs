@@ -21,15 +21,19 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await cluster[1].CreateTopicAsync("orders", Partitions, replicas: 3);
         await cluster[1].CreateTopicAsync("alone", partitions: 3, replicas: 1);
         await cluster[1].CreateTopicAsync("unused", partitions: 1, replicas: 3);
-        await cluster.AwaitImagesAsync(image => image.Topics.Count == 3 && image.Topics.All(topic => topic.IsSettled), "all know the topics");
+        await cluster.AwaitImagesAsync(
+            image => image.Topics.Count == 3 && image.Topics.All(topic => topic.IsSettled), "all know the topics");
         await ProduceAsync(cluster, "before");
-        await cluster.AwaitAllAsync(node => Task.FromResult(SizeOf(node) > 0 && SizeOf(node) == SizeOf(cluster[3])), "all have all records");
+        await cluster.AwaitAllAsync(
+            node => Task.FromResult(SizeOf(node) > 0 && SizeOf(node) == SizeOf(cluster[3])), "all have all records");
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
 
         Assert.Matches("^there is no node 7", Assert.Throws<NodeStartException>(() => ClusterRescue.Open(cluster[3].Options, [7])).Message);
         using (var rescue = ClusterRescue.Open(cluster[3].Options, [1, 2]))
         {
-            Assert.Contains(rescue.Plan, line => line.Contains("orders-0, orders-1, orders-2", StringComparison.Ordinal) && line.Contains("2 partitions restart empty", StringComparison.Ordinal));
+            Assert.Contains(
+                rescue.Plan, line => line.Contains("orders-0, orders-1, orders-2", StringComparison.Ordinal)
+                    && line.Contains("2 partitions restart empty", StringComparison.Ordinal));
             Assert.Null(await rescue.FindAliveAsync());
             rescue.CarryOut();
         }
@@ -49,11 +53,14 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         cluster[2].DataFolder += "-new";
         await cluster.StartAsync(1, 2);
         await cluster.AwaitVotersAsync(1, 2, 3);
-        await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders") is { IsSettled: true } topic && topic.Partitions.All(partition => partition.Replicas.Count == 3), "three replicas again");
+        await cluster.AwaitImagesAsync(
+            image => image.IsWhole(3) && image.Topic("orders") is { IsSettled: true } topic
+                && topic.Partitions.All(partition => partition.Replicas.Count == 3), "three replicas again");
         await cluster.AwaitImagesAsync(
             image => image.Topic("unused") is { IsSettled: true, Partitions: [{ Replicas.Count: 3 }] }, "also without records");
         await cluster.Kill9Async(3);
-        await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.All(partition => partition.Leader is 1 or 2), "the new ones lead");
+        await cluster.AwaitImagesAsync(
+            image => image.Topic("orders")!.Partitions.All(partition => partition.Leader is 1 or 2), "the new ones lead");
         Assert.All(await ConsumeAsync(cluster), values => Assert.Equal(["before", "afterwards"], values));
     }, Cluster.NoDowning);
 
@@ -80,7 +87,8 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
             await cluster.AwaitImagesAsync(image => image.Node(3)!.Status == "Offline", "it is missed");
             using var admin = cluster[1].Admin();
             await admin.RemoveNodeAsync(new NodeId(3));
-            await cluster.AwaitImagesAsync(image => image.Node(3) is null && ReplicatedLoad.IsReplicated(image, 2, lost: 3), "nobody counts on it any more");
+            await cluster.AwaitImagesAsync(
+                image => image.Node(3) is null && ReplicatedLoad.IsReplicated(image, 2, lost: 3), "nobody counts on it any more");
         });
         await load.RunFaultAsync("node 4 comes", async () =>
         {
@@ -90,12 +98,14 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await load.RunFaultAsync("preferred leaders are elected", () => cluster.AwaitAllAsync(async node =>
         {
             using var admin = node.Admin();
-            return (await admin.ElectLeadersAsync()).All(election => election.Refusal is null) && (await node.ImageAsync()).Topics.All(IsLedAsPreferred);
+            return (await admin.ElectLeadersAsync()).All(election => election.Refusal is null)
+                && (await node.ImageAsync()).Topics.All(IsLedAsPreferred);
         }, "preferred leaders lead"));
         await load.VerifyAsync();
     }, Cluster.NoDowning);
 
-    private static bool IsLedAsPreferred(TopicSummary topic) => topic.Partitions.All(partition => partition.Leader == partition.Replicas[0]);
+    private static bool IsLedAsPreferred(TopicSummary topic) =>
+        topic.Partitions.All(partition => partition.Leader == partition.Replicas[0]);
 
     private static async Task ProduceAsync(Cluster cluster, string value)
     {

@@ -37,9 +37,11 @@ public sealed class MetadataLeaderSpec(ITestOutputHelper output)
         await AwaitMoreAsync(cluster, confirmed, 3);
         await stop.CancelAsync();
         await creating;
-        output.WriteLine($"{confirmed.Count} topics confirmed; not: {string.Join("; ", unconfirmed.Select(pair => $"{pair.Key} ({pair.Value})"))}");
+        output.WriteLine(
+            $"{confirmed.Count} topics confirmed; not: {string.Join("; ", unconfirmed.Select(pair => $"{pair.Key} ({pair.Value})"))}");
 
-        await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topics.All(topic => topic.IsSettled), "all partitions of all topics have leaders");
+        await cluster.AwaitImagesAsync(
+            image => image.IsWhole(3) && image.Topics.All(topic => topic.IsSettled), "all partitions of all topics have leaders");
         await cluster.AwaitSameImagesAsync();
         var topics = (await cluster[1].ImageAsync()).Topics;
         Assert.All(topics, topic => Assert.Equal(Partitions, topic.Partitions.Count));
@@ -69,7 +71,8 @@ public sealed class MetadataLeaderSpec(ITestOutputHelper output)
         await cluster.AwaitImagesAsync(image => image.Topic("afterwards")?.IsSettled == true, "a topic that was created through it");
     }, Cluster.NoDowning);
 
-    private static async Task CreateAsync(ClusterNode node, ConcurrentBag<string> confirmed, ConcurrentDictionary<string, string> unconfirmed, CancellationToken stop)
+    private static async Task CreateAsync(
+        ClusterNode node, ConcurrentBag<string> confirmed, ConcurrentDictionary<string, string> unconfirmed, CancellationToken stop)
     {
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         for (var number = 0; !stop.IsCancellationRequested; number++)

@@ -20,7 +20,8 @@ public sealed class MinoritySpec(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task An_isolated_node_changes_no_metadata_and_rejoins_afterwards(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
+    public Task An_isolated_node_changes_no_metadata_and_rejoins_afterwards(bool isMetadataLeader) =>
+        Cluster.RunAsync(3, output, async cluster =>
     {
         var lonely = await StartAsync(cluster, isMetadataLeader);
         var other = cluster.Nodes.First(node => node.Id != lonely);
@@ -31,7 +32,9 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         output.WriteLine($"through the node that is cut off: {refusal}");
         Assert.NotNull(refusal);
         await cluster.AwaitAllAsync(
-            async node => node.Id == lonely || (await node.ImageAsync() is var image && image.Node(lonely)!.Status == "Offline" && image.MetadataLeader != lonely), "the others miss it");
+            async node => node.Id == lonely
+                || (await node.ImageAsync() is var image && image.Node(lonely)!.Status == "Offline" && image.MetadataLeader != lonely),
+                    "the others miss it");
         await other.CreateTopicAsync("elsewhere", Partitions);
         await using (var client = await cluster[lonely].ConnectAsync())
         {
@@ -68,11 +71,13 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         }
 
         cluster.CutOff(lonely);
-        await cluster.AwaitAllAsync(async node => await node.StartCountAsync() == (node.Id == lonely ? 2 : 1), "it is expelled and begins again");
+        await cluster.AwaitAllAsync(
+            async node => await node.StartCountAsync() == (node.Id == lonely ? 2 : 1), "it is expelled and begins again");
         await other.CreateTopicAsync("elsewhere", Partitions);
         if (lonely == 1)
         {
-            await cluster.AwaitAllAsync(node => Task.FromResult(node.Id != lonely || HasFoundedAgain(node)), "it is alone in a cluster of its own");
+            await cluster.AwaitAllAsync(
+                node => Task.FromResult(node.Id != lonely || HasFoundedAgain(node)), "it is alone in a cluster of its own");
         }
 
         cluster.Rejoin(lonely);
@@ -95,7 +100,8 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster[1].CreateTopicAsync("orders", Partitions);
-        await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
+        await cluster.AwaitImagesAsync(
+            image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
         var leader = await cluster.MetadataLeaderAsync();
         return isMetadataLeader ? leader : cluster.Nodes.First(node => node.Id != leader).Id;
     }

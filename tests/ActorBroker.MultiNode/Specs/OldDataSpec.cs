@@ -6,7 +6,9 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Data folders of earlier versions. <c>before-replicas.zip</c> is from the last version without replication: one folder for each of three gracefully stopped nodes. It has 60 records in topic orders, 20 in topic payments (read by group billing), a partition that was reassigned three times, and a deleted topic.</summary>
+/// <summary>Data folders of earlier versions. <c>before-replicas.zip</c> is from the last version without replication: one folder for each
+/// of three gracefully stopped nodes. It has 60 records in topic orders, 20 in topic payments (read by group billing), a partition that was
+/// reassigned three times, and a deleted topic.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class OldDataSpec(ITestOutputHelper output)
 {
@@ -65,7 +67,9 @@ public sealed class OldDataSpec(ITestOutputHelper output)
         Assert.Equal(Enumerable.Range(1, 60).Select(number => $"order {number}").Order(), (await ReadAsync(cluster, "orders", 3)).Order());
         Assert.Equal(20, (await ReadAsync(cluster, "payments", 2)).Count);
         using var admin = cluster[1].Admin();
-        Assert.Equal([8, 12], (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
+        Assert.Equal(
+            [8, 12],
+            (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
     }
 
     private static async Task<List<string>> ReadAsync(Cluster cluster, string topic, int partitions)
@@ -82,5 +86,6 @@ public sealed class OldDataSpec(ITestOutputHelper output)
         return values;
     }
 
-    private static IEnumerable<TopicPartition> PartitionsOf(string topic, int count) => Enumerable.Range(0, count).Select(partition => new TopicPartition(topic, partition));
+    private static IEnumerable<TopicPartition> PartitionsOf(string topic, int count) =>
+        Enumerable.Range(0, count).Select(partition => new TopicPartition(topic, partition));
 }

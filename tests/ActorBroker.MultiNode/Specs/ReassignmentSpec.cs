@@ -41,7 +41,8 @@ public sealed class ReassignmentSpec(ITestOutputHelper output)
             int Target(int partition) => round % 2 == 0 ? 2 + (partition % 2) : 1;
             await ReassignAsync(cluster[1], Partitions, partition => Target(partition));
             await cluster.AwaitImagesAsync(
-                image => image.Topic("orders")!.Partitions.All(partition => partition.Leader == Target(partition.Number)), "all partitions have moved");
+                image => image.Topic("orders")!.Partitions.All(partition => partition.Leader == Target(partition.Number)),
+                "all partitions have moved");
         });
 
         var leader = (await cluster[1].ImageAsync()).Topic("orders")!.Partitions[0].Leader;

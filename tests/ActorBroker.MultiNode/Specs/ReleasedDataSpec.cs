@@ -10,7 +10,8 @@ using Akka.Actor;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Every release leaves the data folder of a node here, <c>release-VERSION.zip</c>, and all later ones read it. After a new version was set in Directory.Build.props:
+/// <summary>Every release leaves the data folder of a node here, <c>release-VERSION.zip</c>, and all later ones read it. After a new
+/// version was set in Directory.Build.props:
 /// <c>ACTORBROKER_REGENERATE=1 dotnet test tests/ActorBroker.MultiNode --filter ReleasedData</c>, and build again.</summary>
 public sealed class ReleasedDataSpec
 {
@@ -23,9 +24,11 @@ public sealed class ReleasedDataSpec
     private static readonly QuotaEntity Reports = new("client-id", "reports");
     private static readonly AccessRule Rule = new(ResourceKind.Topic, "orders", false, "User:shop", "*", AccessOperation.Write, true);
 
-    public static TheoryData<string> Releases => [.. typeof(ReleasedDataSpec).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal))];
+    public static TheoryData<string> Releases =>
+        [.. typeof(ReleasedDataSpec).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal))];
 
-    private static string Version => typeof(BrokerNode).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+    private static string Version =>
+        typeof(BrokerNode).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
     [Fact]
     public async Task This_release_has_left_its_data()
@@ -53,7 +56,9 @@ public sealed class ReleasedDataSpec
         using var folder = new TemporaryFolder();
         var data = Path.Combine(folder.Path, "data");
         await ZipFile.ExtractToDirectoryAsync(typeof(ReleasedDataSpec).Assembly.GetManifestResourceStream(release)!, data);
-        string[] topics = release == Candidate ? ["orders", "payments", "state"] : ["__connect.main.descriptions", "orders", "payments", Reminders, "state"];
+        string[] topics = release == Candidate
+            ? ["orders", "payments", "state"]
+            : ["__connect.main.descriptions", "orders", "payments", Reminders, "state"];
         await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));
         await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));    // as this version has stored it
         if (release != Candidate)
@@ -65,7 +70,8 @@ public sealed class ReleasedDataSpec
     private static async Task WithNodeAsync(string data, Func<BrokerClient, BrokerAdmin, Task> work)
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { DataFolder = data });
-        using var system = ActorSystem.Create("application", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
+        using var system = ActorSystem.Create(
+            "application", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
         using var admin = new BrokerAdmin(node.Bootstrap);
         await work(BrokerClient.Get(system), admin);
         await system.Terminate();
@@ -75,19 +81,28 @@ public sealed class ReleasedDataSpec
     {
         await admin.CreateTopicAsync(new NewTopic("gone"));
         await admin.DeleteTopicAsync("gone");
-        await admin.CreateTopicAsync(new NewTopic("orders", Partitions, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+        await admin.CreateTopicAsync(
+            new NewTopic("orders", Partitions, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
         await admin.CreateTopicAsync(new NewTopic("state", Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
         await admin.CreateTopicAsync(new NewTopic(Payments.Topic));
         await admin.AlterQuotaAsync([Reports], new Dictionary<string, double> { ["consumer_byte_rate"] = 1e6 });
         var compression = Enum.GetValues<CompressionCodec>();
         for (var order = 0; order < Orders; order++)
         {
-            await using var producer = client.CreateProducer(new ProducerOptions<string, string> { Compression = compression[order % compression.Length] });
-            await producer.SendAsync(new ProducerRecord<string, string>("orders", $"customer {order % 7}", $"order {order}") { Partition = order % Partitions, Timestamp = DateTimeOffset.UnixEpoch.AddDays(20_000 + order) });
+            await using var producer = client.CreateProducer(
+                new ProducerOptions<string, string> { Compression = compression[order % compression.Length] });
+            await producer.SendAsync(
+                new ProducerRecord<string, string>(
+                    "orders", $"customer {order % 7}", $"order {order}")
+                {
+                    Partition = order % Partitions,
+                    Timestamp = DateTimeOffset.UnixEpoch.AddDays(20_000 + order),
+                });
             await producer.SendAsync(new ProducerRecord<string, string>("state", $"customer {order % 7}", $"order {order}"));
         }
 
-        await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(8), [new("orders", 1)] = new(12) });
+        await admin.AlterGroupOffsetsAsync(
+            "billing", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(8), [new("orders", 1)] = new(12) });
         await PayAsync(client, "paid", isCommitted: true);
         await PayAsync(client, "refused", isCommitted: false);
     }
@@ -97,12 +112,19 @@ public sealed class ReleasedDataSpec
         Assert.Equal(topics, (await admin.ListTopicsAsync()).Select(topic => topic.Name).Order(StringComparer.Ordinal));
         Assert.Equal("-1", (await admin.DescribeConfigsAsync("orders")).Single(config => config.Name == "retention.ms").Value);
         Assert.Equal(1e6, Assert.Single(await admin.ListQuotasAsync()).Limits["consumer_byte_rate"]);
-        Assert.Equal([8, 12], (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
+        Assert.Equal(
+            [8, 12],
+            (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
 
         var orders = await ReadAsync(client, [.. Enumerable.Range(0, Partitions).Select(number => new TopicPartition("orders", number))]);
-        Assert.Equal(Enumerable.Range(0, Orders).Select(order => $"customer {order % 7}: order {order}"), orders.OrderBy(record => record.Timestamp).Select(record => $"{record.Key}: {record.Value}"));
-        var state = (await ReadAsync(client, [new("state", 0)])).GroupBy(record => record.Key).Select(records => $"{records.Key}: {records.Last().Value}");
-        Assert.Equal(Enumerable.Range(Orders - 7, 7).Select(order => $"customer {order % 7}: order {order}").Order(StringComparer.Ordinal), state.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            Enumerable.Range(0, Orders).Select(order => $"customer {order % 7}: order {order}"),
+            orders.OrderBy(record => record.Timestamp).Select(record => $"{record.Key}: {record.Value}"));
+        var state = (await ReadAsync(client, [new("state", 0)])).GroupBy(record => record.Key)
+            .Select(records => $"{records.Key}: {records.Last().Value}");
+        Assert.Equal(
+            Enumerable.Range(Orders - 7, 7).Select(order => $"customer {order % 7}: order {order}").Order(StringComparer.Ordinal),
+            state.Order(StringComparer.Ordinal));
 
         var before = await ReadAsync(client, [Payments]);
         Assert.All(before, record => Assert.Equal("paid", record.Value));
@@ -115,7 +137,8 @@ public sealed class ReleasedDataSpec
     {
         await admin.SetPasswordAsync("shop", "pencil");
         await admin.AddAccessAsync([Rule]);
-        await new ConnectorCatalog(client).PutAsync(new ConnectorDescription("archive", "lake", new Dictionary<string, string> { ["topics"] = "orders" }));
+        await new ConnectorCatalog(client)
+            .PutAsync(new ConnectorDescription("archive", "lake", new Dictionary<string, string> { ["topics"] = "orders" }));
         await admin.CreateTopicAsync(new NewTopic(Reminders, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync(new ProducerRecord<string, string>(Reminders, "alice", "pay").DeliverAfter(TimeSpan.FromSeconds(20)));
@@ -147,7 +170,8 @@ public sealed class ReleasedDataSpec
     private static async Task<List<ConsumeResult<string, string>>> ReadAsync(BrokerClient client, TopicPartition[] partitions)
     {
         List<ConsumeResult<string, string>> records = [];
-        await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadCommitted });
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadCommitted });
         var ends = await consumer.EndOffsetsAsync(partitions);
         consumer.Assign(partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition] }));
         await foreach (var record in consumer)

@@ -54,7 +54,8 @@ public sealed class ReplicaChangeSpec(ITestOutputHelper output)
         await load.VerifyAsync();
     }, "broker.cluster.replace-delay = 2s\n" + Cluster.NoDowning);
 
-    private static IEnumerable<TopicPartition> PartitionsOf(string topic) => Enumerable.Range(0, ReplicatedLoad.Partitions).Select(partition => new TopicPartition(topic, partition));
+    private static IEnumerable<TopicPartition> PartitionsOf(string topic) =>
+        Enumerable.Range(0, ReplicatedLoad.Partitions).Select(partition => new TopicPartition(topic, partition));
 
     private static async Task<int> LeaderAsync(Cluster cluster) => (await cluster[1].ImageAsync()).Topic("orders")!.Partitions[0].Leader;
 }

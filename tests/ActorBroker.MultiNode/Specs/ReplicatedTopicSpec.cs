@@ -44,9 +44,15 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
     private static ListOffsetsRequest AskEnd(bool isConfirmed) =>
-        new() { ReplicaId = -1, ConfirmsLeader = isConfirmed, Topics = [new() { Name = "news", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] };
+        new()
+        {
+            ReplicaId = -1,
+            ConfirmsLeader = isConfirmed,
+            Topics = [new() { Name = "news", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }],
+        };
 
-    /// <summary>A paused leader must not accept the writes that it received during the pause. It may serve stale reads, since those records have not changed.</summary>
+    /// <summary>A paused leader must not accept the writes that it received during the pause. It may serve stale reads, since those records
+    /// have not changed.</summary>
     private static async Task PauseLeaderAsync(Cluster cluster)
     {
         await cluster[1].CreateTopicAsync("news", replicas: 3);
@@ -54,7 +60,9 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         await using var before = await cluster[stale].ConnectAsync();
         await using var doubting = await cluster[stale].ConnectAsync();
         using var application = ActorSystem.Create(
-            "application", $"akka.loglevel = ERROR, actorbroker.client.contact-points = [{string.Join(", ", cluster.Nodes.Select(node => $"\"127.0.0.1:{node.KafkaPort}\""))}]");
+            "application",
+            $"akka.loglevel = ERROR, actorbroker.client.contact-points = "
+                + $"[{string.Join(", ", cluster.Nodes.Select(node => $"\"127.0.0.1:{node.KafkaPort}\""))}]");
         await using var producer = BrokerClient.Get(application).CreateProducer<string, string>();
         await producer.SendAsync(new ProducerRecord<string, string>("news", "k", "before"));
 
@@ -72,9 +80,13 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         var fetched = (await before.ReadAsync<FetchResponse>()).Responses[0].Partitions[0];
         var late = (await before.ReadAsync<ProduceResponse>()).Responses[0].PartitionResponses[0];
         Assert.Equal(ErrorCode.NotLeaderOrFollower, (ErrorCode)late.ErrorCode);
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, (ErrorCode)(await doubting.ReadAsync<ListOffsetsResponse>()).Topics[0].Partitions[0].ErrorCode);
-        Assert.True((ErrorCode)offsets.ErrorCode == ErrorCode.NotLeaderOrFollower || offsets.Offset < end, $"the stale leader's log ends at {offsets.Offset}");
-        Assert.True((ErrorCode)fetched.ErrorCode is ErrorCode.NotLeaderOrFollower or ErrorCode.None && fetched.Records is not { Length: > 0 });
+        Assert.Equal(
+            ErrorCode.NotLeaderOrFollower, (ErrorCode)(await doubting.ReadAsync<ListOffsetsResponse>()).Topics[0].Partitions[0].ErrorCode);
+        Assert.True(
+            (ErrorCode)offsets.ErrorCode == ErrorCode.NotLeaderOrFollower || offsets.Offset < end,
+            $"the stale leader's log ends at {offsets.Offset}");
+        Assert.True(
+            (ErrorCode)fetched.ErrorCode is ErrorCode.NotLeaderOrFollower or ErrorCode.None && fetched.Records is not { Length: > 0 });
         await AwaitWholeAsync(cluster);
     }
 
@@ -91,7 +103,8 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
     }
 
     private static Task AwaitWholeAsync(Cluster cluster) =>
-        cluster.AwaitImagesAsync(image => image.IsWhole(3) && ReplicatedLoad.IsReplicated(image, 3), "all nodes are there, with all replicas");
+        cluster.AwaitImagesAsync(
+            image => image.IsWhole(3) && ReplicatedLoad.IsReplicated(image, 3), "all nodes are there, with all replicas");
 
     private static async Task<int> LeaderAsync(Cluster cluster, int except = 0)
     {

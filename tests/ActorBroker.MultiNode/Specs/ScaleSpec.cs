@@ -43,10 +43,12 @@ public sealed class ScaleSpec(ITestOutputHelper output)
         await AssertReadableAsync(cluster);
     }, "broker.cluster.balance-delay = 1s");
 
-    private static IEnumerable<string> Values(int partition) => Enumerable.Range(0, 50).Select(number => FormattableString.Invariant($"{partition}-{number}"));
+    private static IEnumerable<string> Values(int partition) =>
+        Enumerable.Range(0, 50).Select(number => FormattableString.Invariant($"{partition}-{number}"));
 
     private static Task AwaitSpreadAsync(Cluster cluster, int nodes) => cluster.AwaitImagesAsync(
-        image => image.IsWhole(nodes) && image.Topic("orders")?.IsSpreadOver(nodes) == true, $"all partitions are spread over {nodes} nodes");
+        image => image.IsWhole(nodes) && image.Topic("orders")?.IsSpreadOver(nodes) == true,
+        $"all partitions are spread over {nodes} nodes");
 
     private static async Task AssertReadableAsync(Cluster cluster)
     {

@@ -22,7 +22,8 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.AwaitImagesAsync(image => image.Node(4)?.Status == "Online", "node 4 has joined through the others");
         await cluster.StartAsync(1);
 
-        await cluster.AwaitImagesAsync(image => image.IsWhole(4) && image.Topic("orders")?.IsSettled == true, "four nodes with all partitions");
+        await cluster.AwaitImagesAsync(
+            image => image.IsWhole(4) && image.Topic("orders")?.IsSettled == true, "four nodes with all partitions");
         await cluster.AwaitMembersAsync(1, 2, 3, 4);
         await cluster.AwaitSameImagesAsync();
     });
@@ -59,7 +60,9 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.AwaitVotersAsync(1, 2, 3);
         using (var admin = cluster[1].Admin())
         {
-            await admin.CreateTopicAsync(new NewTopic("orders", Partitions: 3, ReplicationFactor: 3, new Dictionary<string, string> { ["min.insync.replicas"] = "3" }));
+            await admin.CreateTopicAsync(
+                new NewTopic(
+                    "orders", Partitions: 3, ReplicationFactor: 3, new Dictionary<string, string> { ["min.insync.replicas"] = "3" }));
         }
 
         await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes");
@@ -78,7 +81,9 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
 
         await cluster.StartAsync(2, 3);    // although neither can lead what both have lost
 
-        await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.All(partition => partition.Number == lost || partition.Leader is 2 or 3), "two nodes lead what they have");
+        await cluster.AwaitImagesAsync(
+            image => image.Topic("orders")!.Partitions.All(partition => partition.Number == lost || partition.Leader is 2 or 3),
+            "two nodes lead what they have");
         await cluster.StartAsync(1);
         await cluster.AwaitMembersAsync(1, 2, 3);
 
@@ -90,7 +95,9 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
             Assert.Null(Assert.Single(await admin.ElectLeadersAsync([new("orders", lost)], mayLoseData: true)).Refusal);
         }
 
-        await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.Single(partition => partition.Number == lost) is { Leader: > 0 } led && led.Epoch > epoch, "node 1 has the rest");
+        await cluster.AwaitImagesAsync(
+            image => image.Topic("orders")!.Partitions.Single(partition => partition.Number == lost) is { Leader: > 0 } led
+                && led.Epoch > epoch, "node 1 has the rest");
         Assert.Equal(["before"], await cluster.ConsumeAsync("orders", lost));
     });
 }

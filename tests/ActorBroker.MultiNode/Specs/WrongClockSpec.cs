@@ -21,7 +21,8 @@ public sealed class WrongClockSpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         var contacts = string.Join(", ", cluster.Nodes.Select(node => $"\"127.0.0.1:{node.KafkaPort}\""));
-        using var application = ActorSystem.Create("application", $"akka.loglevel = ERROR, actorbroker.client.contact-points = [{contacts}]");
+        using var application = ActorSystem.Create(
+            "application", $"akka.loglevel = ERROR, actorbroker.client.contact-points = [{contacts}]");
         var client = BrokerClient.Get(application);
         var appendTime = new Dictionary<string, string> { ["message.timestamp.type"] = "LogAppendTime" };
         await client.Admin.CreateTopicAsync(new NewTopic(Orders.Topic, 1, 3, appendTime));

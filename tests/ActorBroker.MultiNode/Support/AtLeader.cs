@@ -5,7 +5,8 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>Produces to and consumes from replicated partitions. The leader in the metadata may not lead yet or any longer, so requests are retried, as a client does.</summary>
+/// <summary>Produces to and consumes from replicated partitions. The leader in the metadata may not lead yet or any longer, so requests are
+/// retried, as a client does.</summary>
 internal static class AtLeader
 {
     /// <returns>The offset of the record.</returns>

@@ -4,7 +4,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>A librdkafka application: an idempotent producer writes numbered records to all partitions of a topic, and a consumer reads them. Each partition must hold 0, 1, 2, … exactly once.</summary>
+/// <summary>A librdkafka application: an idempotent producer writes numbered records to all partitions of a topic, and a consumer reads
+/// them. Each partition must hold 0, 1, 2, … exactly once.</summary>
 internal sealed class ClientLoad : IAsyncDisposable
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(10);
@@ -25,10 +26,18 @@ internal sealed class ClientLoad : IAsyncDisposable
         _topic = topic;
         _lanes = [.. Enumerable.Range(0, partitions).Select(partition => new Lane(partition))];
         var nodes = string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"));
-        _producer = new ProducerBuilder<Null, long>(new ProducerConfig { BootstrapServers = nodes, EnableIdempotence = true, ReconnectBackoffMaxMs = 500 })
+        _producer = new ProducerBuilder<Null, long>(
+            new ProducerConfig { BootstrapServers = nodes, EnableIdempotence = true, ReconnectBackoffMaxMs = 500 })
             .SetLogHandler(Drop).Build();
         _consumer = new ConsumerBuilder<Ignore, long>(
-            new ConsumerConfig { BootstrapServers = nodes, GroupId = "unused", AutoOffsetReset = AutoOffsetReset.Error, EnableAutoCommit = false, ReconnectBackoffMaxMs = 500 })
+            new ConsumerConfig
+            {
+                BootstrapServers = nodes,
+                GroupId = "unused",
+                AutoOffsetReset = AutoOffsetReset.Error,
+                EnableAutoCommit = false,
+                ReconnectBackoffMaxMs = 500,
+            })
             .SetLogHandler(Drop).Build();
         _consumer.Assign(_lanes.Select(lane => new TopicPartitionOffset(topic, lane.Partition, Offset.Beginning)));
         _producing = Task.Run(ProduceAsync);
@@ -47,7 +56,9 @@ internal sealed class ClientLoad : IAsyncDisposable
     public static ClientLoad Start(Cluster cluster, string topic, int partitions) => new(cluster, topic, partitions);
 
     public override string ToString() =>
-        string.Join(", ", _lanes.Select(lane => $"{_topic}-{lane.Partition}: {_sent} sent, {lane.Acknowledged} acknowledged, {lane.Read} read")) + (_consuming.Exception is { } failure ? $"; {failure.Message}" : "");
+        string.Join(
+            ", ", _lanes.Select(lane => $"{_topic}-{lane.Partition}: {_sent} sent, {lane.Acknowledged} acknowledged, {lane.Read} read"))
+                + (_consuming.Exception is { } failure ? $"; {failure.Message}" : "");
 
     /// <summary>Resets the gap measurement.</summary>
     public void ForgetGaps() => Array.ForEach(_lanes, lane => lane.LongestGap = TimeSpan.Zero);
@@ -67,7 +78,8 @@ internal sealed class ClientLoad : IAsyncDisposable
         return _lanes.All(lane => lane.Read >= sent);
     }
 
-    /// <summary>Stops the producer once all records are acknowledged, and the consumer once it has read them. Asserts that each record was read once, in order, at its acknowledged offset.</summary>
+    /// <summary>Stops the producer once all records are acknowledged, and the consumer once it has read them. Asserts that each record was
+    /// read once, in order, at its acknowledged offset.</summary>
     public async Task VerifyAsync(ITestOutputHelper output)
     {
         await _stop.CancelAsync();

@@ -28,7 +28,9 @@ internal sealed class ClusterNode
         _configFile = Path.Combine(Folder, "node.hocon");
         AkkaPort = cluster.Links.Open(role, _listeningPort, AkkaOrigin.Reader(cluster.Links.NodeAt));
         _shownPeersPort = cluster.Links.Open(role, _peersPort, PeerOrigin.TryRead);
-        Process = RoleProcess.Create(Role, "broker", cluster.Conductor, Folder, ["--config", _configFile, .. cluster.HasSteppedClocks ? (string[])["--clock", "stepped"] : []]);
+        Process = RoleProcess.Create(
+            Role, "broker", cluster.Conductor, Folder,
+            ["--config", _configFile, .. cluster.HasSteppedClocks ? (string[])["--clock", "stepped"] : []]);
     }
 
     /// <summary>Starts at 1.</summary>
@@ -59,7 +61,8 @@ internal sealed class ClusterNode
     /// <summary>HOCON that overrides the cluster's from the next start on.</summary>
     public string Config { get; set; } = "";
 
-    /// <summary>The path of a node program (.dll) of any version to run from the next start on, or null for <see cref="BrokerRole"/>. A node program serves clients but runs no commands.</summary>
+    /// <summary>The path of a node program (.dll) of any version to run from the next start on, or null for <see cref="BrokerRole"/>. A
+    /// node program serves clients but runs no commands.</summary>
     public string? NodeProgram
     {
         get => Process.ProgramOverride?[0];
@@ -175,13 +178,15 @@ internal sealed class ClusterNode
         return outcome == BrokerRole.TopicIsReady ? null : outcome;
     }
 
-    /// <summary>Like <see cref="TryCreateTopicAsync"/>, but fails if the topic is not ready. Retries if the metadata leader changes, as it may on a busy machine.</summary>
+    /// <summary>Like <see cref="TryCreateTopicAsync"/>, but fails if the topic is not ready. Retries if the metadata leader changes, as it
+    /// may on a busy machine.</summary>
     public async Task CreateTopicAsync(string name, int partitions = 1, int replicas = 1, TimeSpan? timeout = null)
     {
         var refusal = await TryCreateTopicAsync(name, partitions, replicas, timeout);
         if (refusal?.StartsWith(nameof(ControllerError.NotAvailable), StringComparison.Ordinal) == true)
         {
-            await _cluster.AwaitAllAsync(async node => node.Id != Id || await IsCreatedAsync(name, partitions, replicas, timeout), $"topic {name} is created");
+            await _cluster.AwaitAllAsync(
+                async node => node.Id != Id || await IsCreatedAsync(name, partitions, replicas, timeout), $"topic {name} is created");
         }
         else
         {
@@ -223,5 +228,7 @@ internal sealed class ClusterNode
     }
 
     private async Task<bool> IsCreatedAsync(string name, int partitions, int replicas, TimeSpan? timeout) =>
-        (await ImageAsync()).Topic(name) is { } topic ? topic.IsSettled : await TryCreateTopicAsync(name, partitions, replicas, timeout) is null;
+        (await ImageAsync()).Topic(name) is { } topic
+            ? topic.IsSettled
+            : await TryCreateTopicAsync(name, partitions, replicas, timeout) is null;
 }

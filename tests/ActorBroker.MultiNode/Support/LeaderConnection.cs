@@ -5,7 +5,8 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>A connection to a partition's leader. When it ends or the leader changes, the new leader is looked up on any node, as a Kafka client does.</summary>
+/// <summary>A connection to a partition's leader. When it ends or the leader changes, the new leader is looked up on any node, as a Kafka
+/// client does.</summary>
 internal sealed class LeaderConnection(Cluster cluster, string topic, int partition)
 {
     public static readonly TimeSpan ResponseWithin = TimeSpan.FromSeconds(2);
@@ -49,7 +50,8 @@ internal sealed class LeaderConnection(Cluster cluster, string topic, int partit
     {
         var node = cluster.Nodes[_asked++ % cluster.Nodes.Count];
         await using var client = await node.ConnectAsync();
-        var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = topic }] }, 9).WaitAsync(ResponseWithin);
+        var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = topic }] }, 9)
+            .WaitAsync(ResponseWithin);
         var leader = metadata.Topics[0].Partitions.FirstOrDefault(one => one.PartitionIndex == partition)?.LeaderId ?? -1;
         if (metadata.Brokers.FirstOrDefault(broker => broker.NodeId == leader) is not { } broker)
         {

@@ -45,26 +45,35 @@ internal sealed class LoadLane(Cluster cluster, string topic, int partition)
         for (var number = 0; number < _offsets.Count; number++)
         {
             var found = values.GetValueOrDefault(_offsets[number]) ?? "nothing";
-            Assert.True(found == Value(number), $"{this}: record {number} was acknowledged at {_offsets[number]}, where there is {found}; the last one is at {records[^1].Offset}");
-            Assert.True(number == 0 || _offsets[number] > _offsets[number - 1], $"{this}: record {number} stands before the one that was acknowledged earlier");
+            Assert.True(
+                found == Value(number),
+                $"{this}: record {number} was acknowledged at {_offsets[number]}, where there is {found}; the last one is at "
+                    + $"{records[^1].Offset}");
+            Assert.True(
+                number == 0 || _offsets[number] > _offsets[number - 1],
+                $"{this}: record {number} stands before the one that was acknowledged earlier");
         }
 
         foreach (var copies in records.GroupBy(record => record.Value))
         {
             var number = int.Parse(copies.Key.Split('-')[1], CultureInfo.InvariantCulture);
-            Assert.True(copies.Count() <= _attempts.GetValueOrDefault(number), $"{this}: {copies.Key} is there {copies.Count()} times, and was sent {_attempts.GetValueOrDefault(number)} times");
+            Assert.True(
+                copies.Count() <= _attempts.GetValueOrDefault(number),
+                $"{this}: {copies.Key} is there {copies.Count()} times, and was sent {_attempts.GetValueOrDefault(number)} times");
         }
     }
 
     public override string ToString() =>
-        $"{topic}-{partition}: {Acknowledged} acknowledged, longest gap {LongestGap.TotalMilliseconds:F0} ms, sent again because of [{_leader.Failures}]";
+        $"{topic}-{partition}: {Acknowledged} acknowledged, longest gap {LongestGap.TotalMilliseconds:F0} ms, sent again because of "
+            + $"[{_leader.Failures}]";
 
     private string Value(int number) => FormattableString.Invariant($"{partition}-{number}");
 
     private async Task<ErrorCode> ProduceAsync(KafkaClient client)
     {
         _attempts[_acknowledged] = _attempts.GetValueOrDefault(_acknowledged) + 1;
-        var response = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch(Value(_acknowledged))).WaitAsync(LeaderConnection.ResponseWithin);
+        var response = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch(Value(_acknowledged)))
+            .WaitAsync(LeaderConnection.ResponseWithin);
         if ((ErrorCode)response.ErrorCode == ErrorCode.None)
         {
             OnAcknowledged(response.BaseOffset);

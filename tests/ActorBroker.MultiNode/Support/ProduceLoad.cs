@@ -3,7 +3,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>Produces numbered records to all partitions of a topic through all faults, one at a time per partition, and tracks the acknowledgements. Consumers read concurrently.</summary>
+/// <summary>Produces numbered records to all partitions of a topic through all faults, one at a time per partition, and tracks the
+/// acknowledgements. Consumers read concurrently.</summary>
 internal sealed class ProduceLoad : IAsyncDisposable
 {
     private readonly Cluster _cluster;
@@ -34,7 +35,8 @@ internal sealed class ProduceLoad : IAsyncDisposable
         var goals = _lanes.Select(lane => lane.Acknowledged + records).ToArray();
         var began = Stopwatch.GetTimestamp();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (Enumerable.Range(0, goals.Length).Where(i => _lanes[i].Acknowledged < goals[i] || _readers[i].Read < goals[i]).ToArray() is { Length: > 0 } waiting)
+        while (Enumerable.Range(0, goals.Length).Where(i => _lanes[i].Acknowledged < goals[i] || _readers[i].Read < goals[i])
+            .ToArray() is { Length: > 0 } waiting)
         {
             if (Stopwatch.GetElapsedTime(began) > Cluster.TimeLimit)
             {
@@ -55,7 +57,8 @@ internal sealed class ProduceLoad : IAsyncDisposable
         await _running;
     }
 
-    /// <summary>Asserts that each acknowledged record is at its offset and in order, that only sent records are stored, and that the consumers read exactly those.</summary>
+    /// <summary>Asserts that each acknowledged record is at its offset and in order, that only sent records are stored, and that the
+    /// consumers read exactly those.</summary>
     public async Task VerifyAsync()
     {
         foreach (var (lane, reader) in _lanes.Zip(_readers))

@@ -48,13 +48,15 @@ internal sealed class ReadLane(Cluster cluster, string topic, int partition) : I
         }
     }
 
-    public override string ToString() => $"{topic}-{partition}: {_records.Count} read, next {_next}, asked again because of [{_leader.Failures}]";
+    public override string ToString() =>
+        $"{topic}-{partition}: {_records.Count} read, next {_next}, asked again because of [{_leader.Failures}]";
 
     public ValueTask DisposeAsync() => _leader.CloseAsync();
 
     private async Task<ErrorCode> FetchAsync(KafkaClient client, int waitMs)
     {
-        var response = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, _next, waitMs), 11).WaitAsync(LeaderConnection.ResponseWithin);
+        var response = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, _next, waitMs), 11)
+            .WaitAsync(LeaderConnection.ResponseWithin);
         var reply = response.Responses[0].Partitions[0];
         var error = (ErrorCode)reply.ErrorCode;
         _isLost |= error == ErrorCode.OffsetOutOfRange;    // a consumer would reset its offset now, and skip or repeat records

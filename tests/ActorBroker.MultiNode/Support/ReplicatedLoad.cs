@@ -6,7 +6,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>Load on two replicated topics during faults: orders by <see cref="ProduceLoad"/>, which measures the broker's unavailability, and payments by <see cref="ClientLoad"/>, which measures what an application sees.</summary>
+/// <summary>Load on two replicated topics during faults: orders by <see cref="ProduceLoad"/>, which measures the broker's unavailability,
+/// and payments by <see cref="ClientLoad"/>, which measures what an application sees.</summary>
 internal sealed class ReplicatedLoad : IAsyncDisposable
 {
     public const int Partitions = 3;
@@ -40,7 +41,8 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
     /// <summary>Starts on existing topics orders and payments, with <see cref="Partitions"/> each.</summary>
     public static async Task<ReplicatedLoad> StartAsync(Cluster cluster, ITestOutputHelper output)
     {
-        // As with Kafka, an idempotent producer loses its first batch when a new partition refuses that and takes the second: a log accepts unknown producers at any sequence.
+        // As with Kafka, an idempotent producer loses its first batch when a new partition refuses that and takes the second: a log accepts
+        // unknown producers at any sequence.
         await cluster.AwaitAllAsync(KnowsLeadersAsync, "all nodes know who leads");
         var load = new ReplicatedLoad(cluster, output);
         await load._orders.AdvanceAsync(More);
@@ -50,12 +52,14 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
     /// <summary>Whether all partitions of both topics have this many replicas and no reassignment in progress.</summary>
     /// <param name="lost">A node that has none of them.</param>
     public static bool IsReplicated(ImageSummary image, int replicas, int lost = 0) => ((string[])["orders", "payments"]).All(
-        name => image.Topic(name) is { IsSettled: true } topic && topic.Partitions.All(partition => partition.Replicas.Count == replicas && !partition.Replicas.Contains(lost)));
+        name => image.Topic(name) is { IsSettled: true } topic
+            && topic.Partitions.All(partition => partition.Replicas.Count == replicas && !partition.Replicas.Contains(lost)));
 
     /// <summary>Waits until all nodes that are up show so many replicas of each partition in sync.</summary>
     /// <param name="except">A node whose metadata may be stale.</param>
     public Task AwaitInSyncAsync(int replicas, int except = 0) => _cluster.AwaitAllAsync(
-        async node => node.Id == except || (await PartitionsAsync(node)).All(partition => partition.Leader != NodeId.None && partition.InSync.Length == replicas),
+        async node => node.Id == except
+            || (await PartitionsAsync(node)).All(partition => partition.Leader != NodeId.None && partition.InSync.Length == replicas),
         $"{replicas} replicas are in sync");
 
     /// <summary>Waits until a node has caught up with the other replicas of both topics.</summary>
@@ -63,7 +67,9 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
     {
         var others = await Task.WhenAll(_cluster.Nodes.Where(other => other != node && other.IsUp).Select(SizesAsync));
         await _cluster.AwaitAllAsync(
-            async each => each != node || (await SizesAsync(node) is var sizes && others.SelectMany(other => other).All(other => sizes.GetValueOrDefault(other.Key) >= other.Value)),
+            async each => each != node
+                || (await SizesAsync(node) is var sizes
+                    && others.SelectMany(other => other).All(other => sizes.GetValueOrDefault(other.Key) >= other.Value)),
             $"node {node.Id} has what the others had");
     }
 
@@ -71,7 +77,9 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
     {
         await using var client = await node.ConnectAsync();
         var folder = (await client.AskAsync<DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4)).Results[0];
-        return folder.Topics.Where(topic => topic.Name is "orders" or "payments").SelectMany(topic => topic.Partitions, (topic, partition) => (topic.Name, partition)).ToDictionary(each => (each.Name, each.partition.PartitionIndex), each => each.partition.PartitionSize);
+        return folder.Topics.Where(topic => topic.Name is "orders" or "payments").SelectMany(
+            topic => topic.Partitions, (topic, partition) => (topic.Name, partition))
+                .ToDictionary(each => (each.Name, each.partition.PartitionIndex), each => each.partition.PartitionSize);
     }
 
     /// <summary>All partitions of both topics, as a node describes them to clients.</summary>
@@ -90,14 +98,17 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
         await happening();
         await _orders.AdvanceAsync(More);
         Assert.True(await _payments.ReadAsync(), $"{what}: librdkafka's consumer does not go on: {_payments}");
-        _output.WriteLine($"{what}: nothing acknowledged for {_orders.LongestGap.TotalMilliseconds:F0} ms, by librdkafka for {_payments.LongestGap.TotalMilliseconds:F0} ms");
+        _output.WriteLine(
+            $"{what}: nothing acknowledged for {_orders.LongestGap.TotalMilliseconds:F0} ms, by librdkafka for "
+                + $"{_payments.LongestGap.TotalMilliseconds:F0} ms");
         Assert.InRange(_orders.LongestGap, TimeSpan.Zero, gapMax ?? GapMax);
     }
 
     /// <summary>Waits until so many more records are acknowledged in each partition: time that passes under load.</summary>
     public Task AdvanceAsync(int records) => _orders.AdvanceAsync(records);
 
-    /// <summary>Stops the load. Asserts that each acknowledged record is at its offset, once and in order, and that the consumers skipped none.</summary>
+    /// <summary>Stops the load. Asserts that each acknowledged record is at its offset, once and in order, and that the consumers skipped
+    /// none.</summary>
     public async Task VerifyAsync()
     {
         await _payments.VerifyAsync(_output);
@@ -109,8 +120,10 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
     private static async Task<bool> KnowsLeadersAsync(ClusterNode node)
     {
         await using var client = await node.ConnectAsync();
-        var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }, new() { Name = "payments" }] }, 9);
-        return metadata.Topics.All(topic => topic.Partitions.Count == Partitions && topic.Partitions.All(partition => partition.LeaderId > 0));
+        var metadata = await client.AskAsync<MetadataResponse>(
+            new MetadataRequest { Topics = [new() { Name = "orders" }, new() { Name = "payments" }] }, 9);
+        return metadata.Topics.All(
+            topic => topic.Partitions.Count == Partitions && topic.Partitions.All(partition => partition.LeaderId > 0));
     }
 
     public async ValueTask DisposeAsync()

@@ -6,7 +6,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Node.Tests.Compatibility;
 
-/// <summary>Programs that were written for commit 2652e0e, with its Akka contact points. The files in FirstRelease must not change.</summary>
+/// <summary>Programs that were written for commit 2652e0e, with its Akka contact points. The files in FirstRelease must not
+/// change.</summary>
 public sealed class FirstReleaseClientTests
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
@@ -73,7 +74,8 @@ public sealed class FirstReleaseClientTests
             actorbroker.client { contact-points = ["{{address}}"], connect-timeout = 100ms, request-timeout = 1s, first-contact-timeout = 0s }
             """);
 
-        var failure = await Assert.ThrowsAnyAsync<BrokerException>(() => BrokerClient.Get(system).Admin.ListTopicsAsync(timeout: TimeLimit));
+        var failure = await Assert.ThrowsAnyAsync<BrokerException>(
+            () => BrokerClient.Get(system).Admin.ListTopicsAsync(timeout: TimeLimit));
 
         Assert.Contains(address, failure.Message, StringComparison.Ordinal);
         Assert.Contains("no node answers at this Akka address", failure.Message, StringComparison.Ordinal);

@@ -11,8 +11,9 @@ using Akka.Configuration;
 namespace ActorBroker.Node.Tests.Compatibility;
 
 /// <summary>Data, settings and nodes of commit 2652e0e.</summary>
-/// <remarks><c>format-0.zip</c> was written by that commit's node, with kcat: <c>data</c> has topic orders (five codecs, headers, idempotent
-/// producers, three segments), the offsets of group billing and a deleted topic. <c>records.txt</c> is what kcat read from that node.</remarks>
+/// <remarks><c>format-0.zip</c> was written by that commit's node, with kcat: <c>data</c> has topic orders (five codecs,
+/// headers, idempotent producers, three segments), the offsets of group billing and a deleted topic. <c>records.txt</c> is what kcat read
+/// from that node.</remarks>
 public sealed class FirstReleaseNodeTests : IDisposable
 {
     private static readonly string Inputs = Path.Combine(AppContext.BaseDirectory, "Compatibility");
@@ -72,7 +73,8 @@ public sealed class FirstReleaseNodeTests : IDisposable
         using var node = Start("--config", Path.Combine(secured, "node-1", "node.hocon"));
 
         var address = (await node.ReadyAsync())["kafka"];
-        var topics = await CliRun.OfAsync("topics", "list", "-b", address, "-F", Path.Combine(secured, "client.properties"), "--timeout", "60");
+        var topics = await CliRun.OfAsync(
+            "topics", "list", "-b", address, "-F", Path.Combine(secured, "client.properties"), "--timeout", "60");
 
         Assert.Contains("orders", topics.Ok().Output, StringComparison.Ordinal);
     }
@@ -82,7 +84,8 @@ public sealed class FirstReleaseNodeTests : IDisposable
     {
         foreach (var key in RemovedSettings.Keys)
         {
-            var isSection = !key.StartsWith("broker.sessions.", StringComparison.Ordinal) && !key.Contains(".move-", StringComparison.Ordinal);
+            var isSection = !key.StartsWith("broker.sessions.", StringComparison.Ordinal)
+                && !key.Contains(".move-", StringComparison.Ordinal);
             var config = Build($"{key} = {(isSection ? "{ plugin-dispatcher = mine }" : "5")}");
 
             Assert.StartsWith($"Setting {key} has no effect", Assert.Single(RemovedSettings.Warnings(config)), StringComparison.Ordinal);
@@ -117,7 +120,8 @@ public sealed class FirstReleaseNodeTests : IDisposable
         Assert.Equal(before, Files());
 
         string[] Files() =>
-            [.. Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories).Order().Select(file => $"{file} {new FileInfo(file).Length}")];
+            [.. Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories).Order()
+                .Select(file => $"{file} {new FileInfo(file).Length}")];
     }
 
     [Fact]

@@ -53,7 +53,8 @@ internal static class HttpSurface
         return served;
     }
 
-    /// <summary>A route that exists answers 404 too, for a subject or schema that does not: the registry's error code tells them apart.</summary>
+    /// <summary>A route that exists answers 404 too, for a subject or schema that does not: the registry's error code tells them
+    /// apart.</summary>
     private static async Task<bool> IsServedAsync(HttpClient http, string method, string path)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), path);

@@ -56,7 +56,8 @@ internal static class NodeSurface
         using var listener = new MeterListener { InstrumentPublished = (instrument, _) => instruments.Add(instrument) };
         listener.Start();
         await using var node = await BrokerNode.StartAsync();
-        using var system = ActorSystem.Create("worker", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
+        using var system = ActorSystem.Create(
+            "worker", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
         await using var worker = ConnectWorker.Start(system, new ConnectOptions());
         await Eventually.TrueAsync(() => instruments.Any(each => each.Name == "actorbroker.connector.dead_letters"));
         return [.. instruments.Where(each => each.Meter.Name is BrokerNode.MeterName or ConnectWorker.MeterName)

@@ -1,6 +1,7 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>Generates the workload and the faults: proposals, crashes, network partitions, leadership transfers, membership changes and log deletion.</summary>
+/// <summary>Generates the workload and the faults: proposals, crashes, network partitions, leadership transfers, membership changes and log
+/// deletion.</summary>
 internal sealed class Chaos(ChaosWorld world)
 {
     private readonly int _proposalsEvery = world.Random.Next(3) == 0 ? world.Random.Next(300, 5000) : world.Random.Next(10, 300);
@@ -71,14 +72,16 @@ internal sealed class Chaos(ChaosWorld world)
                 break;
         }
 
-        if (_losesDisk && Random.Next(20) == 0 && Pick(node => node.Leads) is { } working && working.Core.Membership.Membership.Voters.Length >= 3)
+        if (_losesDisk && Random.Next(20) == 0 && Pick(node => node.Leads) is { } working
+            && working.Core.Membership.Membership.Voters.Length >= 3)
         {
             _losesDisk = false;
             world.Count("LostDisk");
             world.LoseDisk(Any());
         }
 
-        if (_closes && world.ExtraRandom.Next(4) == 0 && Pick(node => node.Leads && node.Core.Membership.Membership.Voters.Length == 1) is { } alone)
+        if (_closes && world.ExtraRandom.Next(4) == 0
+            && Pick(node => node.Leads && node.Core.Membership.Membership.Voters.Length == 1) is { } alone)
         {
             alone.Close(storesState: world.ExtraRandom.Next(2) == 0);
             StartLater(alone, 500);
@@ -89,7 +92,8 @@ internal sealed class Chaos(ChaosWorld world)
             CutPower();
         }
 
-        if (!_changesMembers && !_losesDisk && !_deletes && world.AmnesiaRandom.Next(_forgetsEvery) == 0 && Pick(node => node.KnownMembership.IsVoter(node.Id), world.AmnesiaRandom) is { } forgetful)
+        if (!_changesMembers && !_losesDisk && !_deletes && world.AmnesiaRandom.Next(_forgetsEvery) == 0
+            && Pick(node => node.KnownMembership.IsVoter(node.Id), world.AmnesiaRandom) is { } forgetful)
         {
             forgetful.ForgetAll(checked((int)world.Now));
             StartLater(forgetful, 500);
@@ -122,7 +126,8 @@ internal sealed class Chaos(ChaosWorld world)
     private void CutPower()
     {
         var (kind, one) = (world.ExtraRandom.Next(4), Any());
-        foreach (var node in world.Nodes.Where(node => !node.IsLost && (kind == 0 || (kind == 1 ? world.ExtraRandom.Next(2) == 0 : node == one))))
+        foreach (var node in world.Nodes.Where(
+            node => !node.IsLost && (kind == 0 || (kind == 1 ? world.ExtraRandom.Next(2) == 0 : node == one))))
         {
             node.LosePower(world.ExtraRandom.NextInt64(node.Log.SafeEnd, node.Log.End + 1));
             StartLater(node, world.ExtraRandom.Next(3) == 0 ? 5000 : 300);

@@ -172,7 +172,8 @@ internal sealed class ChaosWorld : World
     {
         Pass(ticks: 40);    // until even the slowest earlier messages have arrived
         RunUntil(
-            () => Leader is { } leader && Nodes.All(node => !node.IsAlive || !leader.Core.Membership.Membership.Contains(node.Id) || node.Core.IsQuiet),
+            () => Leader is { } leader
+                && Nodes.All(node => !node.IsAlive || !leader.Core.Membership.Membership.Contains(node.Id) || node.Core.IsQuiet),
             ticks: 100,
             "members do not quiesce");
         Count("Quiet");
@@ -180,7 +181,10 @@ internal sealed class ChaosWorld : World
         Pass(ticks: 50);
         // A removed replica that is unaware of its removal keeps requesting pre-votes.
         var hasPreCandidate = Nodes.Any(node => node.IsAlive && node.Core.Role == RaftRole.PreCandidate);
-        if (!hasPreCandidate && Counts.GetValueOrDefault(nameof(Raft.Send)) != sent) throw new GuaranteeViolatedException("a quiesced group sends");
+        if (!hasPreCandidate && Counts.GetValueOrDefault(nameof(Raft.Send)) != sent)
+        {
+            throw new GuaranteeViolatedException("a quiesced group sends");
+        }
     }
 
     /// <summary>Crashes the quiesced leader. The others must notice, and elect a new one if they have a majority.</summary>
@@ -199,7 +203,8 @@ internal sealed class ChaosWorld : World
 
     private SimNode? Leader => _nodes.Find(node => node.Leads && node.Core.Epoch == Checker.LastElectedEpoch);
 
-    /// <summary>Whether some node's membership can no longer elect a leader: a voter's disk is lost, and the voters with intact logs are no majority. That node may be the only one that the others would vote for.</summary>
+    /// <summary>Whether some node's membership can no longer elect a leader: a voter's disk is lost, and the voters with intact logs are no
+    /// majority. That node may be the only one that the others would vote for.</summary>
     private bool IsStuck => _nodes.Exists(node => node.IsAlive
         && node.Core.Membership.Membership is var membership
         && membership.Voters.Any(voter => Find(voter)!.IsLost)

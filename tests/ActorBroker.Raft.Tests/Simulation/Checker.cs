@@ -1,6 +1,7 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>Checks Raft's safety properties against every node's log. A step changes one node, so only that node is compared with what was observed earlier, and the cost does not grow with the history.</summary>
+/// <summary>Checks Raft's safety properties against every node's log. A step changes one node, so only that node is compared with what was
+/// observed earlier, and the cost does not grow with the history.</summary>
 internal sealed class Checker
 {
     private readonly Dictionary<int, ReplicaId> _leaders = [];
@@ -53,7 +54,8 @@ internal sealed class Checker
         Require(!holdsSame, node, $"starts over at {start} and gives up records that may count in a commit");
     }
 
-    /// <summary>Checks state machine safety, and that a leader commits only what a majority would still have if all nodes crashed.</summary>
+    /// <summary>Checks state machine safety, and that a leader commits only what a majority would still have if all nodes
+    /// crashed.</summary>
     public void Committed(SimNode node, long commit, IReadOnlyCollection<SimNode> nodes)
     {
         Require(commit > node.CommitSeen, node, $"commit goes back from {node.CommitSeen} to {commit}");
@@ -70,7 +72,9 @@ internal sealed class Checker
             var entry = node.Log[offset];
             if (offset < CommittedEnd)
             {
-                Require(_committed[(int)offset].Chain == entry.Chain, node, $"state machine safety: offset {offset} is committed twice, differently");
+                Require(
+                    _committed[(int)offset].Chain == entry.Chain, node,
+                    $"state machine safety: offset {offset} is committed twice, differently");
             }
             else
             {
@@ -86,8 +90,11 @@ internal sealed class Checker
             Require(node.RoleSeen == RaftRole.Leader, node, $"commits {commit} first, without leading");
             var voters = node.Core.Membership.Membership.Voters;
             var holders = nodes.Count(other => voters.Contains(other.Id)
-                && (other.MayLackTail || (other.Log.DurableEnd >= commit && Holds(other, commit))));    // a node that lost power had the records when it was counted
-            Require(holders >= Quorum.Of(voters.Length), node, $"commits {commit}, durable on {holders} of voters {node.Core.Membership.Membership}");
+                // A node that lost power had the records when it was counted.
+                && (other.MayLackTail || (other.Log.DurableEnd >= commit && Holds(other, commit))));
+            Require(
+                holders >= Quorum.Of(voters.Length), node,
+                $"commits {commit}, durable on {holders} of voters {node.Core.Membership.Membership}");
         }
     }
 
@@ -125,7 +132,8 @@ internal sealed class Checker
         var voters = node.Core.Membership.Membership.Voters;
         var holder = nodes.FirstOrDefault(other => !other.IsLost && voters.Contains(other.Id) && Holds(other, end + 1));
         Require(AcceptsLoss || (holder is null && nodes.Any(other => other.HasLostTail)), node,
-            $"leader completeness: elected in epoch {epoch} with log {node.Log.Start}..{node.Log.End}, committed to {CommittedEnd}, {holder?.Id} has more than {end}");
+            $"leader completeness: elected in epoch {epoch} with log {node.Log.Start}..{node.Log.End}, committed to {CommittedEnd}, "
+                + $"{holder?.Id} has more than {end}");
         _committed.RemoveRange((int)end, _committed.Count - (int)end);
         _lossEpoch = epoch;
     }
@@ -138,13 +146,20 @@ internal sealed class Checker
     {
         var core = node.Core;
         Require(core.LogStart == node.Log.Start && core.LogEnd == node.Log.End && core.DurableEnd == node.Log.DurableEnd, node,
-            $"believes in log {core.LogStart}..{core.DurableEnd}..{core.LogEnd}, it is {node.Log.Start}..{node.Log.DurableEnd}..{node.Log.End}");
-        Require(core.Commit == node.CommitSeen || core.Commit == core.LogStart, node, $"commit {core.Commit} was announced as {node.CommitSeen}");
+            $"believes in log {core.LogStart}..{core.DurableEnd}..{core.LogEnd}, it is "
+                + $"{node.Log.Start}..{node.Log.DurableEnd}..{node.Log.End}");
+        Require(
+            core.Commit == node.CommitSeen || core.Commit == core.LogStart, node,
+            $"commit {core.Commit} was announced as {node.CommitSeen}");
         if (core.Role == RaftRole.Leader)
         {
             Require(_leaders[core.Epoch] == node.Id, node, $"leads epoch {core.Epoch} of {_leaders[core.Epoch]}");
-            Require(core.Epoch == LastElectedEpoch || core.LeaseTicks == 0 || !hasSteadyClocks, node, $"has a lease in epoch {core.Epoch}, elected is {LastElectedEpoch}");
-            Require(core.Commit >= CommittedEnd || core.LeaseTicks == 0 || !hasSteadyClocks, node, $"has a lease and knows commit {core.Commit} of {CommittedEnd}");
+            Require(
+                core.Epoch == LastElectedEpoch || core.LeaseTicks == 0 || !hasSteadyClocks, node,
+                $"has a lease in epoch {core.Epoch}, elected is {LastElectedEpoch}");
+            Require(
+                core.Commit >= CommittedEnd || core.LeaseTicks == 0 || !hasSteadyClocks, node,
+                $"has a lease and knows commit {core.Commit} of {CommittedEnd}");
         }
     }
 

@@ -1,6 +1,7 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>The node-level failure detection that quiescence requires. A link breaks when either end restarts or cannot reach the other. Both ends notice, though one may do so much later.</summary>
+/// <summary>The node-level failure detection that quiescence requires. A link breaks when either end restarts or cannot reach the other.
+/// Both ends notice, though one may do so much later.</summary>
 internal sealed class Links(ChaosWorld world)
 {
     private readonly Dictionary<(int A, int B), Link> _links = [];
@@ -21,7 +22,8 @@ internal sealed class Links(ChaosWorld world)
         }
     }
 
-    /// <summary>Nothing is delivered from a new connection before the old one is reported lost, and nothing from the old one afterwards.</summary>
+    /// <summary>Nothing is delivered from a new connection before the old one is reported lost, and nothing from the old one
+    /// afterwards.</summary>
     /// <param name="connection">The connection on which the message was sent.</param>
     /// <returns>Whether the message is delivered.</returns>
     public bool Arrives(SimNode at, int from, int connection)
@@ -68,7 +70,9 @@ internal sealed class Links(ChaosWorld world)
     }
 
     private long GenerationOf(int node) =>
-        world.Nodes.FirstOrDefault(other => other.Id.Node == node && other.IsAlive) is { } alive ? ((long)alive.Id.Incarnation << 32) + alive.Generation : 0;
+        world.Nodes.FirstOrDefault(other => other.Id.Node == node && other.IsAlive) is { } alive
+            ? ((long)alive.Id.Incarnation << 32) + alive.Generation
+            : 0;
 
     private IEnumerable<int> Others(SimNode at) => world.Nodes.Select(node => node.Id.Node).Distinct().Where(node => node != at.Id.Node);
 

@@ -137,7 +137,9 @@ internal sealed class ScriptWorld : World
             case "tick": Tick(Number(words[1]), words[2..]); break;
             case "propose": Node(words[1]).Propose(Number(words[2])); break;
             case "transfer": Node(words[1]).Transfer(new ReplicaId(Number(words[2]))); break;
-            case "change": Node(words[1]).Change(new MembershipChange(Enum.Parse<ChangeKind>(words[2]), new ReplicaId(Number(words[3])))); break;
+            case "change":
+                Node(words[1])
+                .Change(new MembershipChange(Enum.Parse<ChangeKind>(words[2]), new ReplicaId(Number(words[3])))); break;
             case "delete": Node(words[1]).MoveLogStart(Number(words[2])); break;
             case "crash": Node(words[1]).Crash(); break;
             case "close": Node(words[1]).Close(storesState: false); break;
@@ -273,7 +275,8 @@ internal sealed class ScriptWorld : World
         foreach (var node in _nodes)
         {
             _lines.Add(node.IsAlive
-                ? $"{node.Id} {node.Core.Role} epoch {node.Core.Epoch} log {node.Log.Start}..{node.Log.End} of epochs {EpochsOf(node)} commit {node.Core.Commit} group {node.Core.Membership.Membership}"
+                ? $"{node.Id} {node.Core.Role} epoch {node.Core.Epoch} log {node.Log.Start}..{node.Log.End} of epochs {EpochsOf(node)} "
+                    + $"commit {node.Core.Commit} group {node.Core.Membership.Membership}"
                 : $"{node.Id} down");
         }
     }

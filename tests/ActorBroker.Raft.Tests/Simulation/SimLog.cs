@@ -11,7 +11,8 @@ internal readonly record struct SimEntry(int Epoch, long Value, ulong Chain)
         new(epoch, value, ((chain ^ (ulong)value) * 0x9E3779B97F4A7C15UL) + (((ulong)epoch * 0xC2B2AE3D27D4EB4FUL) ^ (chain >> 29)));
 }
 
-/// <summary>A log on a simulated disk. A crash may lose the records after <see cref="DurableEnd"/>, and a power failure those after <see cref="SafeEnd"/>.</summary>
+/// <summary>A log on a simulated disk. A crash may lose the records after <see cref="DurableEnd"/>, and a power failure those after
+/// <see cref="SafeEnd"/>.</summary>
 internal sealed class SimLog
 {
     private readonly List<SimEntry> _entries = [];

@@ -20,8 +20,10 @@ internal sealed class SimNode
         (_world, Id, _stored) = (world, id, HardState.New(membership));
     }
 
-    /// <summary>Initializes a replica of a group with an appointed leader, which leads without an election on its very first start.</summary>
-    public void Appoint(HardState appointed) => (_stored, _resumesLeading, _awaitsLeader) = (appointed, appointed.Vote == Id, appointed.Vote != Id);
+    /// <summary>Initializes a replica of a group with an appointed leader, which leads without an election on its very first
+    /// start.</summary>
+    public void Appoint(HardState appointed) =>
+        (_stored, _resumesLeading, _awaitsLeader) = (appointed, appointed.Vote == Id, appointed.Vote != Id);
 
     /// <summary>Initializes a replica with an existing state and log.</summary>
     public void Preset(HardState stored, IEnumerable<int> epochs)
@@ -161,7 +163,8 @@ internal sealed class SimNode
         Log.SyncTo(end);
     }
 
-    /// <summary>Erases the log and the hard state. The node returns as the same replica of a group that still has its initial members.</summary>
+    /// <summary>Erases the log and the hard state. The node returns as the same replica of a group that still has its initial
+    /// members.</summary>
     public void ForgetAll(int moment)
     {
         Crash();
@@ -304,7 +307,9 @@ internal sealed class SimNode
                 break;
             case SendEntries send:
                 _read.Remove(send.ReadId, out var entries);
-                Checker.Require(entries!.Length == send.Message.RecordsEnd - send.Message.RecordsFrom, this, $"sends {send.Message.FromOffset}..{send.Message.EndOffset}, read {entries.Length}");
+                Checker.Require(
+                    entries!.Length == send.Message.RecordsEnd - send.Message.RecordsFrom, this,
+                    $"sends {send.Message.FromOffset}..{send.Message.EndOffset}, read {entries.Length}");
                 _world.Send(send.Message, entries);
                 break;
             case ReadEntries read:
@@ -361,7 +366,8 @@ internal sealed class SimNode
     private static string TextOf(RoleChanged changed) => changed.Role switch
     {
         RaftRole.Leader => $"leads in epoch {changed.Epoch}",
-        RaftRole.Follower or RaftRole.Learner when changed.Leader is { } leader => $"is a {changed.Role} of {leader} in epoch {changed.Epoch}",
+        RaftRole.Follower or RaftRole.Learner when changed.Leader is { } leader =>
+            $"is a {changed.Role} of {leader} in epoch {changed.Epoch}",
         _ => $"is a {changed.Role} in epoch {changed.Epoch}",
     };
 

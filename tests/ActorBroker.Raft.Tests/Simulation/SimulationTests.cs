@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>Simulates groups of 1 to 5 voters, with learners and non-members, under an unreliable network, crashes, partitions, leadership transfers and membership changes. The guarantees are checked after every step. A failure reports its seed; add it to Seeds/regressions.txt.</summary>
+/// <summary>Simulates groups of 1 to 5 voters, with learners and non-members, under an unreliable network, crashes, partitions, leadership
+/// transfers and membership changes. The guarantees are checked after every step. A failure reports its seed; add it to
+/// Seeds/regressions.txt.</summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     /// <summary>These environment variables select longer runs, more steps in total, or the first seed.</summary>
@@ -18,8 +20,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
     /// <summary>The events that must occur for the simulation to be meaningful.</summary>
     private static readonly string[] RequiredEvents =
     [
-        nameof(TruncateLog), nameof(StartOver), nameof(LeaderStartMoved), nameof(InstallRequest), nameof(TimeoutNow), nameof(TransferAborted),
-        nameof(MembershipChanged), "RoleLeader", "RoleLearner", "RolePreCandidate", "RoleCandidate", "Crash", "LostDisk", "LeadOn", "PowerCut", "LostTail", "LostCommit", "ForgotAll", "Quiet", "LostQuietLeader", nameof(CommitForgotten),
+        nameof(TruncateLog), nameof(StartOver), nameof(LeaderStartMoved), nameof(InstallRequest), nameof(TimeoutNow),
+        nameof(TransferAborted),
+        nameof(MembershipChanged), "RoleLeader", "RoleLearner", "RolePreCandidate", "RoleCandidate", "Crash", "LostDisk", "LeadOn",
+        "PowerCut", "LostTail", "LostCommit", "ForgotAll", "Quiet", "LostQuietLeader", nameof(CommitForgotten),
         .. Enum.GetNames<ChangeOutcome>().Where(name => name != nameof(ChangeOutcome.NotLeader)).Select(name => "Change" + name),
         .. Enum.GetNames<TransferOutcome>().Where(name => name != nameof(TransferOutcome.NotLeader)).Select(name => "Transfer" + name),
     ];
@@ -85,8 +89,11 @@ public sealed class SimulationTests(ITestOutputHelper output)
             foreach (var (what, count) in world.Counts) counts[what] = counts.GetValueOrDefault(what) + count;
         }
 
-        output.WriteLine($"{steps} steps: " + string.Join(", ", counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}")));
-        Assert.All(RequiredEvents, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
+        output.WriteLine(
+            $"{steps} steps: " + string.Join(", ", counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}")));
+        Assert.All(
+            RequiredEvents,
+            what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
     }
 
     private static int Setting(string name, int otherwise) =>
@@ -105,9 +112,11 @@ public sealed class SimulationTests(ITestOutputHelper output)
             var again = new ChaosWorld(seed, isTracing: true) { Controls = controls };
             _ = Record.Exception(() => again.Run(StepsPerWorld));
             throw new GuaranteeViolatedException($"seed {seed}, step {world.Steps}: {failure.Message}\n{again.TraceText}\n"
-                + $"Again: RAFT_SIMULATION_SEED={seed} RAFT_SIMULATION_STEPS=1 dotnet test tests/ActorBroker.Raft.Tests --filter Millions", failure);
+                + $"Again: RAFT_SIMULATION_SEED={seed} RAFT_SIMULATION_STEPS=1 dotnet test tests/ActorBroker.Raft.Tests --filter Millions",
+                    failure);
         }
     }
 
-    private static string SeedsPath([CallerFilePath] string source = "") => Path.Combine(Path.GetDirectoryName(source)!, "Seeds", "regressions.txt");
+    private static string SeedsPath([CallerFilePath] string source = "") =>
+        Path.Combine(Path.GetDirectoryName(source)!, "Seeds", "regressions.txt");
 }

@@ -57,7 +57,8 @@ internal abstract class World
     /// <summary>Whether appends become durable synchronously.</summary>
     public abstract bool FlushesAtOnce { get; }
 
-    /// <summary>Whether records count as durable as soon as they are written. Only a power failure can lose them before they reach the disk.</summary>
+    /// <summary>Whether records count as durable as soon as they are written. Only a power failure can lose them before they reach the
+    /// disk.</summary>
     public abstract bool AcknowledgesUnflushed { get; }
 
     /// <summary>The maximum number of records that a read for a follower returns.</summary>
@@ -94,11 +95,14 @@ internal abstract class World
     /// <summary>Schedules an action on a node. It is cancelled if the node stops first.</summary>
     public abstract void After(int moments, SimNode node, Action<SimNode> action);
 
-    /// <summary>The highest log start of any replica. Earlier records are on disk wherever they still exist, because deletion happens long after a write.</summary>
+    /// <summary>The highest log start of any replica. Earlier records are on disk wherever they still exist, because deletion happens long
+    /// after a write.</summary>
     public long DeletedEnd { get; private set; }
 
-    /// <summary>Whether a node may delete its records before an offset: they are committed, and no replica has lost them to a power failure.</summary>
-    public bool IsSettled(SimNode at, long end) => end <= Checker.CommittedEnd && at.Log.ChainBefore(end) == Checker.CommittedChainBefore(end)
+    /// <summary>Whether a node may delete its records before an offset: they are committed, and no replica has lost them to a power
+    /// failure.</summary>
+    public bool IsSettled(SimNode at, long end) =>
+        end <= Checker.CommittedEnd && at.Log.ChainBefore(end) == Checker.CommittedChainBefore(end)
         && Nodes.All(node => !node.MayLackTail || node.Log.End >= end);
 
     public void Deletes(long end)

@@ -7,7 +7,8 @@ namespace ActorBroker.Simulation.Network;
 /// <summary>The network as programs on one host see it.</summary>
 internal sealed class HostNetwork(VirtualNetwork network, Host self) : IBrokerNetwork, IPeerNetwork
 {
-    Task<IBrokerSocket> IBrokerNetwork.ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) => network.ConnectAsync(self, address.Host, cancellationToken);
+    Task<IBrokerSocket> IBrokerNetwork.ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) =>
+        network.ConnectAsync(self, address.Host, cancellationToken);
 
     async Task<IPeerConnection> IPeerNetwork.ConnectAsync(PeerEndpoint place, CancellationToken end) =>
         new PeerConnection(await network.ConnectAsync(self, place.Host, end).ConfigureAwait(false));

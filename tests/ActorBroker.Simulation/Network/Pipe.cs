@@ -3,7 +3,8 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Network;
 
-/// <summary>One direction of a connection. Bytes arrive in order, delayed and in different chunks, and wait while the link is blocked.</summary>
+/// <summary>One direction of a connection. Bytes arrive in order, delayed and in different chunks, and wait while the link is
+/// blocked.</summary>
 internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string name, Host from, Host to)
 {
     /// <summary>The retransmission delay.</summary>

@@ -79,7 +79,9 @@ internal sealed class RemoteProvider(string systemName, Settings settings, Event
     public IActorRef ResolveActorRef(string path) => ResolveActorRef(ActorPath.Parse(path));
 
     public IActorRef ResolveActorRef(ActorPath actorPath) =>
-        IsHere(actorPath.Address) ? _local.ResolveActorRef(new RootActorPath(RootPath.Address) / actorPath.Elements) : new RemoteRef(this, actorPath);
+        IsHere(actorPath.Address)
+            ? _local.ResolveActorRef(new RootActorPath(RootPath.Address) / actorPath.Elements)
+            : new RemoteRef(this, actorPath);
 
     public ActorPath TempPath() => _local.TempPath();
 
@@ -89,7 +91,9 @@ internal sealed class RemoteProvider(string systemName, Settings settings, Event
 
     public FutureActorRef<T> CreateFutureRef<T>(TaskCompletionSource<T> tcs) => _local.CreateFutureRef(tcs);
 
-    public IInternalActorRef ActorOf(ActorSystemImpl system, Props props, IInternalActorRef supervisor, ActorPath path, bool systemService, Deploy deploy, bool lookupDeploy, bool async) =>
+    public IInternalActorRef ActorOf(
+        ActorSystemImpl system, Props props, IInternalActorRef supervisor, ActorPath path, bool systemService, Deploy deploy,
+        bool lookupDeploy, bool async) =>
         _local.ActorOf(system, props, supervisor, path, systemService, deploy, lookupDeploy, async);
 
     public Address GetExternalAddressFor(Address address) => DefaultAddress;
@@ -104,9 +108,14 @@ internal sealed class RemoteProvider(string systemName, Settings settings, Event
         }
 
         var serializer = _system.Serialization.FindSerializerFor(message);
-        var (id, manifest, bytes) = (serializer.Identifier, Akka.Serialization.Serialization.ManifestFor(serializer, message), serializer.ToBinary(message));
+        var (id, manifest, bytes) =
+            (serializer.Identifier, Akka.Serialization.Serialization.ManifestFor(serializer, message), serializer.ToBinary(message));
         var from = sender is null ? null : new RootActorPath(DefaultAddress) / sender.Path.Elements;
-        _setup.Send(host, there => there.ResolveActorRef(to).Tell(there._system.Serialization.Deserialize(bytes, id, manifest), from is null ? ActorRefs.NoSender : there.ResolveActorRef(from)));
+        _setup.Send(
+            host,
+            there => there.ResolveActorRef(to).Tell(
+                there._system.Serialization.Deserialize(bytes, id, manifest),
+                from is null ? ActorRefs.NoSender : there.ResolveActorRef(from)));
     }
 
     /// <summary>An actor of another system.</summary>

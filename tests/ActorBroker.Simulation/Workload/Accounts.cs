@@ -6,7 +6,9 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Transfers amounts between accounts in several partitions, each in a transaction that writes two balances. Some abort, and producers are replaced while they still run. A read-committed consumer must see whole transfers, a constant sum, and none of the anomalies that <see cref="Balances"/> checks.</summary>
+/// <summary>Transfers amounts between accounts in several partitions, each in a transaction that writes two balances. Some abort, and
+/// producers are replaced while they still run. A read-committed consumer must see whole transfers, a constant sum, and none of the
+/// anomalies that <see cref="Balances"/> checks.</summary>
 internal sealed class Accounts(VirtualWorld world, BrokerClient client)
 {
     public const string Topic = "accounts";
@@ -37,7 +39,8 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
 
     public int Committed => _transfers.Values.Count(transfer => transfer.Fate == TransferOutcome.Committed);
 
-    private static IEnumerable<TopicPartition> All => Enumerable.Range(0, Partitions).Select(partition => new TopicPartition(Topic, partition));
+    private static IEnumerable<TopicPartition> All =>
+        Enumerable.Range(0, Partitions).Select(partition => new TopicPartition(Topic, partition));
 
     public Task CreateAsync(int replicas) => client.Admin.CreateTopicAsync(new NewTopic(Topic, Partitions, replicas));
 
@@ -94,9 +97,13 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         var balances = await ReadAllAsync();
         return
         [
-            .. _transfers.Where(transfer => balances.Parts.GetValueOrDefault(transfer.Key) is var parts && parts != (transfer.Value.Fate == TransferOutcome.Committed ? 2 : 0)
+            .. _transfers.Where(
+                transfer => balances.Parts.GetValueOrDefault(transfer.Key) is var parts
+                    && parts != (transfer.Value.Fate == TransferOutcome.Committed ? 2 : 0)
                     && !(transfer.Value.Fate == TransferOutcome.Unknown && parts == 2))
-                .Select(transfer => $"transfer {transfer.Key}, {transfer.Value.Fate}, has {balances.Parts.GetValueOrDefault(transfer.Key)} records"),
+                .Select(
+                    transfer =>
+                        $"transfer {transfer.Key}, {transfer.Value.Fate}, has {balances.Parts.GetValueOrDefault(transfer.Key)} records"),
             .. _readers.SelectMany(reader => reader.Parts).Where(read => read.Value > balances.Parts.GetValueOrDefault(read.Key))
                 .Select(read => $"a reader was given {read.Value} records of transfer {read.Key}"),
             .. _readers.Select(reader => reader.Problem).OfType<string>().Distinct(),
@@ -122,7 +129,8 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
     }
 
     private async Task<Dictionary<TopicPartition, Offset>> EndsAsync(IsolationLevel level) =>
-        (await client.Admin.OffsetsAsync([.. All], OffsetSpec.Latest with { IsolationLevel = level })).ToDictionary(end => end.Key, end => end.Value.Offset);
+        (await client.Admin.OffsetsAsync([.. All], OffsetSpec.Latest with { IsolationLevel = level }))
+            .ToDictionary(end => end.Key, end => end.Value.Offset);
 
     private Balances NewReader()
     {
@@ -143,10 +151,16 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
     }
 
     /// <param name="starts">Null reads from the beginning.</param>
-    private async IAsyncEnumerable<ConsumeResult<string, string>> ReadAsync(Dictionary<TopicPartition, Offset> ends, Dictionary<TopicPartition, Offset>? starts = null)
+    private async IAsyncEnumerable<ConsumeResult<string, string>> ReadAsync(
+        Dictionary<TopicPartition, Offset> ends, Dictionary<TopicPartition, Offset>? starts = null)
     {
-        await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadCommitted });
-        consumer.Assign(All.Select(partition => new TopicPartitionStart(partition, starts is null ? Start.Earliest : Start.At(starts[partition])) { End = ends[partition] }));
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadCommitted });
+        consumer.Assign(
+            All.Select(
+                partition => new TopicPartitionStart(
+                    partition, starts is null ? Start.Earliest : Start.At(starts[partition]))
+                { End = ends[partition] }));
         await foreach (var record in consumer)
         {
             yield return record;
@@ -245,7 +259,8 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
     }
 
     /// <summary>The balances as a consumer sees them.</summary>
-    /// <remarks>Partitions are lists that transactions append to, so this detects Adya's anomalies G0 to G1c. The simulation has one clock, so every dependency cycle has an edge that goes back in time, and the check finds that edge.</remarks>
+    /// <remarks>Partitions are lists that transactions append to, so this detects Adya's anomalies G0 to G1c. The simulation has one clock,
+    /// so every dependency cycle has an edge that goes back in time, and the check finds that edge.</remarks>
     private sealed class Balances(Dictionary<string, Transfer> transfers)
     {
         private readonly Dictionary<string, int> _balances = [];
@@ -290,11 +305,14 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
             var latest = _latest.GetValueOrDefault(list, -1);
             _latest[list] = transfer.Number;
 
-            // If transactions read each other (G1c), one was read before its commit was requested. One producer's transactions are ordered (G0); those of different producers may interleave. A last stable offset is the first offset of an open transaction, so it is never inside one that is read (G1b).
+            // If transactions read each other (G1c), one was read before its commit was requested. One producer's transactions are ordered
+            // (G0); those of different producers may interleave. A last stable offset is the first offset of an open transaction, so it is
+            // never inside one that is read (G1b).
             return transfer.Fate == TransferOutcome.Aborted ? "is read, and was not committed (G1a, G1c)"
                 : transfer.Number < latest ? "stands behind a later one of its mover (G0)"
                 : transfer.Number == latest && wasUnstable ? "was stable by half (G1b)"
-                : _halves.Count == 0 && _balances.Sum(account => account.Value - FirstBalance) is not 0 and var difference ? $"leaves all accounts with a sum that is off by {difference}"
+                : _halves.Count == 0 && _balances.Sum(account => account.Value - FirstBalance) is not 0 and var difference
+                ? $"leaves all accounts with a sum that is off by {difference}"
                 : null;
         }
     }

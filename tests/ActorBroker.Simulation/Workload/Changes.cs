@@ -49,7 +49,8 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
     }
 
     /// <summary>Drains a node, or cancels its drain.</summary>
-    private Task DrainAsync() => client.Admin.DrainNodeAsync(new NodeId(world.Random.Next(1, nodeCount + 1)), isDraining: world.Random.Next(2) == 0);
+    private Task DrainAsync() =>
+        client.Admin.DrainNodeAsync(new NodeId(world.Random.Next(1, nodeCount + 1)), isDraining: world.Random.Next(2) == 0);
 
     /// <summary>Creates a topic, often with a name that was used before.</summary>
     private async Task CreateAsync()

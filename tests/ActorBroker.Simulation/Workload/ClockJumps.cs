@@ -170,7 +170,8 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
         foreach (var (name, found) in await Client.Admin.OffsetsAsync([.. _kept.Keys], OffsetSpec.Earliest, TimeLimit))
         {
             var records = _kept[name];
-            if (records.FindLast(each => each.Offset < found.Offset.Value && World.Now - each.SentAt < Retention) is { SentAt.Ticks: > 0 } early)
+            if (records.FindLast(
+                each => each.Offset < found.Offset.Value && World.Now - each.SentAt < Retention) is { SentAt.Ticks: > 0 } early)
             {
                 Report($"{name} lost offset {early.Offset} after {World.Now - early.SentAt}, and its retention is {Retention}");
             }
@@ -202,7 +203,8 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
     private async Task UseCoordinatorsAsync(string name)
     {
         _usedAt[name] = World.Now;
-        await Client.Admin.AlterGroupOffsetsAsync(name, new Dictionary<TopicPartition, Offset> { [new(Delayed, 0)] = Offset.Zero }, TimeLimit);
+        await Client.Admin.AlterGroupOffsetsAsync(
+            name, new Dictionary<TopicPartition, Offset> { [new(Delayed, 0)] = Offset.Zero }, TimeLimit);
         await using var producer = Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = name });
         await using var transaction = await producer.BeginTransactionAsync();
     }

@@ -110,7 +110,8 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
         var bucket = IsTiered ? new VirtualBucket(World) : null;
         var gossip = _gossip = new Gossip(World, Network);
         Nodes = [.. Enumerable.Range(1, nodeCount)
-            .Select(id => new Node(World, Network, gossip, new NodeId(id), settings, InjectedBug.None) { Rack = RackOf(id), Bucket = bucket })];
+            .Select(
+                id => new Node(World, Network, gossip, new NodeId(id), settings, InjectedBug.None) { Rack = RackOf(id), Bucket = bucket })];
         var started = Nodes[..InitialNodes];
         Array.ForEach(started, node => node.Start());
         gossip.Begin(Nodes);

@@ -20,7 +20,8 @@ internal sealed class DiskBugInjector(MemoryDisk disk, string dataFolder, Inject
     /// <summary>Discards data after the node's process has ended.</summary>
     public void Forget()
     {
-        if (bug == InjectedBug.ForgottenEpochs && disk.ReadAll(HardStates.PathIn(_storage)) is { } states && HardStatesFile.Read(states).Events is [.., var last])
+        if (bug == InjectedBug.ForgottenEpochs && disk.ReadAll(HardStates.PathIn(_storage)) is { } states
+            && HardStatesFile.Read(states).Events is [.., var last])
         {
             Cut(HardStates.PathIn(_storage), last.Position);
         }

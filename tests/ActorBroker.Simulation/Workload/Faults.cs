@@ -52,7 +52,8 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
 
     private Func<Node, Task> Choose()
     {
-        List<Func<Node, Task>> all = [KillAsync, KillAsync, StopAsync, DeafAsync, MuteAsync, CutOffAsync, SlowDiskAsync, FullDiskAsync, PauseAsync];
+        List<Func<Node, Task>> all =
+            [KillAsync, KillAsync, StopAsync, DeafAsync, MuteAsync, CutOffAsync, SlowDiskAsync, FullDiskAsync, PauseAsync];
         if (nodes.Count > 1)
         {
             all.AddRange([KillAllAsync, CutLinkAsync, CutWayAsync]);
@@ -111,7 +112,8 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
         await RestartAsync(node);
     }
 
-    /// <summary>Replaces a node, unless only two voters remain, as after two nodes stopped together. Both are needed then, and only the operator could recover.</summary>
+    /// <summary>Replaces a node, unless only two voters remain, as after two nodes stopped together. Both are needed then, and only the
+    /// operator could recover.</summary>
     private async Task ReplaceAsync(Node node)
     {
         _mayLoseReplica = false;
@@ -165,7 +167,8 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
 
     private Task MuteAsync(Node node) => CutAsync(others => others.Select(other => (node.Host, other)), node);
 
-    private Task CutOffAsync(Node node) => CutAsync(others => others.SelectMany(other => new[] { (node.Host, other), (other, node.Host) }), node);
+    private Task CutOffAsync(Node node) =>
+        CutAsync(others => others.SelectMany(other => new[] { (node.Host, other), (other, node.Host) }), node);
 
     /// <summary>Cuts the link between two nodes. Clients still reach both.</summary>
     private Task CutLinkAsync(Node node) => CutAsync(_ => [(node.Host, Next(node)), (Next(node), node.Host)], node);

@@ -7,7 +7,8 @@ using Akka.Cluster;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Replaces Akka.Cluster and publishes the membership to the nodes. As in Akka, joins and failures are detected with a delay, and the minority side of a network partition must restart.</summary>
+/// <summary>Replaces Akka.Cluster and publishes the membership to the nodes. As in Akka, joins and failures are detected with a delay, and
+/// the minority side of a network partition must restart.</summary>
 /// <remarks>Only one cluster exists: a starting node that reaches no member waits, whereas Akka's may form a new cluster.</remarks>
 internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 {

@@ -36,7 +36,8 @@ internal sealed class History
 
     public void SendFailed() => Failed++;
 
-    /// <summary>Chooses a prefix of a partition to delete, up to any acknowledged record. The deletion may or may not take effect.</summary>
+    /// <summary>Chooses a prefix of a partition to delete, up to any acknowledged record. The deletion may or may not take
+    /// effect.</summary>
     /// <returns>The partition and its new start offset.</returns>
     public (int Partition, long Before) DeleteSome(Random random)
     {
@@ -64,7 +65,8 @@ internal sealed class History
     /// <returns>One line per violation.</returns>
     public IEnumerable<string> Problems(IReadOnlyList<SortedList<long, Item>> stored)
     {
-        foreach (var (partition, item, offset) in _acknowledged.Where(each => IsKept(each.Partition, each.Offset) && stored[each.Partition].GetValueOrDefault(each.Offset) != each.Item))
+        foreach (var (partition, item, offset) in _acknowledged.Where(
+            each => IsKept(each.Partition, each.Offset) && stored[each.Partition].GetValueOrDefault(each.Offset) != each.Item))
         {
             var found = stored[partition].IndexOfValue(item);
             yield return $"record {item} was acknowledged at offset {offset} of partition {partition}, "
@@ -118,7 +120,8 @@ internal sealed class History
             {
                 if (!expected.MoveNext() || expected.Current.Key != offset || expected.Current.Value != item)
                 {
-                    yield return $"reader {reader} read {item} at offset {offset} of partition {partition.Key}, where {expected.Current} came next";
+                    yield return $"reader {reader} read {item} at offset {offset} of partition {partition.Key}, where {expected.Current} "
+                        + "came next";
                     break;
                 }
             }

@@ -17,13 +17,15 @@ internal enum InjectedBug
     /// <summary>A replica comes back without its last batch, whether that is committed or not.</summary>
     CutLogs,
 
-    /// <summary>The followers on a node acknowledge records that they never get, so that leaders acknowledge what no majority has.</summary>
+    /// <summary>The followers on a node acknowledge records that they never get, so that leaders acknowledge what no majority
+    /// has.</summary>
     EarlyAcknowledgements,
 
     /// <summary>A leader never learns of its successor, and all followers appear to acknowledge it.</summary>
     StaleLeaders,
 
-    /// <summary>Every replica reports its log as compacted, so tombstones are removed while other replicas still have the deleted records.</summary>
+    /// <summary>Every replica reports its log as compacted, so tombstones are removed while other replicas still have the deleted
+    /// records.</summary>
     EarlyTombstones,
 
     /// <summary>A coordinator forgets a commit and sends an abort marker to one of the partitions.</summary>

@@ -5,7 +5,8 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Continuously writes and deletes keys of a compacted topic. A consumer that reads from the beginning must find each key's last value.</summary>
+/// <summary>Continuously writes and deletes keys of a compacted topic. A consumer that reads from the beginning must find each key's last
+/// value.</summary>
 internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
 {
     public const string Topic = "state";
@@ -13,8 +14,10 @@ internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
     private const int Keys = 300;
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Each key's possible values: the last acknowledged one, and those of later failed calls. Null means deleted or never written.</summary>
-    private readonly Dictionary<string, HashSet<string?>> _possible = Enumerable.Range(0, Keys).ToDictionary(key => $"k{key}", _ => new HashSet<string?> { null });
+    /// <summary>Each key's possible values: the last acknowledged one, and those of later failed calls. Null means deleted or never
+    /// written.</summary>
+    private readonly Dictionary<string, HashSet<string?>> _possible = Enumerable.Range(0, Keys)
+        .ToDictionary(key => $"k{key}", _ => new HashSet<string?> { null });
 
     public Task CreateAsync(int replicas) => client.Admin.CreateTopicAsync(new NewTopic(Topic, 1, replicas, new Dictionary<string, string>
     {
@@ -61,6 +64,9 @@ internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
         }
 
         return _possible.Where(each => !each.Value.Contains(found.GetValueOrDefault(each.Key)))
-            .Select(each => $"{each.Key} is {found.GetValueOrDefault(each.Key) ?? "deleted"} in {Topic}, and should be {string.Join(" or ", each.Value.Select(value => value ?? "deleted"))}");
+            .Select(
+                each =>
+                    $"{each.Key} is {found.GetValueOrDefault(each.Key) ?? "deleted"} in {Topic}, and should be "
+                        + $"{string.Join(" or ", each.Value.Select(value => value ?? "deleted"))}");
     }
 }

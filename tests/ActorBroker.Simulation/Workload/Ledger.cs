@@ -4,7 +4,8 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A group reads the committed account records and writes the offset of each, exactly once, while members join and leave.</summary>
+/// <summary>A group reads the committed account records and writes the offset of each, exactly once, while members join and
+/// leave.</summary>
 internal sealed class Ledger(VirtualWorld world, BrokerClient client)
 {
     private const string Topic = "ledger";
@@ -36,7 +37,8 @@ internal sealed class Ledger(VirtualWorld world, BrokerClient client)
         _isComplete = true;
         return [.. committed.Except(found).Select(record => $"record {record} of the accounts is not in the ledger"),
             .. found.Except(committed).Select(record => $"record {record} of the accounts is in the ledger, and was not committed"),
-            .. found.CountBy(record => record).Where(each => each.Value > 1).Select(each => $"record {each.Key} of the accounts is {each.Value} times in the ledger")];
+            .. found.CountBy(record => record).Where(each => each.Value > 1)
+                .Select(each => $"record {each.Key} of the accounts is {each.Value} times in the ledger")];
     }
 
     private async Task WorkAsync(int member, int incarnation, TimeSpan timeout)
@@ -72,7 +74,8 @@ internal sealed class Ledger(VirtualWorld world, BrokerClient client)
     {
         var partition = new TopicPartition(Topic, 0);
         var end = (await client.Admin.OffsetsAsync([partition], OffsetSpec.Latest))[partition].Offset;
-        await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadCommitted });
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadCommitted });
         consumer.Assign([new TopicPartitionStart(partition, Start.Earliest) { End = end }]);
         var found = new List<string>();
         await foreach (var record in consumer)

@@ -5,10 +5,12 @@ namespace ActorBroker.Simulation.Workload;
 /// <summary>All batches of a replica, as they are on its disk.</summary>
 internal static class LogBytes
 {
-    /// <summary>Whether the replicas are byte-identical from the highest start offset on. Records are deleted by segment, and segment boundaries differ between replicas.</summary>
+    /// <summary>Whether the replicas are byte-identical from the highest start offset on. Records are deleted by segment, and segment
+    /// boundaries differ between replicas.</summary>
     public static bool AreSame(IReadOnlyCollection<byte[]> replicas)
     {
-        var start = replicas.Max(log => new BatchSequence(log, int.MaxValue) is var batches && batches.MoveNext() ? batches.Current.BaseOffset.Value : 0);
+        var start = replicas.Max(
+            log => new BatchSequence(log, int.MaxValue) is var batches && batches.MoveNext() ? batches.Current.BaseOffset.Value : 0);
         var first = From(replicas.First(), start);
         return replicas.All(log => From(log, start).Span.SequenceEqual(first.Span));
     }

@@ -22,7 +22,12 @@ internal sealed class MessageBugInjector(InjectedBug bug)
         {
             case (InjectedBug.ForgottenCommits, WriteMarkers { IsCommitted: true, Partitions: [{ Topic: Accounts.Topic }] } tell):
                 BatchView.Read(tell.Marker, int.MaxValue, out var marker);
-                return tell with { IsCommitted = false, Marker = ControlRecord.EndMarker(ControlType.Abort, marker.ProducerId, marker.ProducerEpoch, 0, marker.MaxTimestamp, tell.Number) };
+                return tell with
+                {
+                    IsCommitted = false,
+                    Marker = ControlRecord.EndMarker(
+                        ControlType.Abort, marker.ProducerId, marker.ProducerEpoch, 0, marker.MaxTimestamp, tell.Number),
+                };
             case (InjectedBug.ForgottenDelays, Append append):
                 return append with { Held = null };
             case (InjectedBug.DirtyReads, Fetch fetch):
@@ -32,7 +37,10 @@ internal sealed class MessageBugInjector(InjectedBug bug)
             case (InjectedBug.EarlyRevocations, ConsumerHeartbeat heartbeat):
                 return heartbeat with { Owned = PartitionSet.Empty };
             case (InjectedBug.ForgottenPositions, CommitOffsets { Transaction: null } commit):
-                return commit with { Offsets = [.. commit.Offsets.Select(each => (each.Partition, each.Offset with { Offset = default }))] };
+                return commit with
+                {
+                    Offsets = [.. commit.Offsets.Select(each => (each.Partition, each.Offset with { Offset = default }))],
+                };
         }
 
         if (original is not ReplicaEnvelope envelope)
@@ -57,7 +65,8 @@ internal sealed class MessageBugInjector(InjectedBug bug)
 
     private RaftMessage? Intercept(ReplicaEnvelope envelope)
     {
-        var (from, to) = ((envelope.TopicId, envelope.Partition, envelope.Message.From), (envelope.TopicId, envelope.Partition, envelope.Message.To));
+        var (from, to) =
+            ((envelope.TopicId, envelope.Partition, envelope.Message.From), (envelope.TopicId, envelope.Partition, envelope.Message.To));
         if (envelope.Message is AppendRequest sent)
         {
             _requests[(envelope.TopicId, envelope.Partition, sent.From, sent.To)] = sent;
@@ -77,10 +86,12 @@ internal sealed class MessageBugInjector(InjectedBug bug)
 
         return bug != InjectedBug.EarlyAcknowledgements ? envelope.Message
             : envelope.Message is AppendRequest { HasEntries: true, To.Node: Liar } ? null
-            : envelope.Message is AppendResponse { From.Node: Liar } response && Request(envelope) is { } request && request.Epoch == response.Epoch
+            : envelope.Message is AppendResponse { From.Node: Liar } response && Request(envelope) is { } request
+                && request.Epoch == response.Epoch
                 ? response with { Outcome = AppendOutcome.Matched, RequestOffset = request.FromOffset, EndOffset = request.EndOffset }
                 : envelope.Message;
     }
 
-    private AppendRequest? Request(ReplicaEnvelope response) => _requests.GetValueOrDefault((response.TopicId, response.Partition, response.Message.To, response.Message.From));
+    private AppendRequest? Request(ReplicaEnvelope response) =>
+        _requests.GetValueOrDefault((response.TopicId, response.Partition, response.Message.To, response.Message.From));
 }

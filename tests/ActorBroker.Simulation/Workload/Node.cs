@@ -80,7 +80,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         var config = NodeConfig.Build(new BrokerNodeOptions { Config = hocon, NodeId = Id.Value });
         var read = BrokerSettings.Read(config);
         var machine = Machine.Start(
-            world, $"{Host}.{++_startCount}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!, _ => [new RemoteSetup(world, network, Host)]);
+            world, $"{Host}.{++_startCount}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!,
+            _ => [new RemoteSetup(world, network, Host)]);
         (Machine, machine.ClockStep) = (machine, ClockStep);
         network.Up(Host, machine);
         Disk.Clock = machine.Clock;
@@ -111,7 +112,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         world.Random.NextBytes(secret);
         var identity = new PeerIdentity(Id.Value, new PeerKey(secret), [new PeerEndpoint(Host.Name, Port)], new HostNetwork(network, Host));
         var surroundings = new NodeEnvironment(gossip.MembersOf(this), identity, new Random(world.Random.Next()), NewId);
-        _broker = machine.System.ActorOf(Props.Create(() => new BrokerActor(read, storage, listeners, image, views, surroundings)), "broker");
+        _broker = machine.System.ActorOf(
+            Props.Create(() => new BrokerActor(read, storage, listeners, image, views, surroundings)), "broker");
         _ = WatchAsync(machine);
     }
 
@@ -125,7 +127,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public byte[] LogOf(TopicPartition partition)
     {
         var folder = Path.Combine(PartitionsFolder, PartitionFolder.NameOf(partition));
-        return [.. Disk.ListFiles(folder).Where(file => file.EndsWith(".log", StringComparison.Ordinal)).SelectMany(file => Disk.ReadAll(Path.Combine(folder, file))!)];
+        return [.. Disk.ListFiles(folder).Where(file => file.EndsWith(".log", StringComparison.Ordinal))
+            .SelectMany(file => Disk.ReadAll(Path.Combine(folder, file))!)];
     }
 
     /// <summary>Simulates <c>kill -9</c>: written data survives.</summary>

@@ -20,7 +20,8 @@ internal sealed class NodeCalls(VirtualWorld world, IBrokerNetwork network, int 
         world.After(TimeLimit, null, () => End(end));
         try
         {
-            return await KafkaConnection.OpenAsync(network, new BrokerAddress($"node-{node}", Node.Port), "wire", ClientSecurity.None, end.Token);
+            return await KafkaConnection.OpenAsync(
+                network, new BrokerAddress($"node-{node}", Node.Port), "wire", ClientSecurity.None, end.Token);
         }
         catch (ConnectionLostException)
         {

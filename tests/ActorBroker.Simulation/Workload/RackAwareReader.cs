@@ -8,7 +8,8 @@ namespace ActorBroker.Simulation.Workload;
 
 /// <summary>Reads like a rack-aware Kafka client: with fetch sessions (KIP-227), and from the preferred read replica (KIP-392).</summary>
 /// <param name="take">Gets each record.</param>
-internal sealed class RackAwareReader(VirtualWorld world, NodeCalls calls, int nodeCount, string topic, int partitions, Action<int, long, Item> take)
+internal sealed class RackAwareReader(
+    VirtualWorld world, NodeCalls calls, int nodeCount, string topic, int partitions, Action<int, long, Item> take)
 {
     private const int NoNode = 0;
     private const int PartitionBytesMax = 2 << 20;    // all partitions together exceed one response, so fetches stay where they wait
@@ -45,7 +46,9 @@ internal sealed class RackAwareReader(VirtualWorld world, NodeCalls calls, int n
             using (connection)
             {
                 var request = new MetadataRequest { Topics = [new() { Name = topic }] };
-                foreach (var partition in await calls.TryAskAsync<MetadataResponse>(connection, request) is { Topics: [var found] } ? found.Partitions : [])
+                foreach (var partition in await calls.TryAskAsync<MetadataResponse>(connection, request) is { Topics: [var found] }
+                    ? found.Partitions
+                    : [])
                 {
                     var index = partition.PartitionIndex;
                     _leader[index] = Math.Max(partition.LeaderId, NoNode);
@@ -80,8 +83,16 @@ internal sealed class RackAwareReader(VirtualWorld world, NodeCalls calls, int n
         var (session, epoch, sessionOffsets) = (0, 0, new Dictionary<int, long>());
         while (_source.Contains(node))
         {
-            var request = new FetchRequest { MaxWaitMs = 500, MinBytes = 1, SessionId = session, SessionEpoch = epoch, RackId = $"rack-{(nodeCount / 2) + 1}" };
-            var changed = Enumerable.Range(0, partitions).Where(partition => _source[partition] == node && sessionOffsets.GetValueOrDefault(partition, -1) != _next[partition]).ToArray();
+            var request = new FetchRequest
+            {
+                MaxWaitMs = 500,
+                MinBytes = 1,
+                SessionId = session,
+                SessionEpoch = epoch,
+                RackId = $"rack-{(nodeCount / 2) + 1}",
+            };
+            var changed = Enumerable.Range(0, partitions).Where(
+                partition => _source[partition] == node && sessionOffsets.GetValueOrDefault(partition, -1) != _next[partition]).ToArray();
             var forgotten = sessionOffsets.Keys.Where(partition => _source[partition] != node).ToList();
             request.Topics = changed.Length == 0 ? [] : [new() { Topic = topic, Partitions = [.. changed.Select(Wanted)] }];
             request.ForgottenTopicsData = forgotten.Count == 0 ? [] : [new() { Topic = topic, Partitions = forgotten }];
@@ -105,7 +116,8 @@ internal sealed class RackAwareReader(VirtualWorld world, NodeCalls calls, int n
         }
     }
 
-    private FetchRequest.FetchPartition Wanted(int partition) => new() { Partition = partition, FetchOffset = _next[partition], PartitionMaxBytes = PartitionBytesMax };
+    private FetchRequest.FetchPartition Wanted(int partition) =>
+        new() { Partition = partition, FetchOffset = _next[partition], PartitionMaxBytes = PartitionBytesMax };
 
     private void Take(FetchResponse.PartitionData response, int node)
     {
@@ -116,7 +128,9 @@ internal sealed class RackAwareReader(VirtualWorld world, NodeCalls calls, int n
         }
         else if ((ErrorCode)response.ErrorCode == ErrorCode.OffsetOutOfRange && node == _leader[partition])
         {
-            Problem ??= response.LogStartOffset > _next[partition] ? null : $"partition {partition} has no offset {_next[partition]}, says node {node}, but ends at {response.HighWatermark}";
+            Problem ??= response.LogStartOffset > _next[partition]
+                ? null
+                : $"partition {partition} has no offset {_next[partition]}, says node {node}, but ends at {response.HighWatermark}";
             _next[partition] = Math.Max(_next[partition], response.LogStartOffset);
         }
         else if (response.ErrorCode != 0)
@@ -139,7 +153,9 @@ internal sealed class RackAwareReader(VirtualWorld world, NodeCalls calls, int n
             {
                 if (records.Current.Offset.Value >= _next[partition])
                 {
-                    take(partition, records.Current.Offset.Value, Item.Parse(System.Text.Encoding.UTF8.GetString(records.Current.Value.Span)));
+                    take(
+                        partition, records.Current.Offset.Value,
+                        Item.Parse(System.Text.Encoding.UTF8.GetString(records.Current.Value.Span)));
                     ReadFromFollowers += node == _leader[partition] ? 0 : 1;
                 }
             }

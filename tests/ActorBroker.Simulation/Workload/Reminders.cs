@@ -8,7 +8,8 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Delayed records, which wait for their due time, the end of their transaction, a cancellation or a retry. Each must be delivered once and not early, or never. Each job must be delivered once per attempt and end as a dead letter.</summary>
+/// <summary>Delayed records, which wait for their due time, the end of their transaction, a cancellation or a retry. Each must be delivered
+/// once and not early, or never. Each job must be delivered once per attempt and end as a dead letter.</summary>
 internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOnlyList<Node> nodes)
 {
     public const string Topic = "reminders";
@@ -36,18 +37,29 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     public int Seen => _all.Values.Count(reminder => reminder.Seen > 0);
 
     /// <summary>Whether all expected records have arrived and all others are past due.</summary>
-    public bool IsDone => _sending.TrueForAll(send => send.IsCompleted) && _all.Values.All(each => each.Seen > 0 || (each.IsExpected != true && world.Now > each.Due + (2 * _skew) + PauseMax));
+    public bool IsDone => _sending.TrueForAll(send => send.IsCompleted)
+        && _all.Values.All(each => each.Seen > 0 || (each.IsExpected != true && world.Now > each.Due + (2 * _skew) + PauseMax));
 
-    public IEnumerable<string> Problems => _problems.Concat(_all.Where(each => each.Value is { IsExpected: true, Seen: 0 }).Select(each => $"{each.Key} was acknowledged, and never came"))
-        .Concat(_all.Where(each => each.Value is { IsExpected: false, Seen: > 0 }).Select(each => $"{each.Key} was cancelled or aborted, and came")).Take(10);
+    public IEnumerable<string> Problems =>
+        _problems.Concat(
+            _all.Where(each => each.Value is { IsExpected: true, Seen: 0 }).Select(each => $"{each.Key} was acknowledged, and never came"))
+        .Concat(
+            _all.Where(each => each.Value is { IsExpected: false, Seen: > 0 })
+                .Select(each => $"{each.Key} was cancelled or aborted, and came")).Take(10);
 
     public async Task StartAsync(int replicas, TimeSpan timeout)
     {
-        var settings = new Dictionary<string, string> { ["segment.ms"] = "1000", ["min.cleanable.dirty.ratio"] = "0", ["delete.retention.ms"] = "1000" };
+        var settings = new Dictionary<string, string>
+        {
+            ["segment.ms"] = "1000",
+            ["min.cleanable.dirty.ratio"] = "0",
+            ["delete.retention.ms"] = "1000",
+        };
         settings["cleanup.policy"] = IsCompacted ? "compact" : "delete";
         await client.Admin.CreateTopicAsync(new NewTopic(Topic, 1, replicas, settings));
         await client.Admin.CreateTopicAsync(new NewTopic(DeadLetters, 1, replicas));
-        await client.Admin.CreateTopicAsync(new NewTopic(Retry, 1, replicas, new Dictionary<string, string> { [DeliverySettingNames.RetryDelays] = "200ms,700ms" }));
+        await client.Admin.CreateTopicAsync(
+            new NewTopic(Retry, 1, replicas, new Dictionary<string, string> { [DeliverySettingNames.RetryDelays] = "200ms,700ms" }));
         _producer = client.CreateProducer(new ProducerOptions<string, string> { DeliveryTimeout = timeout });
         _ = ReadAsync();
     }
@@ -78,7 +90,9 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     }
 
     private static ProducerRecord<string, string> Delayed(string name, TimeSpan delay) =>
-        new(Topic, name, name) { Headers = [new(DeliveryHeaders.After, Encoding.UTF8.GetBytes(DeliveryTimes.Format((long)delay.TotalMilliseconds)))] };
+        new(Topic, name,
+            name)
+        { Headers = [new(DeliveryHeaders.After, Encoding.UTF8.GetBytes(DeliveryTimes.Format((long)delay.TotalMilliseconds)))] };
 
     private async Task SendAsync(string name, TimeSpan delay, ProducerRecord<string, string> record)
     {
@@ -104,7 +118,8 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
         await SendAsync(name, delay, Delayed(name, delay));
         var wasWritten = _all[name].IsExpected == true;
         _all[name].IsExpected = null;
-        if (await TrySendAsync(new(Topic, name, "") { Headers = [new(DeliveryHeaders.Cancel, null)] }) && wasWritten && world.Now < _all[name].Due - _skew)
+        if (await TrySendAsync(new(Topic, name, "") { Headers = [new(DeliveryHeaders.Cancel, null)] }) && wasWritten
+            && world.Now < _all[name].Due - _skew)
         {
             _all[name].IsExpected = false;
         }
@@ -114,7 +129,8 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     {
         for (var number = 0; !isEnding();)
         {
-            await using var producer = client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = "reminder", TransactionTimeout = TimeSpan.FromSeconds(10) });
+            await using var producer = client.CreateProducer(
+                new ProducerOptions<string, string> { TransactionalId = "reminder", TransactionTimeout = TimeSpan.FromSeconds(10) });
             try
             {
                 for (; !isEnding(); await world.Pause(world.UpTo(5 * PauseMax)))
@@ -155,7 +171,8 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
             var moved = new TopicPartition(world.Random.GetItems([Topic, Topic, Retry, DeadLetters], 1)[0], 0);
             try
             {
-                await (mayReassign && world.Random.Next(2) == 0 ? client.Admin.MovePartitionsAsync([moved], ids[..world.Random.Next(2, Math.Min(ids.Length, 3) + 1)])
+                await (mayReassign && world.Random.Next(2) == 0
+                    ? client.Admin.MovePartitionsAsync([moved], ids[..world.Random.Next(2, Math.Min(ids.Length, 3) + 1)])
                     : IsCompacted ? Task.CompletedTask
                     : client.Admin.DeleteRecordsAsync(new TopicPartition(Topic, 0), _read));
             }
@@ -174,7 +191,8 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     private async Task ReadAsync()
     {
         await using var reader = client.CreateConsumer<string, string>();
-        reader.Assign(new[] { Topic, Retry, DeadLetters }.Select(topic => new TopicPartitionStart(new TopicPartition(topic, 0), Start.Earliest)));
+        reader.Assign(
+            new[] { Topic, Retry, DeadLetters }.Select(topic => new TopicPartitionStart(new TopicPartition(topic, 0), Start.Earliest)));
         try
         {
             await foreach (var record in reader)
@@ -191,7 +209,9 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     private void Take(ConsumeResult<string, string> record)
     {
         var counted = record.Topic == Retry ? RetryHeaders.Attempt : DeadLetterHeaders.Attempt;
-        var attempt = record.Topic == Topic ? 0 : int.Parse(record.Headers.Single(header => header.Key == counted).Value, CultureInfo.InvariantCulture);
+        var attempt = record.Topic == Topic
+            ? 0
+            : int.Parse(record.Headers.Single(header => header.Key == counted).Value, CultureInfo.InvariantCulture);
         var name = attempt == 0 ? record.Value! : $"{record.Value} {attempt}";
         if (!_all.TryGetValue(name, out var reminder) || (record.Topic == DeadLetters) != (attempt > Attempts))
         {
@@ -216,7 +236,8 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
         else if (record.Topic == Retry)
         {
             var delay = TimeSpan.FromMilliseconds(attempt < Attempts ? 700 : 0);
-            _sending.Add(SendAsync($"{record.Value} {attempt + 1}", delay, new(Retry, record.Key, record.Value) { Headers = record.Headers }));
+            _sending.Add(
+                SendAsync($"{record.Value} {attempt + 1}", delay, new(Retry, record.Key, record.Value) { Headers = record.Headers }));
         }
     }
 

@@ -51,9 +51,12 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
     public void Run(TimeSpan timeout) => _world.Run(ServeAsync, _problems, timeout);
 
     public override string ToString() =>
-        $"seed {seed} hash {trace.Hash()}: {_faults?.Count ?? 0} faults, {_history.Acknowledged} records acknowledged, {_history.Failed} not, {_history.Read} read, {_near?.ReadFromFollowers ?? 0} of them from followers, {_accounts?.Committed ?? 0} transfers, {_tally?.Counted ?? 0} counted, "
+        $"seed {seed} hash {trace.Hash()}: {_faults?.Count ?? 0} faults, {_history.Acknowledged} records acknowledged, {_history.Failed} "
+            + $"not, {_history.Read} read, {_near?.ReadFromFollowers ?? 0} of them from followers, {_accounts?.Committed ?? 0} transfers, "
+            + $"{_tally?.Counted ?? 0} counted, "
         + $"{_reminders?.Seen ?? 0} reminders, {_world.Steps} steps, {_world.Now.TotalSeconds:0} s, "
-        + $"all written again {(_wasWritten is { } written ? $"after {(written - _wasMended).TotalSeconds:0.0} s" : "never")}, {_problems.Count} problems";
+        + $"all written again {(_wasWritten is { } written ? $"after {(written - _wasMended).TotalSeconds:0.0} s" : "never")}, "
+        + $"{_problems.Count} problems";
 
     /// <summary>The event history is off with an injected bug, since none affects it.</summary>
     private string Events => $"broker.events.enabled = {(bug == InjectedBug.None ? "on" : "off")}";
@@ -87,7 +90,8 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
         _ledger = new Ledger(_world, _client);
         await _ledger.CreateAsync(replicas);
         _tally = _world.Random.Next(TallyOneIn) == 0 ? await Tally.StartAsync(_world, _client, clients.Machine!.System, replicas) : null;
-        _reminders = bug is InjectedBug.None or InjectedBug.ForgottenDelays ? new Reminders(_world, _client, nodes) : null;    // other injected bugs are found without them
+        // Other injected bugs are found without them.
+        _reminders = bug is InjectedBug.None or InjectedBug.ForgottenDelays ? new Reminders(_world, _client, nodes) : null;
         await (_reminders?.StartAsync(replicas, timeout) ?? Task.CompletedTask);
 
         for (var reader = 0; reader < Readers; reader++)
@@ -109,7 +113,8 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
         var writing = Enumerable.Range(0, Writers).Select(writer => WriteAsync(writer, timeout))
             .Append(_state.WriteAsync(() => _isEnding, timeout)).Append(_accounts.MoveAsync(() => _isEnding, timeout))
             .Append(_reminders?.WriteAsync(() => _isEnding, mayReassign: isChanged) ?? Task.CompletedTask).ToArray();
-        var changing = isChanged ? new Changes(_world, _client, (await _client.Admin.DescribeTopicsAsync([Topic]))[0], nodeCount, _history).HappenAsync(length) : Task.CompletedTask;
+        var changing = isChanged ? new Changes(_world, _client, (await _client.Admin.DescribeTopicsAsync([Topic]))[0], nodeCount, _history)
+            .HappenAsync(length) : Task.CompletedTask;
         await _faults.InjectAsync(length);
         (_isEnding, _wasMended) = (true, _world.Now);
         _bucket?.IsFaulty = false;
@@ -133,10 +138,14 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
         _bucket = IsTiered ? new VirtualBucket(_world) : null;
         var gossip = new Gossip(_world, network);
         var nodes = Enumerable.Range(1, nodeCount)
-            .Select(id => new Node(_world, network, gossip, new NodeId(id), $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, broker.storage.retention-check-interval = 1s, {Events}, {Tuning}, {Workers.Settings}", bug)
-            {
-                Bucket = _bucket,
-            }).ToArray();
+            .Select(
+                id => new Node(
+                    _world, network, gossip, new NodeId(id),
+                    $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, "
+                        + $"broker.storage.retention-check-interval = 1s, {Events}, {Tuning}, {Workers.Settings}", bug)
+                {
+                    Bucket = _bucket,
+                }).ToArray();
         foreach (var node in nodes)
         {
             node.Start();
@@ -250,7 +259,8 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
         room.Release();
     }
 
-    private static ProducerRecord<string, string> RecordOf(int partition, Item item) => new(Topic, null, item.ToString()) { Partition = partition };
+    private static ProducerRecord<string, string> RecordOf(int partition, Item item) =>
+        new(Topic, null, item.ToString()) { Partition = partition };
 
     /// <summary>Finds the end of each partition by writing one more record.</summary>
     private async Task<long[]> EndsAsync()
@@ -297,17 +307,25 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
         _problems.AddRange(await Soon("a partition has no owner", _workers.ProblemsAsync()) ?? []);
     }
 
-    /// <summary>Checks that all replicas of a partition are equal: byte for byte, or record for record if compacted. No node may keep a replica that is not assigned to it.</summary>
+    /// <summary>Checks that all replicas of a partition are equal: byte for byte, or record for record if compacted. No node may keep a
+    /// replica that is not assigned to it.</summary>
     private async Task AgreeAsync(Node[] nodes)
     {
         for (; ; await _world.Pause(TimeSpan.FromSeconds(1)))
         {
             var topics = await _client.Admin.ListTopicsAsync(withInternal: true);
-            var held = topics.SelectMany(topic => topic.Partitions, (topic, partition) => (Name: new TopicPartition(topic.Name, partition.Number), partition.Replicas)).ToArray();
-            var different = held.Select(each => (each.Name, Logs: each.Replicas.Select(node => nodes[node.Value - 1].LogOf(each.Name)).ToArray()))
+            var held = topics.SelectMany(
+                topic => topic.Partitions,
+                (topic, partition) => (Name: new TopicPartition(topic.Name, partition.Number), partition.Replicas)).ToArray();
+            var different = held.Select(
+                each => (each.Name, Logs: each.Replicas.Select(node => nodes[node.Value - 1].LogOf(each.Name)).ToArray()))
                 .Where(each => !(IsCompacted(each.Name.Topic) ? LogBytes.HaveSameState(each.Logs) : LogBytes.AreSame(each.Logs)))
-                .Select(each => $"replicas of {each.Name} differ: they have {string.Join(", ", each.Logs.Select(log => log.Length))} bytes");
-            var left = nodes.Select(node => (node.Id, Folders: node.Folders.Except(held.Where(each => each.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Name))).ToArray()))
+                .Select(
+                    each => $"replicas of {each.Name} differ: they have {string.Join(", ", each.Logs.Select(log => log.Length))} bytes");
+            var left = nodes.Select(
+                node =>
+                    (node.Id, Folders: node.Folders.Except(
+                        held.Where(each => each.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Name))).ToArray()))
                 .Where(each => each.Folders.Length > 0)
                 .Select(each => $"node {each.Id} has what it should not have: {string.Join(", ", each.Folders)}");
             var problems = different.Concat(left).Concat(LeaderInvariant.Violations(nodes))
@@ -323,7 +341,8 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
         }
     }
 
-    private bool IsCompacted(string topic) => topic is KeyedState.Topic or TopicNames.ConsumerOffsets or TopicNames.TransactionState || Tally.IsCompacted(topic)
+    private bool IsCompacted(string topic) =>
+        topic is KeyedState.Topic or TopicNames.ConsumerOffsets or TopicNames.TransactionState || Tally.IsCompacted(topic)
         || (topic == Reminders.Topic && _reminders!.IsCompacted);
 
     private async Task UntilAsync(Func<bool> isDone)
@@ -337,10 +356,12 @@ internal sealed class SimulationRun(int seed, int nodeCount, TimeSpan length, In
     /// <param name="ends">Null reads forever.</param>
     private static async Task ReadAsync(Consumer<string, string> consumer, long[]? ends, Action<int, long, Item> take)
     {
-        consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionStart(new TopicPartition(Topic, partition), Start.Earliest)
-        {
-            End = ends is null ? null : new Offset(ends[partition]),
-        }));
+        consumer.Assign(
+            Enumerable.Range(0, Partitions)
+                .Select(partition => new TopicPartitionStart(new TopicPartition(Topic, partition), Start.Earliest)
+                {
+                    End = ends is null ? null : new Offset(ends[partition]),
+                }));
         await foreach (var record in consumer)
         {
             take(record.Partition, record.Offset.Value, Item.Parse(record.Value));

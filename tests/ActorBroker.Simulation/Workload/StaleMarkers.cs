@@ -35,7 +35,8 @@ internal sealed class StaleMarkers(int seed, int nodeCount, Trace trace) : Clust
         await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _group }, it => it.ErrorCode);
         await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _transactionalId, KeyType = 1 }, it => it.ErrorCode);
         var (begun, coordinator) = await AskAsync<InitProducerIdResponse>(
-            new InitProducerIdRequest { TransactionalId = _transactionalId, TransactionTimeoutMs = 600_000 }, response => response.ErrorCode);
+            new InitProducerIdRequest { TransactionalId = _transactionalId, TransactionTimeoutMs = 600_000 },
+            response => response.ErrorCode);
         _producer = (begun.ProducerId, begun.ProducerEpoch);
 
         await SendOffsetAsync(1);

@@ -6,7 +6,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A topology counts each account's changes, in total and in time windows, and joins each count with the next. Results must be exactly-once while members join and leave.</summary>
+/// <summary>A topology counts each account's changes, in total and in time windows, and joins each count with the next. Results must be
+/// exactly-once while members join and leave.</summary>
 internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem system)
 {
     private const string Name = "tally";
@@ -24,7 +25,8 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
     public int Counted { get; private set; }
 
     /// <summary>Whether this is an internal topic of the topology, which each replica compacts independently.</summary>
-    public static bool IsCompacted(string topic) => topic.StartsWith($"{Name}-", StringComparison.Ordinal) && topic.Split('-')[^1] is "changelog" or "topology" or "members";
+    public static bool IsCompacted(string topic) =>
+        topic.StartsWith($"{Name}-", StringComparison.Ordinal) && topic.Split('-')[^1] is "changelog" or "topology" or "members";
 
     /// <summary>Counts from now on.</summary>
     public static async Task<Tally> StartAsync(VirtualWorld world, BrokerClient client, ActorSystem system, int replicas)
@@ -55,17 +57,31 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
             var windows = await ReadAsync<Windowed<string>, long>(Windows, 0);
             var late = await ReadAsync<string, string>($"{Name}-{Windows}-late", 0);
             var pairs = (await ReadAsync<string, long>(Pairs, 0)).ToLookup(pair => pair.Key, pair => pair.Value);
-            if (_problems.Count > 0 || (changes.Values.Sum() - changes.Count <= pairs.Sum(each => each.Count()) && changes.Values.Sum() <= counts.Sum(each => each.Count()) && changes.Values.Sum() <= windows.Sum(window => window.Value) + late.Count))
+            if (_problems.Count > 0
+                || (changes.Values.Sum() - changes.Count <= pairs.Sum(each => each.Count()) && changes.Values.Sum() <= counts.Sum(
+                    each => each.Count()) && changes.Values.Sum() <= windows.Sum(window => window.Value) + late.Count))
             {
                 (_isComplete, Counted) = (true, changes.Values.Sum());
                 return [.. _problems,
                     .. changes.Where(each => !counts[each.Key].SequenceEqual(Enumerable.Range(1, each.Value).Select(count => (long)count)))
-                        .Select(each => $"account {each.Key} has changed {each.Value} times, and was counted {string.Join(", ", counts[each.Key])}"),
-                    .. changes.Select(each => (Account: each.Key, Changes: each.Value, Counted: windows.Where(window => window.Key.Key == each.Key).Sum(window => window.Value) + late.Count(change => change.Key == each.Key)))
-                        .Where(each => each.Changes != each.Counted).Select(each => $"account {each.Account} has changed {each.Changes} times, and {each.Counted} times in all windows"),
-                    .. changes.Where(each => !pairs[each.Key].Order().SequenceEqual(Enumerable.Range(1, each.Value - 1).Select(count => (long)count)))
-                        .Select(each => $"account {each.Key} has changed {each.Value} times, and these were joined with the next: {string.Join(", ", pairs[each.Key])}"),
-                    .. windows.CountBy(window => window.Key).Where(window => window.Value > 1).Select(window => $"{window.Key} was closed {window.Value} times")];
+                        .Select(
+                            each =>
+                                $"account {each.Key} has changed {each.Value} times, and was counted "
+                                    + $"{string.Join(", ", counts[each.Key])}"),
+                    .. changes.Select(
+                        each =>
+                            (Account: each.Key, Changes: each.Value, Counted: windows.Where(window => window.Key.Key == each.Key)
+                                .Sum(window => window.Value) + late.Count(change => change.Key == each.Key)))
+                        .Where(each => each.Changes != each.Counted).Select(
+                            each => $"account {each.Account} has changed {each.Changes} times, and {each.Counted} times in all windows"),
+                    .. changes.Where(
+                        each => !pairs[each.Key].Order().SequenceEqual(Enumerable.Range(1, each.Value - 1).Select(count => (long)count)))
+                        .Select(
+                            each =>
+                                $"account {each.Key} has changed {each.Value} times, and these were joined with the next: "
+                                    + $"{string.Join(", ", pairs[each.Key])}"),
+                    .. windows.CountBy(window => window.Key).Where(window => window.Value > 1)
+                        .Select(window => $"{window.Key} was closed {window.Value} times")];
             }
 
             await world.Pause(Pause);
@@ -79,7 +95,8 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
         var counts = changes.Count("changes");
         counts.To(Counts);
         var (odd, even) = counts.ToStream().Split(count => count.Value % 2 == 1);
-        odd.Join(Pairs, even, Within.Of(TimeSpan.FromDays(365)), (one, other) => Math.Abs(one - other) == 1 ? Math.Min(one, other) : 0).Where(pair => pair.Value > 0).To(Pairs);
+        odd.Join(Pairs, even, Within.Of(TimeSpan.FromDays(365)), (one, other) => Math.Abs(one - other) == 1 ? Math.Min(one, other) : 0)
+            .Where(pair => pair.Value > 0).To(Pairs);
         changes.Window(Tumbling.Of(TimeSpan.FromSeconds(5))).Count(Windows, Emit.OnClose).To(Windows);
         return topology;
     }
@@ -89,7 +106,9 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
         using var end = new CancellationTokenSource(world.UpTo(MemberLifetimeMax), client.Cluster.Clock);
         try
         {
-            await _topology.RunAsync(system, new StreamOptions { InstanceId = $"member-{member}", Clock = client.Cluster.Clock, IsStandby = member == 0 }, end.Token);
+            await _topology.RunAsync(
+                system, new StreamOptions { InstanceId = $"member-{member}", Clock = client.Cluster.Clock, IsStandby = member == 0 },
+                end.Token);
         }
         catch (BrokerException over)
         {

@@ -40,7 +40,8 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
     {
         var network = new VirtualNetwork(_world);
         var gossip = new Gossip(_world, network);
-        Node[] nodes = [.. Enumerable.Range(1, nodeCount).Select(id => new Node(_world, network, gossip, new NodeId(id), "", InjectedBug.None))];
+        Node[] nodes =
+            [.. Enumerable.Range(1, nodeCount).Select(id => new Node(_world, network, gossip, new NodeId(id), "", InjectedBug.None))];
         var (_, client) = ClientHost.Start(_world, network, nodes);
         await WithinAsync(StartUpMax, "start-up to the first topic", async () =>
         {

@@ -8,7 +8,8 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Members of a KIP-848 group join, leave, crash, or stall until their partitions are reassigned, and commit increasing offsets. No partition may have two owners, and no committed offset may decrease.</summary>
+/// <summary>Members of a KIP-848 group join, leave, crash, or stall until their partitions are reassigned, and commit increasing offsets.
+/// No partition may have two owners, and no committed offset may decrease.</summary>
 /// <remarks>They read nothing, and share the topic that has the most partitions.</remarks>
 internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls calls)
 {
@@ -52,7 +53,8 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     /// <summary>Waits until each partition has an owner, and returns the violations.</summary>
     public async Task<IReadOnlyList<string>> ProblemsAsync()
     {
-        while (!Enumerable.Range(0, Partitions).All(partition => _members.Exists(member => member.Owned.ContainsKey(partition) && IsAlive(member))))
+        while (!Enumerable.Range(0, Partitions)
+            .All(partition => _members.Exists(member => member.Owned.ContainsKey(partition) && IsAlive(member))))
         {
             await world.Pause(PauseMax);
         }
@@ -137,7 +139,8 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
                 // This request could arrive after the member's next one and undo it, so the member sends nothing more.
                 member.Leave();
                 return false;
-            case ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress or ErrorCode.KafkaStorageError:
+            case ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress
+                or ErrorCode.KafkaStorageError:
                 return false;
             default:
                 world.Note(member.Id, $"has to join: {(ErrorCode)response.ErrorCode}");
@@ -153,7 +156,8 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
 
         member.HasLeft = member.IsLeaving;
-        (member.Epoch, member.AcknowledgedAt, member.Interval) = (response.MemberEpoch, sentAt, TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs));
+        (member.Epoch, member.AcknowledgedAt, member.Interval) =
+            (response.MemberEpoch, sentAt, TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs));
         if (response.Assignment is { } assignment)
         {
             _topicId = assignment.TopicPartitions is [var only] ? only.TopicId : _topicId;
@@ -177,7 +181,10 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
 
         _problems.AddRange(_members.Where(other => other != member && other.Owned.ContainsKey(partition) && IsAlive(other))
-            .Select(other => $"partition {partition} belongs to {member.Id} in epoch {member.Epoch}, and still to {other.Id} in epoch {other.Epoch}"));
+            .Select(
+                other =>
+                    $"partition {partition} belongs to {member.Id} in epoch {member.Epoch}, and still to {other.Id} in epoch "
+                        + $"{other.Epoch}"));
         if (!_owners.TryAdd((partition, member.Epoch), member) && _owners[(partition, member.Epoch)] is var owner && owner != member)
         {
             _problems.Add($"partition {partition} belongs to {member.Id} and to {owner.Id} in epoch {member.Epoch}");
@@ -189,7 +196,8 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     private async Task<bool> FetchOffsetsAsync(KafkaConnection connection, Member member)
     {
         var response = await calls.TryAskAsync<OffsetFetchResponse>(
-            connection, new OffsetFetchRequest { GroupId = Group, Topics = [new() { Name = Topic, PartitionIndexes = [.. member.Owned.Keys] }] });
+            connection,
+            new OffsetFetchRequest { GroupId = Group, Topics = [new() { Name = Topic, PartitionIndexes = [.. member.Owned.Keys] }] });
         foreach (var partition in response is { ErrorCode: 0 } ? response.Topics.SelectMany(each => each.Partitions) : [])
         {
             var position = Math.Max(partition.CommittedOffset, 0);    // −1: no committed offset
@@ -202,7 +210,8 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
 
     private async Task<bool> CommitAsync(KafkaConnection connection, Member member)
     {
-        var positions = member.Owned.ToDictionary(each => each.Key, each => each.Value!.Value + world.Random.Next(1, PositionsPerCommitMax));
+        var positions = member.Owned.ToDictionary(
+            each => each.Key, each => each.Value!.Value + world.Random.Next(1, PositionsPerCommitMax));
         foreach (var (partition, position) in positions)
         {
             _highestRequested[partition] = Math.Max(_highestRequested[partition], position);
@@ -218,11 +227,18 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
                 new()
                 {
                     Name = Topic,
-                    Partitions = [.. positions.Select(each => new OffsetCommitRequest.OffsetCommitRequestPartition { PartitionIndex = each.Key, CommittedOffset = each.Value })],
+                    Partitions =
+                        [.. positions.Select(
+                            each => new OffsetCommitRequest.OffsetCommitRequestPartition
+                            {
+                                PartitionIndex = each.Key,
+                                CommittedOffset = each.Value,
+                            })],
                 },
             ],
         });
-        foreach (var partition in (response?.Topics ?? []).SelectMany(each => each.Partitions).Where(each => each.ErrorCode == 0).Select(each => each.PartitionIndex))
+        foreach (var partition in (response?.Topics ?? []).SelectMany(each => each.Partitions).Where(each => each.ErrorCode == 0)
+            .Select(each => each.PartitionIndex))
         {
             Check(partition, positions[partition], _committed[partition]);
             member.Owned[partition] = _committed[partition] = positions[partition];
@@ -242,7 +258,9 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     {
         if (position < committed || position > _highestRequested[partition])
         {
-            _problems.Add($"the workers' position in partition {partition} is {position}, after {committed} was committed, and nobody has asked for more than {_highestRequested[partition]}");
+            _problems.Add(
+                $"the workers' position in partition {partition} is {position}, after {committed} was committed, and nobody has asked for "
+                    + $"more than {_highestRequested[partition]}");
         }
     }
 

@@ -44,7 +44,8 @@ internal sealed class Machine : Setup
 
     /// <param name="provider">The actor ref provider; <c>local</c> disables remoting.</param>
     /// <param name="setups">Creates additional actor system setups from the machine's clock.</param>
-    public static Machine Start(VirtualWorld world, string name, string systemName, Config config, string provider, Func<Machine, Setup[]> setups)
+    public static Machine Start(
+        VirtualWorld world, string name, string systemName, Config config, string provider, Func<Machine, Setup[]> setups)
     {
         var machine = new Machine(world, name);
         _starting = machine;
@@ -82,7 +83,9 @@ internal sealed class Machine : Setup
     private static void RefuseThreads(Config settings)
     {
         var real = settings.GetValue("broker")?.GetObject()?.Items.Keys
-            .FirstOrDefault(name => name.EndsWith("-dispatcher", StringComparison.Ordinal) && settings.GetString($"broker.{name}.type") != NameOf<VirtualDispatcherConfigurator>());
+            .FirstOrDefault(
+                name => name.EndsWith("-dispatcher", StringComparison.Ordinal)
+                    && settings.GetString($"broker.{name}.type") != NameOf<VirtualDispatcherConfigurator>());
         if (real is not null)
         {
             throw new InvalidOperationException($"broker.{real} is not simulated: name it in {nameof(Machine)}.{nameof(Runtime)}.");
@@ -90,7 +93,9 @@ internal sealed class Machine : Setup
     }
 
     private static string Dispatchers(string settings, params string[] paths) =>
-        string.Join('\n', paths.Select(path => $"{path} {{ type = \"{NameOf<VirtualDispatcherConfigurator>()}\", executor = \"\", throughput = 1{settings} }}"));
+        string.Join(
+            '\n', paths.Select(
+                path => $"{path} {{ type = \"{NameOf<VirtualDispatcherConfigurator>()}\", executor = \"\", throughput = 1{settings} }}"));
 
     /// <summary>Replaces all of Akka's threads and timers.</summary>
     private static readonly Config Runtime = ConfigurationFactory.ParseString($$"""

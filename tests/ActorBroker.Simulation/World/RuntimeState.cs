@@ -7,14 +7,16 @@ using Akka.Util.Internal;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>Fixes the per-process state that would make runs nondeterministic. It is all in private fields, so a library version that drops one fails immediately.</summary>
+/// <summary>Fixes the per-process state that would make runs nondeterministic. It is all in private fields, so a library version that drops
+/// one fails immediately.</summary>
 internal static class RuntimeState
 {
     private const BindingFlags Static = BindingFlags.Static | BindingFlags.NonPublic | BindingFlags.Public;
     private static readonly long StopwatchTicks = Stopwatch.Frequency / TimeSpan.TicksPerSecond;
     private static readonly Stopwatch AkkaClock = (Stopwatch)ValueOf("Akka.Util.MonotonicClock", "Stopwatch");
 
-    /// <summary>Call first in the process. String hashes and combined hashes have a random seed, which determines the enumeration order of immutable collections and the order in which an actor's children stop.</summary>
+    /// <summary>Call first in the process. String hashes and combined hashes have a random seed, which determines the enumeration order of
+    /// immutable collections and the order in which an actor's children stop.</summary>
     public static void FixHashes()
     {
         Write(typeof(object).Assembly.GetType("System.Marvin", throwOnError: true)!, "<DefaultSeed>k__BackingField", 0x5EEDUL);
@@ -38,10 +40,12 @@ internal static class RuntimeState
 
     public static void SetAkkaClock(TimeSpan now) => Elapsed(AkkaClock) = now.Ticks * StopwatchTicks;
 
-    private static object ValueOf(string type, string field) => Field(typeof(ActorSystem).Assembly.GetType(type, throwOnError: true)!, field).GetValue(null)!;
+    private static object ValueOf(string type, string field) =>
+        Field(typeof(ActorSystem).Assembly.GetType(type, throwOnError: true)!, field).GetValue(null)!;
 
     private static FieldInfo Field(Type type, string name) =>
-        type.GetField(name, Static) ?? throw new InvalidOperationException($"{type} has no field {name} in this version: see what took its place.");
+        type.GetField(name, Static)
+            ?? throw new InvalidOperationException($"{type} has no field {name} in this version: see what took its place.");
 
     /// <summary>Reflection does not write a readonly field whose type is initialized; its address can be taken all the same.</summary>
     private static void Write<T>(Type type, string name, T value)

@@ -2,7 +2,8 @@ using Akka.Event;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>Writes a machine's log to the trace. It runs synchronously, because a logger actor would block the start of the actor system.</summary>
+/// <summary>Writes a machine's log to the trace. It runs synchronously, because a logger actor would block the start of the actor
+/// system.</summary>
 internal sealed class TraceLogger : MinimalLogger
 {
     private readonly Machine _machine = Machine.Starting;

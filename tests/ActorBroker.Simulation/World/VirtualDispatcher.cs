@@ -5,14 +5,16 @@ using Akka.Dispatch;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>Named in the configuration of all dispatchers. <c>waits-for-disk = on</c>: each turn takes the time that the disk takes.</summary>
+/// <summary>Named in the configuration of all dispatchers. <c>waits-for-disk = on</c>: each turn takes the time that the disk
+/// takes.</summary>
 internal sealed class VirtualDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly VirtualDispatcher _dispatcher;
 
     public VirtualDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
         : base(config, prerequisites) =>
-        _dispatcher = new VirtualDispatcher(this, ((VirtualScheduler)prerequisites.Scheduler).Machine, config.GetString("id"), config.GetBoolean("waits-for-disk"));
+        _dispatcher = new VirtualDispatcher(
+            this, ((VirtualScheduler)prerequisites.Scheduler).Machine, config.GetString("id"), config.GetBoolean("waits-for-disk"));
 
     public override MessageDispatcher Dispatcher() => _dispatcher;
 }
@@ -52,7 +54,8 @@ internal sealed class VirtualDispatcher : MessageDispatcher
         if (_machine.IsUp)
         {
             var path = _names.GetValueOrDefault(cell.Mailbox!) ?? cell.Self.Path.ToStringWithoutAddress();
-            _machine.World.Note(_machine.Name, path, envelope.Message is ReplicaEnvelope message ? message.Message : envelope.Message.GetType());
+            _machine.World.Note(
+                _machine.Name, path, envelope.Message is ReplicaEnvelope message ? message.Message : envelope.Message.GetType());
             _machine.World.Observe?.Invoke(path, envelope.Message);
             if (_machine.World.Intercept(envelope.Message) is { } delivered)
             {

@@ -2,14 +2,16 @@ using Akka.Dispatch;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>The deterministic scheduler: one thread, a queue of runnable mailboxes, and a queue of timers. The seed determines which mailbox runs next.</summary>
-/// <remarks>The loop is itself a work item of the thread pool, which has one thread. Whatever Akka, the client or .NET gives to the pool (continuations of
-/// tasks, mostly) runs between two steps, in an order that depends on nothing else.</remarks>
+/// <summary>The deterministic scheduler: one thread, a queue of runnable mailboxes, and a queue of timers. The seed determines which
+/// mailbox runs next.</summary>
+/// <remarks>The loop is itself a work item of the thread pool, which has one thread. Whatever Akka, the client or .NET gives to the pool
+/// (continuations of tasks, mostly) runs between two steps, in an order that depends on nothing else.</remarks>
 internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
 {
     public static readonly DateTimeOffset Epoch = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Once in this many steps, time advances although work is pending. This simulates a slow machine, whose timeouts race with its actors.</summary>
+    /// <summary>Once in this many steps, time advances although work is pending. This simulates a slow machine, whose timeouts race with
+    /// its actors.</summary>
     private const int LagOneIn = 32;
     private static readonly TimeSpan LagMax = TimeSpan.FromMilliseconds(1);
 
@@ -78,12 +80,14 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         if (!ended.Wait(timeout))
         {
-            throw new TimeoutException($"No end after {timeout}, {Steps} steps and {Now} of virtual time. The last to run was {_last}: does it block?");
+            throw new TimeoutException(
+                $"No end after {timeout}, {Steps} steps and {Now} of virtual time. The last to run was {_last}: does it block?");
         }
 
         if (_failure is not null)
         {
-            throw new InvalidOperationException($"The simulation failed after {Steps} steps, at {Now}; the last to run was {_last}.", _failure);
+            throw new InvalidOperationException(
+                $"The simulation failed after {Steps} steps, at {Now}; the last to run was {_last}.", _failure);
         }
     }
 
@@ -106,7 +110,8 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
                 Step();
                 if (Timer.ActiveCount > 0)
                 {
-                    throw new InvalidOperationException("A timer of the real clock was started: use the TimeProvider, or the actor system's scheduler.");
+                    throw new InvalidOperationException(
+                        "A timer of the real clock was started: use the TimeProvider, or the actor system's scheduler.");
                 }
             }
         }

@@ -17,7 +17,9 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
         await node.FillAsync(from, 500);
 
         var (control, committed) = node.Client.CommittableSource(Group("copies"), from)
-            .SelectAsync(8, each => Task.FromResult((Record: new ProducerRecord<string, string>(to, each.Record.Key, each.Record.Value), each.Offset)))
+            .SelectAsync(
+                8,
+                each => Task.FromResult((Record: new ProducerRecord<string, string>(to, each.Record.Key, each.Record.Value), each.Offset)))
             .Via(node.Client.ProducerFlow<string, string, CommittableOffset>())
             .Select(each => each.With)
             .ToMaterialized(node.Client.CommitSink(), Keep.Both)
@@ -105,7 +107,8 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
     public void Committable_source_requires_a_group_and_rejects_auto_commit()
     {
         Assert.Throws<ArgumentException>(() => node.Client.CommittableSource(new ConsumerOptions<string, string>(), "t"));
-        Assert.Throws<ArgumentException>(() => node.Client.CommittableSource(Group("g") with { CommitMode = CommitMode.Periodic(TimeSpan.FromSeconds(1)) }, "t"));
+        Assert.Throws<ArgumentException>(
+            () => node.Client.CommittableSource(Group("g") with { CommitMode = CommitMode.Periodic(TimeSpan.FromSeconds(1)) }, "t"));
     }
 
     private static ConsumerOptions<string, string> Group(string id) => new() { GroupId = id };

@@ -14,10 +14,13 @@ public sealed class PlainTests(StreamNode node) : IClassFixture<StreamNode>
         var topic = await node.NewTopicAsync();
         string[] values = [.. Enumerable.Range(0, 200).Select(i => $"{i}")];
 
-        await WithTimeout(Source.From(values).Select(value => new ProducerRecord<string, string>(topic, "key", value)).RunWith(node.Client.ProducerSink<string, string>(), node.Materializer));
+        await WithTimeout(
+            Source.From(values).Select(value => new ProducerRecord<string, string>(topic, "key", value))
+                .RunWith(node.Client.ProducerSink<string, string>(), node.Materializer));
         Assert.Equal(values, await node.ReadAsync(topic));
 
-        var read = await WithTimeout(node.Client.PlainSource(new ConsumerOptions<string, string> { GroupId = "plain" }, consumer => consumer.Subscribe(topic))
+        var read = await WithTimeout(
+            node.Client.PlainSource(new ConsumerOptions<string, string> { GroupId = "plain" }, consumer => consumer.Subscribe(topic))
             .Take(values.Length).Select(record => record.Value).RunWith(Sink.Seq<string>(), node.Materializer));
         Assert.Equal(values, read);
     }

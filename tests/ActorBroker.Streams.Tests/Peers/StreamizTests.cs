@@ -35,7 +35,8 @@ public sealed class StreamizTests(StreamNode node) : IClassFixture<StreamNode>
             .To(counts);
         await using (var producer = node.Client.CreateProducer<string, string>())
         {
-            await WithTimeout(Task.WhenAll(Enumerable.Range(0, 100).Select(i => producer.SendAsync(new(lines, $"{i}", "to be or not to be")))));
+            await WithTimeout(
+                Task.WhenAll(Enumerable.Range(0, 100).Select(i => producer.SendAsync(new(lines, $"{i}", "to be or not to be")))));
         }
 
         var streams = new KafkaStream(builder.Build(), config);
@@ -43,9 +44,11 @@ public sealed class StreamizTests(StreamNode node) : IClassFixture<StreamNode>
         await Eventually.TrueAsync(async () => (await LastAsync()) is { Count: 4 } last && last.Values.Sum() == 600);
         streams.Dispose();
         Directory.Delete(folder, recursive: true);
-        Assert.Equal([("be", 200), ("not", 100), ("or", 100), ("to", 200)], (await LastAsync()).Select(count => (count.Key, count.Value)).Order());
+        Assert.Equal(
+            [("be", 200), ("not", 100), ("or", 100), ("to", 200)], (await LastAsync()).Select(count => (count.Key, count.Value)).Order());
 
         async Task<Dictionary<string, int>> LastAsync() =>
-            (await node.ReadAsync<string, string>(counts)).GroupBy(count => count.Key).ToDictionary(word => word.Key, word => int.Parse(word.Last().Value));
+            (await node.ReadAsync<string, string>(counts)).GroupBy(count => count.Key)
+                .ToDictionary(word => word.Key, word => int.Parse(word.Last().Value));
     }
 }

@@ -29,7 +29,9 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
         var stream = topology.Stream<string, string>(orders);
         stream.KeyBy(order => order.Value).Count("counted").To(counts);
         stream.Window(Tumbling.Of(TimeSpan.FromMinutes(1))).Count("windowed").To(windows);
-        stream.Join("joined", topology.Stream<string, string>(payments), Within.Of(TimeSpan.FromHours(1)), (order, payment) => $"{order}+{payment}").To(pairs);
+        stream.Join(
+            "joined", topology.Stream<string, string>(payments), Within.Of(TimeSpan.FromHours(1)), (order, payment) => $"{order}+{payment}")
+                .To(pairs);
         using var stop = new CancellationTokenSource();
         using var system = node.NewSystem("streams");
         var options = new StreamOptions { CommitInterval = TimeSpan.FromMilliseconds(20), TransactionTimeout = TimeSpan.FromSeconds(1) };
@@ -44,15 +46,21 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
                 2 => node.Faults.DropAnswer(kind, times: 1, clientId: "streams"),
                 _ => null,
             };
-            await WithTimeout(producer.SendAsync(new(payments, $"k{round}", "p") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }));
-            await WithTimeout(Task.WhenAll(Enumerable.Range(0, 10).Select(i => producer.SendAsync(new(orders, $"k{round}", $"v{i}") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }))));
+            await WithTimeout(
+                producer.SendAsync(new(payments, $"k{round}", "p") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }));
+            await WithTimeout(
+                Task.WhenAll(
+                    Enumerable.Range(0, 10).Select(
+                        i => producer.SendAsync(
+                            new(orders, $"k{round}", $"v{i}") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }))));
             if (round % 4 == 2)
             {
                 await Eventually.TrueAsync(() => fault!.Felt > 0 || running.IsCompleted);
                 node.Faults.CutConnections();
             }
 
-            await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, long>(counts)).Length >= 10 * (round + 1));
+            await Eventually.TrueAsync(
+                async () => running.IsCompleted || (await node.ReadAsync<string, long>(counts)).Length >= 10 * (round + 1));
             triggered += fault?.Felt ?? 0;
         }
 
@@ -60,9 +68,15 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
         await stop.CancelAsync();
         await WithTimeout(running);
         output.WriteLine($"{triggered} faults were triggered");
-        Assert.All((await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key), word => Assert.Equal(Enumerable.Range(1, Rounds).Select(count => (long)count), word.Select(count => count.Value)));
-        Assert.All((await node.ReadAsync<Windowed<string>, long>(windows, topology)).GroupBy(count => count.Key), window => Assert.Equal(Enumerable.Range(1, 10).Select(count => (long)count), window.Select(count => count.Value)));
-        Assert.Equal(Enumerable.Range(0, Rounds).SelectMany(round => Enumerable.Range(0, 10).Select(i => $"k{round}: v{i}+p")).Order(), (await node.ReadAsync<string, string>(pairs)).Select(pair => $"{pair.Key}: {pair.Value}").Order());
+        Assert.All(
+            (await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key),
+            word => Assert.Equal(Enumerable.Range(1, Rounds).Select(count => (long)count), word.Select(count => count.Value)));
+        Assert.All(
+            (await node.ReadAsync<Windowed<string>, long>(windows, topology)).GroupBy(count => count.Key),
+            window => Assert.Equal(Enumerable.Range(1, 10).Select(count => (long)count), window.Select(count => count.Value)));
+        Assert.Equal(
+            Enumerable.Range(0, Rounds).SelectMany(round => Enumerable.Range(0, 10).Select(i => $"k{round}: v{i}+p")).Order(),
+            (await node.ReadAsync<string, string>(pairs)).Select(pair => $"{pair.Key}: {pair.Value}").Order());
     }
 
     [Fact]
@@ -91,13 +105,19 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
 
         await Eventually.TrueAsync(async () => (await node.Client.Admin.DescribeGroupAsync($"giving-{orders}")).State == "Stable");
         await OrderAsync();
-        await Eventually.TrueAsync(async () => (await node.Client.Admin.GroupOffsetsAsync($"giving-{orders}")).Values.All(offset => offset.Offset.Value == 3));
+        await Eventually.TrueAsync(
+            async () => (await node.Client.Admin.GroupOffsetsAsync($"giving-{orders}")).Values.All(offset => offset.Offset.Value == 3));
         await stop.CancelAsync();
         await WithTimeout(Task.WhenAll(running));
         await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(counts)).Length >= 6);
-        Assert.All((await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key), key => Assert.Equal([1, 2, 3], key.Select(count => count.Value)));
+        Assert.All(
+            (await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key),
+            key => Assert.Equal([1, 2, 3], key.Select(count => count.Value)));
 
-        Task OrderAsync() => WithTimeout(Task.WhenAll(Enumerable.Range(0, 2).Select(number => producer.SendAsync(new(orders, $"k{number}", "book") { Partition = number }))));
+        Task OrderAsync() =>
+            WithTimeout(
+                Task.WhenAll(
+                    Enumerable.Range(0, 2).Select(number => producer.SendAsync(new(orders, $"k{number}", "book") { Partition = number }))));
 
         Task RunAsync(ActorSystem system)
         {

@@ -8,7 +8,8 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Running;
 
-/// <summary>Each member is a separate process with its state on disk. It is killed while the broker stalls a step of its commit, and its successor reuses the state folder.</summary>
+/// <summary>Each member is a separate process with its state on disk. It is killed while the broker stalls a step of its commit, and its
+/// successor reuses the state folder.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDisposable
 {
@@ -29,7 +30,10 @@ public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDis
             () => node.Faults.Drop(ApiKey.EndTxn, clientId: Member),
             () => node.Faults.DropAnswer(ApiKey.EndTxn, clientId: Member),
         ];
-        await WithTimeout(Task.WhenAll(((string[])["orders", "payments", "counts", "windows", "pairs"]).Select(topic => node.Client.Admin.CreateTopicAsync(new NewTopic(topic, 1)))));
+        await WithTimeout(
+            Task.WhenAll(
+                ((string[])["orders", "payments", "counts", "windows", "pairs"])
+                    .Select(topic => node.Client.Admin.CreateTopicAsync(new NewTopic(topic, 1)))));
         await using var producer = node.Client.CreateProducer<string, string>();
         await WithTimeout(producer.SendAsync(new("payments", "ann", "paid") { Timestamp = DateTimeOffset.UnixEpoch }));
         var orders = 0;
@@ -61,7 +65,8 @@ public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDis
         Task CommittedAsync() => Eventually.TrueAsync(async () => await node.CommittedAsync("killed", "orders") == orders, StartTimeout);
 
         async Task<IEnumerable<T>> ResultsAsync<T>(string topic) =>
-            (await Eventually.GetAsync(() => node.ReadAsync<byte[], T>(topic), results => results.Length >= orders)).Select(result => result.Value);
+            (await Eventually.GetAsync(() => node.ReadAsync<byte[], T>(topic), results => results.Length >= orders))
+                .Select(result => result.Value);
     }
 
     internal static Topology Build()
@@ -70,16 +75,19 @@ public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDis
         var orders = topology.Stream<string, string>("orders");
         orders.Count("counted").To("counts");
         orders.Window(Tumbling.Of(TimeSpan.FromHours(1))).Count("windowed").To("windows");
-        return orders.Join("joined", topology.Stream<string, string>("payments"), Within.Of(TimeSpan.FromHours(1)), (order, payment) => $"{order} {payment}").To("pairs");
+        return orders.Join(
+            "joined", topology.Stream<string, string>("payments"), Within.Of(TimeSpan.FromHours(1)),
+            (order, payment) => $"{order} {payment}").To("pairs");
     }
 
     private sealed class MemberProcess(string bootstrap, string folder) : IDisposable
     {
-        private readonly Process _process = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(KillTests).Assembly.Location, bootstrap, folder])
-        {
-            RedirectStandardInput = true,
-            Environment = { ["DOTNET_EnableDiagnostics"] = "0" },
-        })!;
+        private readonly Process _process = Process.Start(
+            new ProcessStartInfo("dotnet", ["exec", typeof(KillTests).Assembly.Location, bootstrap, folder])
+            {
+                RedirectStandardInput = true,
+                Environment = { ["DOTNET_EnableDiagnostics"] = "0" },
+            })!;
 
         public void Kill()
         {

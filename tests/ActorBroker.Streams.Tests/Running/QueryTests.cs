@@ -66,7 +66,8 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
     {
         var from = await node.NewTopicAsync(2);
         var topology = new Topology($"pages-{from}");
-        topology.Stream<string, string>(from).KeyBy(word => long.Parse(word.Value, System.Globalization.CultureInfo.InvariantCulture) % 5).Count("counted");
+        topology.Stream<string, string>(from).KeyBy(word => long.Parse(word.Value, System.Globalization.CultureInfo.InvariantCulture) % 5)
+            .Count("counted");
         await node.FillAsync(from, 20, i => i % 2);
         var stores = new StreamStores();
         using var stop = new CancellationTokenSource();
@@ -79,8 +80,11 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         }
 
         Assert.Equal((HttpStatusCode.OK, "[\"counted\"]"), await HttpGetAsync(stores, "stores"));
-        Assert.Equal((HttpStatusCode.OK, "[{\"key\":1,\"value\":4},{\"key\":2,\"value\":4}]"), await HttpGetAsync(stores, "stores/counted?from=1&limit=2"));
-        Assert.Equal((HttpStatusCode.OK, "[{\"key\":0,\"value\":4},{\"key\":1,\"value\":4}]"), await HttpGetAsync(stores, "stores/counted?to=1"));
+        Assert.Equal(
+            (HttpStatusCode.OK, "[{\"key\":1,\"value\":4},{\"key\":2,\"value\":4}]"),
+            await HttpGetAsync(stores, "stores/counted?from=1&limit=2"));
+        Assert.Equal(
+            (HttpStatusCode.OK, "[{\"key\":0,\"value\":4},{\"key\":1,\"value\":4}]"), await HttpGetAsync(stores, "stores/counted?to=1"));
         foreach (var (path, status, expectedText) in ((string, HttpStatusCode, string)[])
         [
             ("stores/counted?key=7", HttpStatusCode.NotFound, "'7'"),
@@ -109,7 +113,8 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    private static async Task<int> CountAsync(StreamStores stores, EventTable<string, long> table) => (await ListAsync(stores.AllAsync(table))).Count;
+    private static async Task<int> CountAsync(StreamStores stores, EventTable<string, long> table) =>
+        (await ListAsync(stores.AllAsync(table))).Count;
 
     private static async Task<List<KeyValuePair<string, long>>> ListAsync(IAsyncEnumerable<KeyValuePair<string, long>> all)
     {

@@ -49,7 +49,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         const int Partitions = 3;
         var (from, to) = (await node.NewTopicAsync(Partitions), await node.NewTopicAsync());
         var topology = new Topology($"backlog-{from}");
-        topology.Stream<string, string>(from).Where(e => e.Value.Length > 0).KeyBy(_ => "all").KeyBy(e => e.Key).Window(Tumbling.Of(TimeSpan.FromSeconds(1))).Count("counted", Emit.OnClose).To(to);
+        topology.Stream<string, string>(from).Where(e => e.Value.Length > 0).KeyBy(_ => "all").KeyBy(e => e.Key)
+            .Window(Tumbling.Of(TimeSpan.FromSeconds(1))).Count("counted", Emit.OnClose).To(to);
         if (isExactlyOnce)
         {
             topology.ExactlyOnce();
@@ -62,12 +63,15 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             await using (var producer = node.Client.CreateProducer<string, string>())
             {
                 await WithTimeout(Task.WhenAll(Enumerable.Range(0, Each * Partitions).Select(i =>
-                    producer.SendAsync(new(from, null, value) { Partition = i / Each, Timestamp = hour + TimeSpan.FromMilliseconds(i % Each * 100) }))));
+                    producer.SendAsync(
+                        new(from, null, value) { Partition = i / Each, Timestamp = hour + TimeSpan.FromMilliseconds(i % Each * 100) }))));
             }
 
             using var stop = new CancellationTokenSource();
             var running = topology.RunAsync(node.System, ct: stop.Token);
-            await Eventually.GetAsync(async () => (await node.ReadAsync<Windowed<string>, long>(to, topology)).Sum(window => window.Value), count => count == run * Each * Partitions || running.IsCompleted, TimeSpan.FromMinutes(2));
+            await Eventually.GetAsync(
+                async () => (await node.ReadAsync<Windowed<string>, long>(to, topology)).Sum(window => window.Value),
+                count => count == run * Each * Partitions || running.IsCompleted, TimeSpan.FromMinutes(2));
             await stop.CancelAsync();
             await WithTimeout(running);
         }
@@ -89,12 +93,19 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await using (var producer = node.Client.CreateProducer<string, string>())
         {
             await WithTimeout(Task.WhenAll(seconds.SelectMany((count, partition) => Enumerable.Range(0, count).Select(second =>
-                producer.SendAsync(new(from, $"{second}", "") { Partition = partition, Timestamp = DateTimeOffset.UnixEpoch.AddDays(1).AddSeconds(second) })))));
+                producer.SendAsync(
+                    new(from, $"{second}", "")
+                    {
+                        Partition = partition,
+                        Timestamp = DateTimeOffset.UnixEpoch.AddDays(1).AddSeconds(second),
+                    })))));
         }
 
         using var stop = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, ct: stop.Token);
-        await Eventually.GetAsync(async () => (await node.ReadAsync<byte[], long>(to)).Sum(window => window.Value), count => count == seconds.Sum(), TimeSpan.FromMinutes(2));
+        await Eventually.GetAsync(
+            async () => (await node.ReadAsync<byte[], long>(to)).Sum(window => window.Value), count => count == seconds.Sum(),
+            TimeSpan.FromMinutes(2));
         await stop.CancelAsync();
         await WithTimeout(running);
     }
@@ -130,13 +141,16 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             {
                 await node.FillAsync(from, 100);
                 using var stop = new CancellationTokenSource();
-                var running = topology.RunAsync(node.System, new StreamOptions { StateFolder = run == 2 ? null : path }, stop.Token);    // the second run acts as another instance
+                // The second run acts as another instance.
+                var running = topology.RunAsync(node.System, new StreamOptions { StateFolder = run == 2 ? null : path }, stop.Token);
                 await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, long>(to)).Length == 100 * run);
                 await stop.CancelAsync();
                 await WithTimeout(running);
             }
 
-            Assert.All((await node.ReadAsync<string, long>(to)).GroupBy(count => count.Key), word => Assert.Equal([1L, 2L, 3L], word.Select(count => count.Value)));
+            Assert.All(
+                (await node.ReadAsync<string, long>(to)).GroupBy(count => count.Key),
+                word => Assert.Equal([1L, 2L, 3L], word.Select(count => count.Value)));
         }
         finally
         {
@@ -163,14 +177,19 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             await WithTimeout(Task.WhenAll(Enumerable.Range(0, Keys).Select(key => producer.SendAsync(new(from, null, $"word-{key}")))));
             if (i % 5 == 4)
             {
-                await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(to)).Length >= Keys * (i - 5));    // members come and go while they work
+                // Members come and go while they work.
+                await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(to)).Length >= Keys * (i - 5));
             }
 
             if (i % 10 == 0 || members.Count == 0)
             {
                 var stop = new CancellationTokenSource();
                 var system = node.NewSystem();
-                members.Add((system, topology.RunAsync(system, options with { StateFolder = i % 20 == 0 ? Path.Combine(path, $"{i}") : null, IsStandby = i % 30 < 20 }, stop.Token), stop));
+                members.Add(
+                    (system,
+                        topology.RunAsync(
+                            system, options with { StateFolder = i % 20 == 0 ? Path.Combine(path, $"{i}") : null, IsStandby = i % 30 < 20 },
+                            stop.Token), stop));
             }
             else if (i % 10 == 5 && members.Count > 1)
             {
@@ -185,7 +204,9 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         Directory.Delete(path, recursive: true);
         var counts = await node.ReadAsync<string, long>(to);
         Assert.Equal(Keys, counts.DistinctBy(count => count.Key).Count());
-        Assert.All(counts.GroupBy(count => count.Key), word => Assert.Equal(Enumerable.Range(1, Each).Select(count => (long)count), word.Select(count => count.Value)));
+        Assert.All(
+            counts.GroupBy(count => count.Key),
+            word => Assert.Equal(Enumerable.Range(1, Each).Select(count => (long)count), word.Select(count => count.Value)));
 
         static async Task EndAsync((ActorSystem System, Task Running, CancellationTokenSource Stop) member, bool isGraceful)
         {
@@ -208,11 +229,16 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var topology = new Topology($"unequal-{orders}");
         topology.Stream<string, string>(orders).Join(topology.Table<string, string>(users), (order, user) => order + user).To("out");
         var unequal = await Assert.ThrowsAsync<InvalidOperationException>(() => WithTimeout(topology.RunAsync(node.System)));
-        Assert.Contains($"join {users}: the topics must be co-partitioned, but their partition counts differ ({orders} 3, {users} 2)", unequal.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"join {users}: the topics must be co-partitioned, but their partition counts differ ({orders} 3, {users} 2)", unequal.Message,
+            StringComparison.Ordinal);
 
         var missing = new Topology("missing");
         missing.Stream<string, string>("nowhere").To("out");
-        Assert.Contains("nowhere", (await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => WithTimeout(missing.RunAsync(node.System)))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "nowhere",
+            (await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => WithTimeout(missing.RunAsync(node.System)))).Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -224,7 +250,10 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await using (var producer = node.Client.CreateProducer<string, string>())
         {
             var text = new string('x', 400_000);
-            await WithTimeout(Task.WhenAll(new[] { "a", "big", "b", "big", "big", "c", "big" }.Select(key => producer.SendAsync(new(from, key, key == "big" ? text : key)))));
+            await WithTimeout(
+                Task.WhenAll(
+                    new[] { "a", "big", "b", "big", "big", "c", "big" }.Select(
+                        key => producer.SendAsync(new(from, key, key == "big" ? text : key)))));
         }
 
         var strict = await Assert.ThrowsAsync<StreamException>(() => WithTimeout(Texts("strict").RunAsync(node.System)));
@@ -237,17 +266,20 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await Eventually.TrueAsync(async () => running.IsCompleted || await node.CommittedAsync(lenient.Name, from) == 7);
         await stop.CancelAsync();
         await WithTimeout(running);
-        var deadLetters = (await node.ReadAsync<string, string>($"{lenient.Name}-dead-letters")).Select(deadLetter => Header(deadLetter, "dead-letter.origin").Split('@')[1]);
+        var deadLetters = (await node.ReadAsync<string, string>($"{lenient.Name}-dead-letters"))
+            .Select(deadLetter => Header(deadLetter, "dead-letter.origin").Split('@')[1]);
         Assert.Equal(["4", "6"], isExactlyOnce ? deadLetters : deadLetters.Distinct());
 
         Topology Texts(string name)
         {
             var topology = new Topology($"{name}-{from}");
-            topology.Stream<string, string>(from).Aggregate("texts", "", (text, more) => text + more).ToStream().Select(e => e.Value.Length).To(to);
+            topology.Stream<string, string>(from).Aggregate("texts", "", (text, more) => text + more).ToStream().Select(e => e.Value.Length)
+                .To(to);
             return isExactlyOnce ? topology.ExactlyOnce() : topology;
         }
 
-        static string Header(ConsumeResult<string, string> deadLetter, string key) => Encoding.UTF8.GetString(deadLetter.Headers.Single(header => header.Key == key).Value!);
+        static string Header(ConsumeResult<string, string> deadLetter, string key) =>
+            Encoding.UTF8.GetString(deadLetter.Headers.Single(header => header.Key == key).Value!);
     }
 
     /// <summary>Adding partitions moves keys to other partitions.</summary>
@@ -271,7 +303,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var topology = new Topology("nowhere-to-write");
         topology.Stream<string, string>(await node.NewTopicAsync()).Count("counted").To("out");
         var path = Path.Combine(typeof(RunningTests).Assembly.Location, "state");
-        var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => WithTimeout(topology.RunAsync(node.System, new StreamOptions { StateFolder = path })));
+        var refused = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => WithTimeout(topology.RunAsync(node.System, new StreamOptions { StateFolder = path })));
         Assert.StartsWith($"State folder '{path}' cannot be created: ", refused.Message, StringComparison.Ordinal);
     }
 
@@ -280,14 +313,19 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     {
         var from = await node.NewTopicAsync();
         await RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(1))).Count("store"));
-        var other = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(2))).Count("store")));
-        Assert.Contains("has windows of 00:01:00 every 00:01:00, with one Int64 for each Utf8, and would have windows of 00:02:00", other.Message, StringComparison.Ordinal);
+        var other = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(2))).Count("store")));
+        Assert.Contains(
+            "has windows of 00:01:00 every 00:01:00, with one Int64 for each Utf8, and would have windows of 00:02:00", other.Message,
+            StringComparison.Ordinal);
 
         await RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(2))).Count("other-store"));
         await WithTimeout(node.Client.Admin.DeleteTopicAsync($"forms-{from}-store-changelog"));
         await RunAsync(topology => topology.Stream<string, string>(from).Count("store"));
-        var sum = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(topology => topology.Stream<string, long>(from).Reduce("store", (one, other) => one + other)));
-        var keyed = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(topology => topology.Stream<string, string>(from).KeyBy(e => e.Value, "other").Count("store")));
+        var sum = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => RunAsync(topology => topology.Stream<string, long>(from).Reduce("store", (one, other) => one + other)));
+        var keyed = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => RunAsync(topology => topology.Stream<string, string>(from).KeyBy(e => e.Value, "other").Count("store")));
         Assert.Contains($"has counts by the keys of {from}, and would have results", sum.Message, StringComparison.Ordinal);
         Assert.Contains("would have counts by the keys of forms-", keyed.Message, StringComparison.Ordinal);
 
@@ -297,7 +335,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             build(topology);
             using var stop = new CancellationTokenSource();
             var running = topology.RunAsync(node.System, ct: stop.Token);
-            await Eventually.TrueAsync(async () => running.IsCompleted || (await node.Client.Admin.DescribeGroupAsync($"forms-{from}")).Members.Length == 1);
+            await Eventually.TrueAsync(
+                async () => running.IsCompleted || (await node.Client.Admin.DescribeGroupAsync($"forms-{from}")).Members.Length == 1);
             await stop.CancelAsync();
             await WithTimeout(running);
         }
@@ -309,7 +348,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         await node.FillAsync(from, 10);
-        var failed = await Assert.ThrowsAsync<StreamException>(() => WithTimeout(Build(value => value == "7" ? throw new FormatException("not this one") : value).RunAsync(node.System)));
+        var failed = await Assert.ThrowsAsync<StreamException>(
+            () => WithTimeout(Build(value => value == "7" ? throw new FormatException("not this one") : value).RunAsync(node.System)));
         Assert.Equal(7, failed.Offset.Value);
         Assert.Equal(7, await node.CommittedAsync($"fails-{from}", from));
 
@@ -335,7 +375,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await WithTimeout(producer.SendAsync(new(countries, "is", "Iceland")));
         await WithTimeout(producer.SendAsync(new(orders, "1", "is")));
         var topology = new Topology($"global-{orders}");
-        topology.Stream<string, string>(orders).LeftJoin(topology.GlobalTable<string, string>(countries), order => order.Value, (code, country) => country ?? code).To(to);
+        topology.Stream<string, string>(orders)
+            .LeftJoin(topology.GlobalTable<string, string>(countries), order => order.Value, (code, country) => country ?? code).To(to);
         using var stop = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => (await node.ReadAsync(to)).Length == 1);
@@ -364,7 +405,9 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await node.FillAsync(from, 100);
         var partition = new TopicPartition($"sweeps-{from}-value-repartition", 0);
         await Eventually.TrueAsync(async () =>
-            running.IsCompleted || (await node.CommittedAsync(topology.Name, partition.Topic) >= 100 && (await node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Earliest))[partition].Offset.Value >= 100));
+            running.IsCompleted
+                || (await node.CommittedAsync(topology.Name, partition.Topic) >= 100
+                    && (await node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Earliest))[partition].Offset.Value >= 100));
         await stop.CancelAsync();
         await WithTimeout(running);
         Assert.Equal(100, (await node.ReadAsync<string, long>(to)).Length);
@@ -381,7 +424,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await WithTimeout(other.SendAsync(new(payments, "k", "late")));
         await node.FillAsync(orders, 10);
         var topology = new Topology($"waits-{orders}");
-        topology.Stream<string, string>(orders).LeftJoin("joined", topology.Stream<string, string>(payments), Within.Of(TimeSpan.Zero), (order, payment) => order + payment).To(to);
+        topology.Stream<string, string>(orders).LeftJoin(
+            "joined", topology.Stream<string, string>(payments), Within.Of(TimeSpan.Zero), (order, payment) => order + payment).To(to);
         using var stop = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => running.IsCompleted || await node.CommittedAsync(topology.Name, orders) == 10);

@@ -15,7 +15,8 @@ namespace ActorBroker.Streams.Tests.Running;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
 {
-    /// <summary>Unless it is aborted, the open transaction blocks its partitions and the consumers of its output for five minutes.</summary>
+    /// <summary>Unless it is aborted, the open transaction blocks its partitions and the consumers of its output for five
+    /// minutes.</summary>
     [Fact]
     public async Task New_owner_aborts_the_transaction_of_a_crashed_member()
     {
@@ -26,7 +27,9 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
         var dying = node.NewSystem();
         var first = topology.RunAsync(dying, options with { CommitInterval = TimeSpan.FromHours(1) });
         await node.FillAsync(from, 100, i => i % 2);
-        await Eventually.TrueAsync(async () => (await WithTimeout(node.Client.Admin.OffsetsAsync([new TopicPartition(to, 0)], OffsetSpec.Latest))).Values.Single().Offset.Value >= 100);
+        await Eventually.TrueAsync(
+            async () => (await WithTimeout(node.Client.Admin.OffsetsAsync([new TopicPartition(to, 0)], OffsetSpec.Latest))).Values
+                .Single().Offset.Value >= 100);
         await WithTimeout(dying.Terminate());
         await WithTimeout(Task.WhenAny(first));
 
@@ -46,11 +49,14 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
         using var release = new ManualResetEventSlim();
         var hangs = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var topology = new Topology($"hangs-{from}").ExactlyOnce();
-        topology.Stream<string, string>(from).Where(e => e.Value != "3" || !hangs.TrySetResult() || release.Wait(Timeout.Infinite)).Count("counted").To(to);
+        topology.Stream<string, string>(from).Where(e => e.Value != "3" || !hangs.TrySetResult() || release.Wait(Timeout.Infinite))
+            .Count("counted").To(to);
         await node.FillAsync(from, 5);
         var folder = Directory.CreateTempSubdirectory("actorbroker-state-").FullName;
         using var stopFirst = new CancellationTokenSource();
-        var first = topology.RunAsync(node.System, new StreamOptions { StateFolder = folder, OperatorTimeout = TimeSpan.FromSeconds(isStopped ? 3600 : 5) }, stopFirst.Token);
+        var first = topology.RunAsync(
+            node.System, new StreamOptions { StateFolder = folder, OperatorTimeout = TimeSpan.FromSeconds(isStopped ? 3600 : 5) },
+            stopFirst.Token);
         await WithTimeout(hangs.Task);
         await (isStopped ? stopFirst.CancelAsync() : Task.CompletedTask);
 
@@ -82,7 +88,9 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
         await Eventually.TrueAsync(async () => await node.CommittedAsync(topology.Name, from) == 10);
 
         var newer = topology.RunAsync(node.System, new StreamOptions { InstanceId = "one" }, stop.Token);
-        Assert.Contains("InstanceId 'one'", (await Assert.ThrowsAsync<ProducerFencedException>(() => WithTimeout(older))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "InstanceId 'one'", (await Assert.ThrowsAsync<ProducerFencedException>(() => WithTimeout(older))).Message,
+            StringComparison.Ordinal);
         var other = topology.RunAsync(node.System, new StreamOptions { InstanceId = "other" }, stop.Token);
         await node.FillAsync(from, 10, i => i % 2);
         await Eventually.TrueAsync(async () => await node.CommittedAsync(topology.Name, from) == 20);
@@ -94,7 +102,8 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
     public async Task Standby_follows_a_store_until_it_is_released()
     {
         var topic = await node.NewTopicAsync(2);
-        var (store, table, partition) = (new StoreNode("counted", new Subtopology(), topic, IsSource: false), new MemoryTable(isOrdered: false), new TopicPartition(topic, 1));
+        var (store, table, partition) = (new StoreNode("counted", new Subtopology(), topic, IsSource: false),
+            new MemoryTable(isOrdered: false), new TopicPartition(topic, 1));
         await using var standby = new StandbyFeed(node.Client, TimeProvider.System, NoLogger.Instance);
         standby.Follow([KeyValuePair.Create(partition, (store, (IStateTable)table))], Task.CompletedTask);
         await node.FillAsync(topic, 50, _ => 1);
@@ -103,7 +112,9 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
 
         await WithTimeout(standby.ReleaseAsync([partition]));
         await node.FillAsync(topic, 10, _ => 1);
-        standby.Follow([KeyValuePair.Create(new TopicPartition(topic, 0), (store, (IStateTable)new MemoryTable(isOrdered: false)))], Task.CompletedTask);
+        standby.Follow(
+            [KeyValuePair.Create(new TopicPartition(topic, 0), (store, (IStateTable)new MemoryTable(isOrdered: false)))],
+            Task.CompletedTask);
         Assert.Equal(new Offset(50), table.Next);
     }
 }

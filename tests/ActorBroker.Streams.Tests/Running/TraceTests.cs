@@ -39,7 +39,8 @@ public sealed class TraceTests(StreamNode node) : IClassFixture<StreamNode>
         await spans.NamedAsync("append traced-dead-letters");
         Assert.Equal(
             [(current, null), ($"process {input}", "System.FormatException")],
-            spans.Ended.Where(span => span.Status == ActivityStatusCode.Error).Select(span => ((string?)span.DisplayName, span.GetTagItem("error.type"))));
+            spans.Ended.Where(span => span.Status == ActivityStatusCode.Error)
+                .Select(span => ((string?)span.DisplayName, span.GetTagItem("error.type"))));
 
         await stop.CancelAsync();
         await StreamNode.WithTimeout(running);

@@ -18,12 +18,14 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         var topology = new Topology($"slow-{from}").ExactlyOnce();
         topology.Stream<string, string>(from)
-            .Via("slow", Flow.Create<Event<string, string>>().Throttle(10, TimeSpan.FromSeconds(1), 1, Akka.Streams.ThrottleMode.Shaping)).To(to);
+            .Via("slow", Flow.Create<Event<string, string>>().Throttle(10, TimeSpan.FromSeconds(1), 1, Akka.Streams.ThrottleMode.Shaping))
+            .To(to);
         await node.FillAsync(from, 1000);
 
         using var stop = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, ct: stop.Token);
-        await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, string>(to)).Length >= 10, TimeSpan.FromSeconds(45));
+        await Eventually.TrueAsync(
+            async () => running.IsCompleted || (await node.ReadAsync<string, string>(to)).Length >= 10, TimeSpan.FromSeconds(45));
         await stop.CancelAsync();
         await Task.WhenAny(running);
         Assert.InRange((await node.ReadAsync<string, string>(to)).Length, 10, 499);
@@ -51,7 +53,9 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
         await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, int>(to)).Length >= 100);
         await stop.CancelAsync();
         await WithTimeout(running);
-        Assert.Equal(Enumerable.Range(0, 100).Select(last => last * (last + 1) / 2), (await node.ReadAsync<string, int>(to)).Select(sum => sum.Value));
+        Assert.Equal(
+            Enumerable.Range(0, 100).Select(last => last * (last + 1) / 2),
+            (await node.ReadAsync<string, int>(to)).Select(sum => sum.Value));
     }
 
     [Fact]

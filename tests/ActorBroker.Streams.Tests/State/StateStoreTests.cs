@@ -22,7 +22,8 @@ public sealed class StateStoreTests : IDisposable
         using var folder = isOnDisk ? StateFolder.Open(_path, _clock, cacheBytes) : null;
         var store = new StateStore("s", folder?.Table("s") ?? new MemoryTable(isOrdered: true), isOrdered: true);
         var random = new Random(5);
-        var (now, committed) = (new SortedDictionary<string, byte>(StringComparer.Ordinal), new SortedDictionary<string, byte>(StringComparer.Ordinal));
+        var (now, committed) =
+            (new SortedDictionary<string, byte>(StringComparer.Ordinal), new SortedDictionary<string, byte>(StringComparer.Ordinal));
         for (var step = 0; step < 5000; step++)
         {
             switch (random.Next(20))
@@ -38,7 +39,8 @@ public sealed class StateStoreTests : IDisposable
                 case 2:
                     var (from, end) = (Key(), Key());
                     Assert.Equal(
-                        now.Where(entry => string.CompareOrdinal(entry.Key, from) >= 0 && string.CompareOrdinal(entry.Key, end) < 0).Select(entry => (entry.Key, entry.Value)),
+                        now.Where(entry => string.CompareOrdinal(entry.Key, from) >= 0 && string.CompareOrdinal(entry.Key, end) < 0)
+                            .Select(entry => (entry.Key, entry.Value)),
                         store.Scan(Bytes(from), Bytes(end)).Select(entry => (Text(entry.Key), entry.Value[0])));
                     break;
                 case 3:
@@ -79,7 +81,9 @@ public sealed class StateStoreTests : IDisposable
     {
         using (var folder = StateFolder.Open(_path, _clock))
         {
-            Assert.Contains("in use", Assert.Throws<InvalidOperationException>(() => StateFolder.Open(_path, _clock)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "in use", Assert.Throws<InvalidOperationException>(() => StateFolder.Open(_path, _clock)).Message,
+                StringComparison.Ordinal);
             var store = new StateStore("s", folder.Table("s"), isOrdered: false);
             store.Put([1], [2]);
             store.Commit(new Offset(7));

@@ -67,7 +67,8 @@ public sealed class StreamNode : IAsyncLifetime
 
     /// <summary>The sum of a group's committed offsets over all partitions of a topic.</summary>
     public async Task<long> CommittedAsync(string group, string topic) =>
-        (await WithTimeout(Client.Admin.GroupOffsetsAsync(group))).Where(each => each.Key.Topic == topic).Sum(each => each.Value.Offset.Value);
+        (await WithTimeout(Client.Admin.GroupOffsetsAsync(group))).Where(each => each.Key.Topic == topic)
+            .Sum(each => each.Value.Offset.Value);
 
     /// <summary>All values that are in a topic now.</summary>
     public async Task<string[]> ReadAsync(string topic) => [.. (await ReadAsync<string, string>(topic)).Select(record => record.Value)];
@@ -76,11 +77,18 @@ public sealed class StreamNode : IAsyncLifetime
     /// <param name="topology">Supplies the key deserializer; null for the default.</param>
     public async Task<ConsumeResult<TKey, TValue>[]> ReadAsync<TKey, TValue>(string topic, Topology? topology = null)
     {
-        var partitions = (await WithTimeout(Client.Admin.DescribeTopicsAsync([topic])))[0].Partitions.Select(partition => new TopicPartition(topic, partition.Number)).ToArray();
+        var partitions = (await WithTimeout(Client.Admin.DescribeTopicsAsync([topic])))[0].Partitions.Select(
+            partition => new TopicPartition(topic, partition.Number)).ToArray();
         var committed = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
         var ends = await WithTimeout(Client.Admin.OffsetsAsync(partitions, committed));
-        await using var consumer = Client.CreateConsumer(new ConsumerOptions<TKey, TValue> { IsolationLevel = IsolationLevel.ReadCommitted, KeyDeserializer = topology?.SerdeOf<TKey>().Deserializer });
-        consumer.Assign(partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }));
+        await using var consumer = Client.CreateConsumer(
+            new ConsumerOptions<TKey, TValue>
+            {
+                IsolationLevel = IsolationLevel.ReadCommitted,
+                KeyDeserializer = topology?.SerdeOf<TKey>().Deserializer,
+            });
+        consumer.Assign(
+            partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }));
         using var timeout = new CancellationTokenSource(WaitTimeout);
         var records = new List<ConsumeResult<TKey, TValue>>();
         await foreach (var record in consumer.WithCancellation(timeout.Token))

@@ -59,5 +59,6 @@ public sealed class SenderTimesTests
         Assert.Equal(long.MinValue, _times.LimitMs);
     }
 
-    private void Report(bool isSlowBehind, long end, long next, long newestMs = 900) => _times.Update([(Quick, false), (Slow, isSlowBehind)], new Offset(end), new Offset(next), newestMs);
+    private void Report(bool isSlowBehind, long end, long next, long newestMs = 900) =>
+        _times.Update([(Quick, false), (Slow, isSlowBehind)], new Offset(end), new Offset(next), newestMs);
 }

@@ -77,7 +77,9 @@ public sealed class ChainTests
     [Fact]
     public void IdleAfter_delays_idle_time_and_late_events_carry_their_origin()
     {
-        var driver = new TopologyDriver(new Topology("load").IdleAfter(60 * Second).Stream<string, string>("in").Window(Tumbling.Of(Second)).Count("counts", Emit.OnClose).To("out"));
+        var driver = new TopologyDriver(
+            new Topology("load").IdleAfter(60 * Second).Stream<string, string>("in").Window(Tumbling.Of(Second))
+                .Count("counts", Emit.OnClose).To("out"));
         var then = driver.Now;
 
         driver.Pipe("in", "a", "", then);
@@ -87,6 +89,8 @@ public sealed class ChainTests
         driver.Pipe("in", "a", "", then);
 
         Assert.Equal(2, Assert.Single(driver.Read<Windowed<string>, long>("out")).Value);
-        Assert.Contains(Assert.Single(driver.Read<string, string>("load-counts-late")).Headers, header => header is { Key: "dead-letter.origin", Value: { } at } && at.AsSpan().SequenceEqual("in-0@2"u8));
+        Assert.Contains(
+            Assert.Single(driver.Read<string, string>("load-counts-late")).Headers,
+            header => header is { Key: "dead-letter.origin", Value: { } at } && at.AsSpan().SequenceEqual("in-0@2"u8));
     }
 }

@@ -30,7 +30,9 @@ public sealed class DeadLetterTests
         var deadLetters = driver.Read<string, byte[]>("d-dead-letters");
         Assert.Equal("three", Encoding.UTF8.GetString(deadLetters[1].Value));
         var headers = deadLetters[0].Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!));
-        Assert.Equal(("select: Attempted to divide by zero.", "numbers-0@1", "1", "2000-01-01T00:00:00.0000000+00:00"), (headers["dead-letter.reason"], headers["dead-letter.origin"], headers["dead-letter.attempt"], headers["dead-letter.time"]));
+        Assert.Equal(
+            ("select: Attempted to divide by zero.", "numbers-0@1", "1", "2000-01-01T00:00:00.0000000+00:00"),
+            (headers["dead-letter.reason"], headers["dead-letter.origin"], headers["dead-letter.attempt"], headers["dead-letter.time"]));
         Assert.StartsWith("numbers: ", Encoding.UTF8.GetString(deadLetters[1].Headers[0].Value!), StringComparison.Ordinal);
     }
 

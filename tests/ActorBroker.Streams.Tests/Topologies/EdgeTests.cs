@@ -1,6 +1,7 @@
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>The same edge cases for each stateful operator: equal timestamps, a null value, a null key, and a restart after each event.</summary>
+/// <summary>The same edge cases for each stateful operator: equal timestamps, a null value, a null key, and a restart after each
+/// event.</summary>
 public sealed class EdgeTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

@@ -9,7 +9,8 @@ public sealed class EventBufferTests
         var topology = new Topology("kept");
         var events = topology.Stream<string, string>("events");
         events.Window(Sliding.Of(TimeSpan.FromMinutes(1))).Count("near", Emit.OnClose).To("counts");
-        events.Join("pairs", topology.Stream<string, string>("others"), Within.Of(TimeSpan.FromMinutes(1)), (one, other) => one + other).To("joined");
+        events.Join("pairs", topology.Stream<string, string>("others"), Within.Of(TimeSpan.FromMinutes(1)), (one, other) => one + other)
+            .To("joined");
         var driver = new TopologyDriver(topology);
         driver.Pipe("events", "ann", "x");
 

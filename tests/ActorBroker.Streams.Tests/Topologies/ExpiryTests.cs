@@ -28,19 +28,24 @@ public sealed class ExpiryTests
         var driver = new TopologyDriver(topology);
         driver.Pipe("visits", "ann", "/");
         driver.Advance(TimeSpan.FromHours(2));
-        Assert.Equal([("ann", false), ("ann", true)], driver.Read<string, byte[]?>("counts").Select(count => (count.Key, count.Value is null)));
+        Assert.Equal(
+            [("ann", false), ("ann", true)], driver.Read<string, byte[]?>("counts").Select(count => (count.Key, count.Value is null)));
     }
 
     [Fact]
     public void Source_table_cannot_expire_keys() =>
-        Assert.Contains("'users'", Assert.Throws<InvalidOperationException>(() => new Topology("shop").Table<string, string>("users").Expire(TimeSpan.FromHours(1))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'users'", Assert.Throws<InvalidOperationException>(
+                () => new Topology("shop").Table<string, string>("users").Expire(TimeSpan.FromHours(1))).Message, StringComparison.Ordinal);
 
     private static TopologyDriver Counting()
     {
         var topology = new Topology("site");
-        topology.Stream<string, string>("visits").Aggregate<long?>("visits-each", 0L, (count, _) => count + 1).Expire(TimeSpan.FromHours(1)).To("counts");
+        topology.Stream<string, string>("visits").Aggregate<long?>("visits-each", 0L, (count, _) => count + 1).Expire(TimeSpan.FromHours(1))
+            .To("counts");
         return new TopologyDriver(topology);
     }
 
-    private static (string, long?)[] Read(TopologyDriver driver) => [.. driver.Read<string, long?>("counts").Select(count => (count.Key, count.Value))];
+    private static (string, long?)[] Read(TopologyDriver driver) =>
+        [.. driver.Read<string, long?>("counts").Select(count => (count.Key, count.Value))];
 }

@@ -59,7 +59,8 @@ public sealed class ForeignKeyTests
         {
             var random = new Random(seed);
             var driver = Bills(isLeft);
-            var (orders, customers, bills) = (new SortedDictionary<int, Order>(), new Dictionary<string, string>(), new SortedDictionary<int, Bill>());
+            var (orders, customers, bills) =
+                (new SortedDictionary<int, Order>(), new Dictionary<string, string>(), new SortedDictionary<int, Bill>());
             for (var step = 0; step < 200; step++)
             {
                 var (order, customer) = (random.Next(10), $"{random.Next(5)}");
@@ -90,7 +91,9 @@ public sealed class ForeignKeyTests
                 _ = bill is null ? bills.Remove(key) : (bills[key] = bill) is null;
             }
 
-            var expected = orders.Select(order => (order.Key, Bill: new Bill(order.Value.Customer is { } name ? customers.GetValueOrDefault(name) : null, order.Value.Total)));
+            var expected = orders.Select(
+                order => (order.Key,
+                    Bill: new Bill(order.Value.Customer is { } name ? customers.GetValueOrDefault(name) : null, order.Value.Total)));
             Assert.Equal(expected.Where(order => isLeft || order.Bill.City is not null), bills.Select(bill => (bill.Key, bill.Value)));
         }
     }
@@ -105,5 +108,6 @@ public sealed class ForeignKeyTests
     }
 
     /// <summary>Sorted by key; the changes of each key keep their order.</summary>
-    private static (int Key, Bill? Bill)[] Read(TopologyDriver driver) => [.. driver.Read<int, Bill?>("billed").Select(bill => (bill.Key, bill.Value)).OrderBy(bill => bill.Key)];
+    private static (int Key, Bill? Bill)[] Read(TopologyDriver driver) =>
+        [.. driver.Read<int, Bill?>("billed").Select(bill => (bill.Key, bill.Value)).OrderBy(bill => bill.Key)];
 }

@@ -10,7 +10,17 @@ public sealed class GroupTests
             .Aggregate("sum", 0, (sum, value) => sum + int.Parse(value), (sum, value) => sum - int.Parse(value)).To("out");
         var driver = new TopologyDriver(topology);
 
-        foreach (var (key, value) in new[] { ("a", "1"), ("b", "10"), ("a", "bad"), ("c", "bad"), ("a", "2"), ("c", null), ("a", null), ("b", null) })
+        foreach (var (key, value) in new[]
+        {
+            ("a", "1"),
+            ("b", "10"),
+            ("a", "bad"),
+            ("c", "bad"),
+            ("a", "2"),
+            ("c", null),
+            ("a", null),
+            ("b", null),
+        })
         {
             driver.Pipe("in", key, value);
             driver.Restart();
@@ -29,7 +39,9 @@ public sealed class GroupTests
             driver.Restart();
         }
 
-        Assert.Equal(["Rome 1", "Rome 1", "Rome 0", "Oslo 1", "Oslo 0", "Oslo 1", "Oslo 0"], driver.Read<string, long>("cities").Select(e => $"{e.Key} {e.Value}"));
+        Assert.Equal(
+            ["Rome 1", "Rome 1", "Rome 0", "Oslo 1", "Oslo 0", "Oslo 1", "Oslo 0"],
+            driver.Read<string, long>("cities").Select(e => $"{e.Key} {e.Value}"));
     }
 
     [Fact]
@@ -44,8 +56,11 @@ public sealed class GroupTests
 
         Assert.Equal(
             users.Values.OfType<string>().CountBy(city => city).Select(city => (city.Key, (long)city.Value)).Order(),
-            driver.Read<string, long>("cities").GroupBy(e => e.Key, (city, counts) => (city, counts.Last().Value)).Where(city => city.Value != 0).Order());
+            driver.Read<string, long>("cities").GroupBy(e => e.Key, (city, counts) => (city, counts.Last().Value))
+                .Where(city => city.Value != 0).Order());
     }
 
-    private static Topology Cities() => new Topology("census").Table<string, string>("users").GroupBy((_, city) => city == "nowhere" ? null : city, "by-city").Count("people").To("cities");
+    private static Topology Cities() =>
+        new Topology("census").Table<string, string>("users").GroupBy((_, city) => city == "nowhere" ? null : city, "by-city")
+            .Count("people").To("cities");
 }

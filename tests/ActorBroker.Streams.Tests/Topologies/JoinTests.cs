@@ -15,7 +15,9 @@ public sealed class JoinTests
         Payment(driver, 41, "p3");
         Order(driver, 41, "o2");
 
-        Assert.Equal(["o1+p1", "o1+p2", "o2+p3", "o2+p2"], driver.Read<string, string>("paid").Select(e => e.Value).OrderBy(value => value == "o2+p2"));
+        Assert.Equal(
+            ["o1+p1", "o1+p2", "o2+p3", "o2+p2"],
+            driver.Read<string, string>("paid").Select(e => e.Value).OrderBy(value => value == "o2+p2"));
         Assert.Empty(driver.Read<string, string>("unpaid"));
     }
 
@@ -43,7 +45,9 @@ public sealed class JoinTests
         {
             var random = new Random(seed);
             var driver = new TopologyDriver(Payments(grace: 30), partitions: 3, start: Start);
-            var events = Enumerable.Range(0, 60).Select(i => (IsOrder: random.Next(2) == 0, Key: $"{random.Next(3)}", Second: random.Next(500), Name: $"{i}")).OrderBy(e => e.Second + random.Next(30)).ToArray();
+            var events = Enumerable.Range(0, 60).Select(
+                i => (IsOrder: random.Next(2) == 0, Key: $"{random.Next(3)}", Second: random.Next(500), Name: $"{i}"))
+                    .OrderBy(e => e.Second + random.Next(30)).ToArray();
             foreach (var (isOrder, key, second, name) in events)
             {
                 driver.Pipe(isOrder ? "orders" : "payments", key, name, Start.AddSeconds(second));
@@ -55,12 +59,18 @@ public sealed class JoinTests
 
             driver.Advance(TimeSpan.FromHours(1));
             var (orders, payments) = (events.Where(e => e.IsOrder).ToArray(), events.Where(e => !e.IsOrder).ToArray());
-            var pairs = orders.SelectMany(order => payments.Where(payment => payment.Key == order.Key && Math.Abs(payment.Second - order.Second) <= 30).Select(payment => (Order: order.Name, Payment: payment.Name))).ToArray();
-            Assert.Equal(pairs.Select(pair => $"{pair.Order}+{pair.Payment}").Order(), driver.Read<string, string>("paid").Select(e => e.Value).Order());
+            var pairs = orders.SelectMany(
+                order => payments.Where(payment => payment.Key == order.Key && Math.Abs(payment.Second - order.Second) <= 30)
+                    .Select(payment => (Order: order.Name, Payment: payment.Name))).ToArray();
+            Assert.Equal(
+                pairs.Select(pair => $"{pair.Order}+{pair.Payment}").Order(),
+                driver.Read<string, string>("paid").Select(e => e.Value).Order());
             Assert.Equal(
                 pairs.Select(pair => $"{pair.Order}+{pair.Payment}")
                     .Concat(orders.Select(order => order.Name).Except(pairs.Select(pair => pair.Order)).Select(order => $"{order}+nobody"))
-                    .Concat(payments.Select(payment => payment.Name).Except(pairs.Select(pair => pair.Payment)).Select(payment => $"nobody+{payment}")).Order(),
+                    .Concat(
+                        payments.Select(payment => payment.Name).Except(pairs.Select(pair => pair.Payment))
+                            .Select(payment => $"nobody+{payment}")).Order(),
                 driver.Read<string, string>("all").Select(e => e.Value).Order());
         }
     }
@@ -102,5 +112,6 @@ public sealed class JoinTests
 
     private static void Order(TopologyDriver driver, int second, string name) => driver.Pipe("orders", "k", name, Start.AddSeconds(second));
 
-    private static void Payment(TopologyDriver driver, int second, string name) => driver.Pipe("payments", "k", name, Start.AddSeconds(second));
+    private static void Payment(TopologyDriver driver, int second, string name) =>
+        driver.Pipe("payments", "k", name, Start.AddSeconds(second));
 }

@@ -61,7 +61,8 @@ public sealed class OperatorTests
 
         Assert.Equal(
             [("page-0", 10L), ("page-1", 10L), ("page-2", 10L)],
-            driver.Read<string, long>("counts").GroupBy(count => count.Key).Select(page => (page.Key, page.Max(count => count.Value))).Order());
+            driver.Read<string, long>("counts").GroupBy(count => count.Key).Select(page => (page.Key, page.Max(count => count.Value)))
+                .Order());
     }
 
     [Fact]
@@ -87,14 +88,17 @@ public sealed class OperatorTests
     public void Tuples_work_as_keys_and_values()
     {
         var topology = new Topology("tuples");
-        topology.Stream<string, int>("numbers").KeyBy(e => (e.Key, IsEven: e.Value % 2 == 0)).Aggregate("mean", (Sum: 0, Count: 0), (all, number) => (all.Sum + number, all.Count + 1)).To("means");
+        topology.Stream<string, int>("numbers").KeyBy(e => (e.Key, IsEven: e.Value % 2 == 0))
+            .Aggregate("mean", (Sum: 0, Count: 0), (all, number) => (all.Sum + number, all.Count + 1)).To("means");
         var driver = new TopologyDriver(topology);
         foreach (var number in (int[])[1, 2, 3])
         {
             driver.Pipe("numbers", "k", number);
         }
 
-        Assert.Equal([(("k", false), (1, 1)), (("k", true), (2, 1)), (("k", false), (4, 2))], driver.Read<(string, bool), (int, int)>("means").Select(mean => (mean.Key, mean.Value)));
+        Assert.Equal(
+            [(("k", false), (1, 1)), (("k", true), (2, 1)), (("k", false), (4, 2))],
+            driver.Read<(string, bool), (int, int)>("means").Select(mean => (mean.Key, mean.Value)));
     }
 
     /// <summary>An aggregator that mutates its state must not affect other keys.</summary>
@@ -103,7 +107,8 @@ public sealed class OperatorTests
     {
         var topology = new Topology("lists");
         topology.Stream<string, int>("numbers").Aggregate("list", new List<int>(), Add).To("lists");
-        topology.Stream<string, int>("others").Window(Tumbling.Of(TimeSpan.FromMinutes(1))).Aggregate("windows", new List<int>(), Add).To("windows");
+        topology.Stream<string, int>("others").Window(Tumbling.Of(TimeSpan.FromMinutes(1))).Aggregate("windows", new List<int>(), Add)
+            .To("windows");
         var driver = new TopologyDriver(topology);
         foreach (var (key, number) in (IEnumerable<(string, int)>)[("a", 1), ("b", 2), ("a", 3)])
         {
@@ -180,16 +185,28 @@ public sealed class OperatorTests
     [Fact]
     public void Invalid_topology_is_rejected_when_it_is_built()
     {
-        Assert.Contains("'a b' is not a valid topology name", Assert.Throws<ArgumentException>(() => new Topology("a b")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'a b' is not a valid topology name", Assert.Throws<ArgumentException>(() => new Topology("a b")).Message,
+            StringComparison.Ordinal);
         var topology = new Topology("t");
         var stream = topology.Stream<string, string>("in");
         stream.Count("counts");
-        Assert.Contains("'in' in topology t already: a topic is read once", Assert.Throws<ArgumentException>(() => topology.Stream<string, int>("in")).Message, StringComparison.Ordinal);
-        Assert.Contains("'counts' in topology t already: each store", Assert.Throws<ArgumentException>(() => stream.Count("counts")).Message, StringComparison.Ordinal);
-        Assert.Contains("topology other", Assert.Throws<ArgumentException>(() => stream.Merge(new Topology("other").Stream<string, string>("in"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'in' in topology t already: a topic is read once",
+            Assert.Throws<ArgumentException>(() => topology.Stream<string, int>("in")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'counts' in topology t already: each store", Assert.Throws<ArgumentException>(() => stream.Count("counts")).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "topology other", Assert.Throws<ArgumentException>(
+                () => stream.Merge(new Topology("other").Stream<string, string>("in"))).Message, StringComparison.Ordinal);
 
         var driver = new TopologyDriver(topology);
-        Assert.Contains("does not read 'out'. It reads: in", Assert.Throws<ArgumentException>(() => driver.Pipe("out", "k", "v")).Message, StringComparison.Ordinal);
-        Assert.Contains("does not write 'in'", Assert.Throws<ArgumentException>(() => driver.Read<string, string>("in")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "does not read 'out'. It reads: in", Assert.Throws<ArgumentException>(() => driver.Pipe("out", "k", "v")).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "does not write 'in'", Assert.Throws<ArgumentException>(() => driver.Read<string, string>("in")).Message,
+            StringComparison.Ordinal);
     }
 }

@@ -15,7 +15,9 @@ public sealed class SampleTests
         driver.Pipe("orders", "2", new Order("books", 5.5m));
         driver.Pipe("orders", "3", new Order("shoes", 70));
         driver.Advance(TimeSpan.FromSeconds(70));
-        Assert.Equal([new Sales("books", Noon, 15.5m), new Sales("shoes", Noon, 70)], driver.Read<Windowed<string>, Sales>("sales").Select(sales => sales.Value).OrderBy(sales => sales.Shop));
+        Assert.Equal(
+            [new Sales("books", Noon, 15.5m), new Sales("shoes", Noon, 70)],
+            driver.Read<Windowed<string>, Sales>("sales").Select(sales => sales.Value).OrderBy(sales => sales.Shop));
     }
 
     [Fact]
@@ -27,7 +29,9 @@ public sealed class SampleTests
         driver.Pipe("page-views", "ann", new PageView("/hats"));
         driver.Advance(TimeSpan.FromMinutes(31));
         var visit = Assert.Single(driver.Read<Windowed<string>, Visit>("visits")).Value;
-        Assert.Equal(("ann", Noon, TimeSpan.FromMinutes(20), "/ /hats"), (visit.Visitor, visit.Start, visit.Duration, string.Join(' ', visit.Pages)));
+        Assert.Equal(
+            ("ann", Noon, TimeSpan.FromMinutes(20), "/ /hats"),
+            (visit.Visitor, visit.Start, visit.Duration, string.Join(' ', visit.Pages)));
     }
 
     [Fact]
@@ -40,7 +44,9 @@ public sealed class SampleTests
         driver.Pipe("payments", "ann", new Payment("Chile", 500));
         driver.Advance(TimeSpan.FromMinutes(2));
         driver.Pipe("payments", "ann", new Payment("Chile", 600));
-        Assert.Equal([new Alarm("ann", 500, "paid in Chile, logged in from Iceland")], driver.Read<string, Alarm>("alarms").Select(alarm => alarm.Value));
+        Assert.Equal(
+            [new Alarm("ann", 500, "paid in Chile, logged in from Iceland")],
+            driver.Read<string, Alarm>("alarms").Select(alarm => alarm.Value));
     }
 
     [Fact]
@@ -51,7 +57,8 @@ public sealed class SampleTests
         driver.Pipe("products", "2", new Product("Red shoe"));
         driver.Pipe("products", "1", new Product("Green hat"));
         driver.Pipe<string, Product?>("products", "2", null);
-        var found = driver.Read<string, string[]>("search").GroupBy(word => word.Key).ToDictionary(word => word.Key, word => string.Join(' ', word.Last().Value));
+        var found = driver.Read<string, string[]>("search").GroupBy(word => word.Key)
+            .ToDictionary(word => word.Key, word => string.Join(' ', word.Last().Value));
         Assert.Equal([("green", "1"), ("hat", "1"), ("red", ""), ("shoe", "")], found.Select(word => (word.Key, word.Value)).Order());
     }
 

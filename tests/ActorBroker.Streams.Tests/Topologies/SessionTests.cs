@@ -40,14 +40,17 @@ public sealed class SessionTests
     public void OnUpdate_emits_after_each_event_and_not_on_close()
     {
         var topology = new Topology("visits");
-        topology.Stream<string, string>("pages").Window(Sessions.Of(TimeSpan.FromSeconds(30)).Grace(TimeSpan.FromSeconds(60))).Count("counted", Emit.OnUpdate).To("sessions");
+        topology.Stream<string, string>("pages").Window(Sessions.Of(TimeSpan.FromSeconds(30)).Grace(TimeSpan.FromSeconds(60)))
+            .Count("counted", Emit.OnUpdate).To("sessions");
         var driver = new TopologyDriver(topology, start: Start);
         Visit(driver, 0, "a");
         Visit(driver, 50, "c");
         driver.Restart();
         Visit(driver, 25, "b");
         driver.Advance(TimeSpan.FromHours(1));
-        Assert.Equal([(0, 0, 1L), (50, 50, 1L), (0, 50, 3L)], driver.Read<Windowed<string>, long>("sessions").Select(e => (e.Key.Start.Second, e.Key.End.Second, e.Value)));
+        Assert.Equal(
+            [(0, 0, 1L), (50, 50, 1L), (0, 50, 3L)],
+            driver.Read<Windowed<string>, long>("sessions").Select(e => (e.Key.Start.Second, e.Key.End.Second, e.Value)));
     }
 
     /// <summary>Any arrival order within the grace period must give the same result.</summary>
@@ -58,9 +61,11 @@ public sealed class SessionTests
         {
             var random = new Random(seed);
             var topology = new Topology("visits");
-            topology.Stream<string, int>("pages").Window(Sessions.Of(TimeSpan.FromSeconds(30)).Grace(TimeSpan.FromSeconds(40))).Count("counted").To("sessions");
+            topology.Stream<string, int>("pages").Window(Sessions.Of(TimeSpan.FromSeconds(30)).Grace(TimeSpan.FromSeconds(40)))
+                .Count("counted").To("sessions");
             var driver = new TopologyDriver(topology, partitions: 3, start: Start);
-            var events = Enumerable.Range(0, 80).Select(_ => (Key: $"{random.Next(4)}", Second: random.Next(1000))).OrderBy(e => e.Second + random.Next(40)).ToArray();
+            var events = Enumerable.Range(0, 80).Select(_ => (Key: $"{random.Next(4)}", Second: random.Next(1000)))
+                .OrderBy(e => e.Second + random.Next(40)).ToArray();
             foreach (var (key, second) in events)
             {
                 driver.Pipe("pages", key, 0, Start.AddSeconds(second));
@@ -84,7 +89,9 @@ public sealed class SessionTests
                 }
             }
 
-            Assert.Equal(expected, driver.Read<Windowed<string>, long>("sessions").Select(session => (session.Key.Key, Second(session.Key.Start), Second(session.Key.End), session.Value)).Order());
+            Assert.Equal(
+                expected, driver.Read<Windowed<string>, long>("sessions")
+                    .Select(session => (session.Key.Key, Second(session.Key.Start), Second(session.Key.End), session.Value)).Order());
         }
 
         static int Second(DateTimeOffset time) => (int)(time - Start).TotalSeconds;
@@ -99,5 +106,6 @@ public sealed class SessionTests
             .To("sessions");
     }
 
-    private static void Visit(TopologyDriver driver, int second, string page) => driver.Pipe("pages", "ann", page, Start.AddSeconds(second));
+    private static void Visit(TopologyDriver driver, int second, string page) =>
+        driver.Pipe("pages", "ann", page, Start.AddSeconds(second));
 }

@@ -14,9 +14,14 @@ public sealed class SilentErrorTests
     [Fact]
     public void State_that_would_not_round_trip_is_rejected()
     {
-        Assert.Contains("_count", Assert.ThrowsAny<Exception>(() => Collect(new Counter(), counter => counter.Add())).Message, StringComparison.Ordinal);
-        Assert.Contains("reverse", Assert.ThrowsAny<Exception>(() => Collect(new Stack<int>(), stack => stack)).Message, StringComparison.Ordinal);
-        Assert.Contains("JsonDerivedType", Assert.Throws<StreamException>(() => Collect(new Animal("a"), _ => new Dog("b", 1))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "_count", Assert.ThrowsAny<Exception>(() => Collect(new Counter(), counter => counter.Add())).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "reverse", Assert.ThrowsAny<Exception>(() => Collect(new Stack<int>(), stack => stack)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "JsonDerivedType", Assert.Throws<StreamException>(() => Collect(new Animal("a"), _ => new Dog("b", 1))).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -32,7 +37,8 @@ public sealed class SilentErrorTests
     [Fact]
     public void Oversized_state_fails_in_the_test_driver_as_in_production()
     {
-        var driver = new TopologyDriver(new Topology("t").WithDeadLetters().Stream<string, string>("in").Reduce("all", string.Concat).To("out"));
+        var driver = new TopologyDriver(
+            new Topology("t").WithDeadLetters().Stream<string, string>("in").Reduce("all", string.Concat).To("out"));
 
         driver.Pipe("in", "a", new string('x', 600_000));
         driver.Pipe("in", "a", new string('y', 600_000));
@@ -46,17 +52,20 @@ public sealed class SilentErrorTests
     public void Row_partitioned_with_a_different_hash_is_rejected()
     {
         var topology = new Topology("t");
-        topology.Stream<string, string>("orders").KeyBy(order => order.Value).Join(topology.Table<string, string>("users"), (_, user) => user).To("out");
+        topology.Stream<string, string>("orders").KeyBy(order => order.Value)
+            .Join(topology.Table<string, string>("users"), (_, user) => user).To("out");
         var driver = new TopologyDriver(topology, partitions: 2);
 
-        var failures = Enumerable.Range(0, 2).Select(partition => Record.Exception(() => driver.Pipe("users", "ann", "Rome", partition: partition))).OfType<StreamException>();
+        var failures = Enumerable.Range(0, 2).Select(
+            partition => Record.Exception(() => driver.Pipe("users", "ann", "Rome", partition: partition))).OfType<StreamException>();
 
         Assert.Contains("partitioner=murmur2_random", Assert.Single(failures).Message, StringComparison.Ordinal);
     }
 
     private static T Collect<T>(T seed, Func<T, T> add)
     {
-        var driver = new TopologyDriver(new Topology("t").Stream<string, string>("in").Aggregate("state", seed, (state, _) => add(state)).To("out"));
+        var driver = new TopologyDriver(
+            new Topology("t").Stream<string, string>("in").Aggregate("state", seed, (state, _) => add(state)).To("out"));
         for (var i = 0; i < 3; i++)
         {
             driver.Pipe("in", "a", "");

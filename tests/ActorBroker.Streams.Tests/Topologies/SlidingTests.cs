@@ -70,14 +70,17 @@ public sealed class SlidingTests
             }
 
             driver.Advance(TimeSpan.FromHours(1));
-            Assert.Equal(seconds.Distinct().Order().Select(end => (end, seconds.Count(second => end - 40 <= second && second <= end))), Counts(driver));
+            Assert.Equal(
+                seconds.Distinct().Order().Select(end => (end, seconds.Count(second => end - 40 <= second && second <= end))),
+                Counts(driver));
         }
     }
 
     private static TopologyDriver Counting(Emit emit, int size)
     {
         var topology = new Topology("counts");
-        topology.Stream<string, int>("events").Window(Sliding.Of(TimeSpan.FromSeconds(size)).Grace(TimeSpan.FromSeconds(30))).Count("near", emit).To("counted");
+        topology.Stream<string, int>("events").Window(Sliding.Of(TimeSpan.FromSeconds(size)).Grace(TimeSpan.FromSeconds(30)))
+            .Count("near", emit).To("counted");
         return new TopologyDriver(topology, start: Start);
     }
 

@@ -100,10 +100,12 @@ public sealed class WindowTests
         {
             var random = new Random(seed);
             var topology = new Topology("counts");
-            topology.Stream<string, int>("events").Window(Hopping.Of(TimeSpan.FromSeconds(size), TimeSpan.FromSeconds(every)).Grace(TimeSpan.FromSeconds(30)))
+            topology.Stream<string, int>("events")
+                .Window(Hopping.Of(TimeSpan.FromSeconds(size), TimeSpan.FromSeconds(every)).Grace(TimeSpan.FromSeconds(30)))
                 .Count("counted", Emit.OnClose).To("counts");
             var driver = new TopologyDriver(topology, partitions: 3, start: Start);
-            var events = Enumerable.Range(0, 100).Select(_ => (Key: $"{random.Next(5)}", Second: random.Next(600))).OrderBy(e => e.Second + random.Next(30)).ToArray();
+            var events = Enumerable.Range(0, 100).Select(_ => (Key: $"{random.Next(5)}", Second: random.Next(600)))
+                .OrderBy(e => e.Second + random.Next(30)).ToArray();
             foreach (var (key, second) in events)
             {
                 driver.Pipe("events", key, 0, Start.AddSeconds(second));
@@ -114,9 +116,13 @@ public sealed class WindowTests
             }
 
             driver.Advance(TimeSpan.FromHours(1));
-            var expected = events.SelectMany(e => Enumerable.Range(-size, 600 + size).Where(start => Modulo(start, every) == 0 && start <= e.Second && e.Second < start + size).Select(start => (e.Key, start)))
+            var expected = events.SelectMany(
+                e => Enumerable.Range(-size, 600 + size).Where(
+                    start => Modulo(start, every) == 0 && start <= e.Second && e.Second < start + size).Select(start => (e.Key, start)))
                 .CountBy(window => window).Select(window => (window.Key.Key, window.Key.start, (long)window.Value)).Order();
-            Assert.Equal(expected, driver.Read<Windowed<string>, long>("counts").Select(count => (count.Key.Key, Second(count.Key.Start), count.Value)).Order());
+            Assert.Equal(
+                expected, driver.Read<Windowed<string>, long>("counts")
+                    .Select(count => (count.Key.Key, Second(count.Key.Start), count.Value)).Order());
         }
 
         int Modulo(int value, int by) => (int)(((Start.ToUnixTimeSeconds() + value) % by + by) % by);
@@ -131,7 +137,8 @@ public sealed class WindowTests
             .To("sales");
     }
 
-    private static void Pipe(TopologyDriver driver, int second, int value) => driver.Pipe("orders", "shop", value, Start.AddSeconds(second));
+    private static void Pipe(TopologyDriver driver, int second, int value) =>
+        driver.Pipe("orders", "shop", value, Start.AddSeconds(second));
 
     private static IEnumerable<(int Second, int Sum)> Sums(TopologyDriver driver) =>
         driver.Read<Windowed<string>, int>("sales").Select(sum => (Second(sum.Key.Start), sum.Value));

@@ -8,7 +8,9 @@ public sealed class MetadataSnapshotTests
 {
     private static readonly MetadataSnapshot Snapshot = new(
         17, [new EpochStart(1, 0), new EpochStart(4, 9)],
-        MetadataState.Empty.Apply([new ClusterCreated(new Guid(1, 2, 3, new byte[8])), new TopicCreated(new Guid(4, 5, 6, new byte[8]), "orders", false, [[1], [2]], [])], 17).ToSnapshot());
+        MetadataState.Empty.Apply(
+            [new ClusterCreated(new Guid(1, 2, 3, new byte[8])),
+                new TopicCreated(new Guid(4, 5, 6, new byte[8]), "orders", false, [[1], [2]], [])], 17).ToSnapshot());
 
     [Fact]
     public void Snapshot_round_trips()
@@ -71,17 +73,40 @@ public sealed class MetadataSnapshotTests
             { "a node is missing", Snapshot with { State = state with { Nodes = [null!] } } },
             { "a topic is missing", Snapshot with { State = state with { Topics = [null!] } } },
             { "a topic twice", Snapshot with { State = state with { Topics = [topic, topic] } } },
-            { "a name twice", Snapshot with { State = state with { Topics = [topic, topic with { Topic = topic.Topic with { TopicId = new Guid(7, 0, 0, new byte[8]) } }] } } },
+            {
+                "a name twice",
+                Snapshot with
+                {
+                    State = state with
+                    {
+                        Topics = [topic, topic with { Topic = topic.Topic with { TopicId = new Guid(7, 0, 0, new byte[8]) } }],
+                    },
+                }
+            },
             { "no leaders", Snapshot with { State = state with { Topics = [topic with { Leaders = [] }] } } },
             { "too many epochs", Snapshot with { State = state with { Topics = [topic with { Epochs = [1, 1, 1] }] } } },
-            { "a move of no partition", Snapshot with { State = state with { Topics = [topic with { Moves = [new StartedMove(topic.Topic.TopicId, 2, 1, 1, 3)] }] } } },
-            { "a move from nowhere", Snapshot with { State = state with { Topics = [topic with { Moves = [new StartedMove(topic.Topic.TopicId, 0, 1, 5, 3)] }] } } },
+            {
+                "a move of no partition",
+                Snapshot with
+                {
+                    State = state with { Topics = [topic with { Moves = [new StartedMove(topic.Topic.TopicId, 2, 1, 1, 3)] }] },
+                }
+            },
+            {
+                "a move from nowhere",
+                Snapshot with
+                {
+                    State = state with { Topics = [topic with { Moves = [new StartedMove(topic.Topic.TopicId, 0, 1, 5, 3)] }] },
+                }
+            },
         };
 
         foreach (var (what, snapshot) in contradictions)
         {
             var refusal = Xunit.Record.Exception(() => MetadataSnapshot.Read(snapshot.ToBytes(), "metadata.snapshot"));
-            Assert.True(refusal is LogCorruptException && refusal.Message.StartsWith("metadata.snapshot: damaged at byte", StringComparison.Ordinal), what);
+            Assert.True(
+                refusal is LogCorruptException
+                    && refusal.Message.StartsWith("metadata.snapshot: damaged at byte", StringComparison.Ordinal), what);
         }
     }
 }

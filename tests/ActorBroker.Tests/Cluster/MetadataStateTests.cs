@@ -27,12 +27,16 @@ public sealed class MetadataStateTests
                 if (i == middle)
                 {
                     restored = ThroughSnapshot(restored);
-                    Assert.True(MetadataText.Of(read) == MetadataText.Of(restored), $"seed {seed}: {MetadataText.Of(read)}\n{MetadataText.Of(restored)}");
+                    Assert.True(
+                        MetadataText.Of(read) == MetadataText.Of(restored),
+                        $"seed {seed}: {MetadataText.Of(read)}\n{MetadataText.Of(restored)}");
                 }
             }
 
             Assert.True(MetadataText.WithoutVersion(applied) == MetadataText.WithoutVersion(read), $"seed {seed}");
-            Assert.True(MetadataText.Of(read) == MetadataText.Of(restored), $"seed {seed}, snapshot after record {middle}:\n{MetadataText.Of(read)}\n{MetadataText.Of(restored)}");
+            Assert.True(
+                MetadataText.Of(read) == MetadataText.Of(restored),
+                $"seed {seed}, snapshot after record {middle}:\n{MetadataText.Of(read)}\n{MetadataText.Of(restored)}");
         }
     }
 
@@ -48,8 +52,12 @@ public sealed class MetadataStateTests
                 state = state.Apply(events.Next());
                 var image = state.Image;
                 Assert.True(image.Topics.Count == image.TopicsById.Count
-                    && image.Topics.All(topic => topic.Key == topic.Value.Name && ReferenceEquals(image.Topic(topic.Value.Id), topic.Value)), $"seed {seed}");
-                Assert.All(image.Topics.Values, topic => Assert.Equal(Enumerable.Range(0, topic.Partitions.Length), topic.Partitions.Select(partition => partition.Number)));
+                    && image.Topics.All(
+                        topic => topic.Key == topic.Value.Name && ReferenceEquals(image.Topic(topic.Value.Id), topic.Value)),
+                            $"seed {seed}");
+                Assert.All(
+                    image.Topics.Values, topic =>
+                        Assert.Equal(Enumerable.Range(0, topic.Partitions.Length), topic.Partitions.Select(partition => partition.Number)));
                 Assert.All(image.Partitions().Where(partition => partition.Move is not null), partition => Assert.True(
                     partition.Move!.IsWithdrawal
                         ? partition.Move.From != NodeId.None && partition.Move.To == NodeId.None
@@ -57,7 +65,8 @@ public sealed class MetadataStateTests
                             && partition.Replicas.Contains(partition.Move.To) == (partition.Move.To == partition.Move.From),
                     $"seed {seed}: {partition.Move}"));
                 Assert.All(image.Partitions(), partition => Assert.True(
-                    partition.Replicas.Length > 0 && partition.Replicas.Distinct().Count() == partition.Replicas.Length, $"seed {seed}: {string.Join(',', partition.Replicas)}"));
+                    partition.Replicas.Length > 0 && partition.Replicas.Distinct().Count() == partition.Replicas.Length,
+                    $"seed {seed}: {string.Join(',', partition.Replicas)}"));
             }
         }
     }
@@ -81,10 +90,16 @@ public sealed class MetadataStateTests
             { "a leader that has no replica", new LeadersElected(2, [new LedTopic(known, [0], [7])]) },
             { "a leader of an epoch that is over", new LeadersElected(1, [new LedTopic(known, [0], [4])]) },
             { "followers of a topic that does not exist", new InSyncChanged([new LaggingReplicas(unknown, 0, 7, [1])]) },
-            { "followers of partitions that do not exist", new InSyncChanged([new LaggingReplicas(known, 2, 7, [1]), new LaggingReplicas(known, -1, 7, [1])]) },
+            {
+                "followers of partitions that do not exist",
+                new InSyncChanged([new LaggingReplicas(known, 2, 7, [1]), new LaggingReplicas(known, -1, 7, [1])])
+            },
             { "followers that are none", new InSyncChanged([new LaggingReplicas(known, 0, 7, [1, 2])]) },
             { "a move of a topic that does not exist", new MovesStarted([new StartedMove(unknown, 0, 0, 1, 2)]) },
-            { "a move of partitions that do not exist", new MovesStarted([new StartedMove(known, 2, 0, 1, 2), new StartedMove(known, -1, 0, 1, 2)]) },
+            {
+                "a move of partitions that do not exist",
+                new MovesStarted([new StartedMove(known, 2, 0, 1, 2), new StartedMove(known, -1, 0, 1, 2)])
+            },
             { "a move from a node that has no replica", new MovesStarted([new StartedMove(known, 0, 0, 2, 3)]) },
             { "a move to a node that has the replica", new MovesStarted([new StartedMove(known, 0, 0, 1, 1)]) },
             { "the removal of the last replica", new MovesStarted([new StartedMove(known, 0, 0, 1, -1)]) },
@@ -126,15 +141,20 @@ public sealed class MetadataStateTests
 
         Assert.Equal((3, 4), Led(state.Apply(new LeadersElected(2, [new LedTopic(Id(1), [0], [3])]))));
         Assert.Equal((3, 4), Led(state.Apply(new LeadersElected(4, [new LedTopic(Id(1), [0], [5])]))));
-        Assert.Equal((4, 5), Led(state.Apply([new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 4)]), new LeadersElected(4, [new LedTopic(Id(1), [0], [5])])], 3)));
+        Assert.Equal(
+            (4, 5),
+            Led(state.Apply(
+                [new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 4)]), new LeadersElected(4, [new LedTopic(Id(1), [0], [5])])], 3)));
 
-        static (int, int) Led(MetadataState state) => (state.Image.Topics["orders"].Partitions[0].Leader.Value, state.Image.Topics["orders"].Partitions[0].Epoch.Value);
+        static (int, int) Led(MetadataState state) =>
+            (state.Image.Topics["orders"].Partitions[0].Leader.Value, state.Image.Topics["orders"].Partitions[0].Epoch.Value);
     }
 
     [Fact]
     public void Followers_stay_out_of_the_ISR_until_a_leader_report_or_an_election()
     {
-        var state = Replicated().Apply(new InSyncChanged([new LaggingReplicas(Id(1), 0, 2, [3, 1])]));    // from node 2, whose election is the next event
+        // From node 2, whose election is the next event.
+        var state = Replicated().Apply(new InSyncChanged([new LaggingReplicas(Id(1), 0, 2, [3, 1])]));
         Assert.Equal([3], Lagging(state));
         Assert.False(state.Image.IsInSync(state.Image.Topics["orders"].Partitions[0], new NodeId(3)));
 
@@ -144,14 +164,16 @@ public sealed class MetadataStateTests
         Assert.Equal([], Lagging(later));
         Assert.Equal([], Lagging(later.Apply(new InSyncChanged([new LaggingReplicas(Id(1), 0, 1, [3])]))));
 
-        static IEnumerable<int> Lagging(MetadataState state) => (state.Image.Topics["orders"].Partitions[0].OutOfSync ?? []).Select(node => node.Value);
+        static IEnumerable<int> Lagging(MetadataState state) =>
+            (state.Image.Topics["orders"].Partitions[0].OutOfSync ?? []).Select(node => node.Value);
     }
 
     [Fact]
     public void Completed_reassignment_makes_the_target_the_leader()
     {
         var state = MetadataState.Empty.Apply(
-            [new TopicCreated(Id(1), "orders", false, [[1]], []), new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 2)]), new MoveFinished(Id(1), 0, 3, 6)], 1);
+            [new TopicCreated(Id(1), "orders", false, [[1]], []), new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 2)]),
+                new MoveFinished(Id(1), 0, 3, 6)], 1);
 
         var partition = state.Image.Topics["orders"].Partitions[0];
         Assert.Equal((2, 2, 6, null), (partition.Replicas.Single().Value, partition.Leader.Value, partition.Epoch.Value, partition.Move));
@@ -174,7 +196,8 @@ public sealed class MetadataStateTests
     public void Completed_reassignment_changes_the_replicas_and_never_restores_an_earlier_leader(
         int from, int to, int epoch, int reporter, string replicas, int leader, int epochAfter)
     {
-        var state = Replicated().Apply([new MovesStarted([new StartedMove(Id(1), 0, 3, from, to)]), new MoveFinished(Id(1), 0, 3, epoch, reporter)], 2);
+        var state = Replicated()
+            .Apply([new MovesStarted([new StartedMove(Id(1), 0, 3, from, to)]), new MoveFinished(Id(1), 0, 3, epoch, reporter)], 2);
 
         var partition = state.Image.Topics["orders"].Partitions[0];
         Assert.Equal((replicas, leader, epochAfter), (string.Join(',', partition.Replicas), partition.Leader.Value, partition.Epoch.Value));
@@ -191,7 +214,9 @@ public sealed class MetadataStateTests
         var state = Replicated().Apply(new PartitionsPlaced([new PlacedPartition(Id(1), 0, 3, [3, 1, 2])]));
         Assert.Equal("3,1,2", Replicas(state));
 
-        state = state.Apply([new PartitionsPlaced([new PlacedPartition(Id(1), 0, 4, [4, 1, 2])]), new MovesStarted([new StartedMove(Id(1), 0, 3, 3, 4)])], 3);
+        state = state.Apply(
+            [new PartitionsPlaced([new PlacedPartition(Id(1), 0, 4, [4, 1, 2])]), new MovesStarted([new StartedMove(Id(1), 0, 3, 3, 4)])],
+            3);
         Assert.Equal("3,1,2", Replicas(state));
         Assert.Equal("4,1,2", Replicas(state.Apply(new MoveFinished(Id(1), 0, 3, 2, 1))));
 
@@ -203,7 +228,8 @@ public sealed class MetadataStateTests
     {
         Assert.True(IsAsCreated(Replicated()));
         Assert.False(IsAsCreated(Replicated().Apply(new LeadersElected(1, [new LedTopic(Id(1), [0], [2])]))));
-        Assert.True(IsAsCreated(Replicated().Apply(new PartitionsPlaced([new PlacedPartition(Id(1), 0, 3, [3, 1, 2])]))));    // sets the preferred leader, not the current one
+        // Sets the preferred leader, not the current one.
+        Assert.True(IsAsCreated(Replicated().Apply(new PartitionsPlaced([new PlacedPartition(Id(1), 0, 3, [3, 1, 2])]))));
         var added = Replicated().Apply(new MovesStarted([new StartedMove(Id(1), 0, 3, -1, 4)]));
         Assert.True(IsAsCreated(added));
         Assert.False(IsAsCreated(added.Apply(new MoveFinished(Id(1), 0, 3, 1, 1))));
@@ -214,14 +240,18 @@ public sealed class MetadataStateTests
     [Fact]
     public void Surviving_replica_leads_alone_until_the_replication_factor_is_restored()
     {
-        var state = Replicated().Apply([new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 4)]), new ReplicasGivenUp([new RemainingReplica(Id(1), 0, 3, 101)])], 2);
+        var state = Replicated().Apply(
+            [new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 4)]), new ReplicasGivenUp([new RemainingReplica(Id(1), 0, 3, 101)])], 2);
         var partition = state.Image.Topics["orders"].Partitions[0];
-        Assert.Equal(("3", NodeId.None, 101, true, null), (string.Join(',', partition.Replicas), partition.Leader, partition.Epoch.Value, partition.IsLeftAlone, partition.Move));
+        Assert.Equal(
+            ("3", NodeId.None, 101, true, null),
+            (string.Join(',', partition.Replicas), partition.Leader, partition.Epoch.Value, partition.IsLeftAlone, partition.Move));
         Assert.Equal(2, Reassignment.Of(state.Image, partition)!.Missing);
         Assert.Equal(MetadataText.Of(state), MetadataText.Of(MetadataState.From(state.ToSnapshot(), 2)));
 
         // Reports from dropped replicas are ignored, and a later leader has lost nothing.
-        Assert.Equal(NodeId.None, state.Apply(new LeadersElected(2, [new LedTopic(Id(1), [0], [102])])).Image.Topics["orders"].Partitions[0].Leader);
+        Assert.Equal(
+            NodeId.None, state.Apply(new LeadersElected(2, [new LedTopic(Id(1), [0], [102])])).Image.Topics["orders"].Partitions[0].Leader);
         var led = state.Apply(new LeadersElected(3, [new LedTopic(Id(1), [0], [102])]));
         Assert.False(led.Image.Topics["orders"].Partitions[0].IsLeftAlone);
         Assert.Equal(MetadataText.Of(led), MetadataText.Of(led.Apply(new ReplicasGivenUp([new RemainingReplica(Id(1), 0, 1, 101)]))));
@@ -231,7 +261,8 @@ public sealed class MetadataStateTests
     public void Data_directory_that_may_conflict_with_the_metadata_is_recorded()
     {
         var state = MetadataState.Empty.Apply(
-            [new NodeRegistered(1, 0, Id(8), "localhost", 9092, null, "akka.tcp://node@localhost:1"), new ReplicasGivenUp([], [Id(8)]), new NodeRemoved(1)], 1);
+            [new NodeRegistered(1, 0, Id(8), "localhost", 9092, null, "akka.tcp://node@localhost:1"), new ReplicasGivenUp([], [Id(8)]),
+                new NodeRemoved(1)], 1);
         Assert.Equal([Id(8)], state.GivenUpFolders);
         Assert.Equal([Id(8)], MetadataState.From(state.ToSnapshot(), 1).GivenUpFolders);
     }
@@ -240,10 +271,12 @@ public sealed class MetadataStateTests
     public void New_topics_start_above_the_epochs_of_deleted_topics()
     {
         var state = MetadataState.Empty.Apply(
-            [new TopicCreated(Id(1), "orders", false, [[1], [1]], []), new LeadersElected(1, [new LedTopic(Id(1), [1], [5])]), new TopicDeleted(Id(1), "orders")], 1);
+            [new TopicCreated(Id(1), "orders", false, [[1], [1]], []), new LeadersElected(1, [new LedTopic(Id(1), [1], [5])]),
+                new TopicDeleted(Id(1), "orders")], 1);
         Assert.Equal(6, state.DeletedEpochsEnd);
 
-        state = state.Apply([new TopicCreated(Id(2), "orders", false, [[1]], [], state.DeletedEpochsEnd), new PartitionsAdded("orders", [[1]])], 2);
+        state = state.Apply(
+            [new TopicCreated(Id(2), "orders", false, [[1]], [], state.DeletedEpochsEnd), new PartitionsAdded("orders", [[1]])], 2);
 
         Assert.Equal([6, 6], state.Image.Topics["orders"].Partitions.Select(partition => partition.Epoch.Value));
         Assert.Equal(MetadataText.Of(state), MetadataText.Of(MetadataState.From(state.ToSnapshot(), 2)));
@@ -258,10 +291,17 @@ public sealed class MetadataStateTests
     [InlineData("[[\"topic-exploded-1\",{}]]")]
     [InlineData("[[\"term-started-1\",{}]]")]
     [InlineData("""[["topic-created-1",{}]]""")]
-    [InlineData("""[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":[[1]]}]]""")]
-    [InlineData("""[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":null,"IsInternal":false,"Replicas":[[1]],"Configs":{}}]]""")]
-    [InlineData("""[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":[[1],null],"Configs":{}}]]""")]
-    [InlineData("""[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":[[1]],"Configs":{"a":null}}]]""")]
+    [InlineData(
+        """[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":[[1]]}]]""")]
+    [InlineData(
+        """[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":null,"IsInternal":false,"Replicas":"""
+            + """[[1]],"Configs":{}}]]""")]
+    [InlineData(
+        """[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":[[1],"""
+            + """null],"Configs":{}}]]""")]
+    [InlineData(
+        """[["topic-created-1",{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":"""
+            + """[[1]],"Configs":{"a":null}}]]""")]
     [InlineData("""[["topic-configured-1",{"Name":"t","Configs":{"a":null}}]]""")]
     [InlineData("""[["partitions-added-1",{"Name":"t","Replicas":[null]}]]""")]
     [InlineData("""[["leaders-elected-1",{"Node":1,"Topics":[null]}]]""")]

@@ -13,7 +13,8 @@ internal static class MetadataText
     {
         var image = state.Image;
         var text = new StringBuilder();
-        text.Append(image.ClusterId).Append(" ids ").Append(state.ProducerIdsEnd).Append(" moves ").Append(state.MoveNumbersEnd).Append(" epochs ").Append(state.DeletedEpochsEnd).Append('\n');
+        text.Append(image.ClusterId).Append(" ids ").Append(state.ProducerIdsEnd).Append(" moves ").Append(state.MoveNumbersEnd)
+            .Append(" epochs ").Append(state.DeletedEpochsEnd).Append('\n');
         text.AppendJoin(' ', image.TopicDefaults.OrderBy(config => config.Key, StringComparer.Ordinal)).Append('\n');
         foreach (var node in image.Nodes.OrderBy(node => node.Key.Value))
         {
@@ -22,7 +23,8 @@ internal static class MetadataText
 
         foreach (var topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
-            text.Append(topic.Id).Append(' ').Append(topic.Name).Append(topic.IsInternal ? " internal" : "").Append(" from epoch ").Append(topic.FirstEpoch);
+            text.Append(topic.Id).Append(' ').Append(topic.Name).Append(topic.IsInternal ? " internal" : "").Append(" from epoch ")
+                .Append(topic.FirstEpoch);
             foreach (var config in topic.Configs.OrderBy(config => config.Key, StringComparer.Ordinal))
             {
                 text.Append(' ').Append(config.Key).Append('=').Append(config.Value);
@@ -31,11 +33,15 @@ internal static class MetadataText
             foreach (var partition in topic.Partitions)
             {
                 text.Append(' ').Append(partition.Number).Append('[').AppendJoin(',', partition.Replicas).Append("] ")
-                    .Append(partition.Leader).Append('@').Append(partition.Epoch).Append(' ').Append(partition.Move).Append(" placed ").AppendJoin(',', partition.Placed ?? [])
+                    .Append(partition.Leader).Append('@').Append(partition.Epoch).Append(' ').Append(partition.Move).Append(" placed ")
+                    .AppendJoin(',', partition.Placed ?? [])
                     .Append(" lagging ").AppendJoin(',', partition.OutOfSync ?? []).Append(partition.HasMoved ? " moved" : "");
             }
 
-            text.Append(image.TopicsById.GetValueOrDefault(topic.Id) is { } same && ReferenceEquals(same, topic) ? "\n" : " is not found by its id\n");
+            text.Append(
+                image.TopicsById.GetValueOrDefault(topic.Id) is { } same && ReferenceEquals(same, topic)
+                    ? "\n"
+                    : " is not found by its id\n");
         }
 
         foreach (var quota in image.Quotas.OrderBy(quota => $"{quota.Key}", StringComparer.Ordinal))

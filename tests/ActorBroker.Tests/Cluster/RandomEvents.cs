@@ -14,7 +14,10 @@ internal sealed class RandomEvents(int seed)
     public IMetadataEvent Next() => _random.Next(23) switch
     {
         0 => new ClusterCreated(Id()),
-        1 => new NodeRegistered(Node(), Small(), Id(), $"host-{Small()}", 9092 + Small(), _random.Next(2) == 0 ? null : "rack-a", $"akka.tcp://node@10.0.0.{Small()}:2552"),
+        1 =>
+            new NodeRegistered(
+                Node(), Small(), Id(), $"host-{Small()}", 9092 + Small(), _random.Next(2) == 0 ? null : "rack-a",
+                $"akka.tcp://node@10.0.0.{Small()}:2552"),
         2 => new NodeStatusChanged(Node(), Coin(), Coin(), Coin(), Coin()),
         3 => new NodeRemoved(Node()),
         4 or 5 or 6 => new TopicCreated(Id(), Name(), _random.Next(8) == 0, Replicas(), Configs()),
@@ -22,15 +25,30 @@ internal sealed class RandomEvents(int seed)
         8 => new PartitionsAdded(Name(), Replicas()),
         9 => new TopicConfigured(_random.Next(4) == 0 ? "" : Name(), Configs()),
         10 or 11 => new LeadersElected(Node(), [.. Enumerable.Range(0, _random.Next(1, 3)).Select(_ => Led())]),
-        12 or 13 => new MovesStarted([.. Enumerable.Range(0, _random.Next(1, 5)).Select(_ => new StartedMove(Id(), Partition(), MoveNumber(), NodeOrNone(), NodeOrNone()))]),
+        12 or 13 =>
+            new MovesStarted(
+                [.. Enumerable.Range(0, _random.Next(1, 5))
+                    .Select(_ => new StartedMove(Id(), Partition(), MoveNumber(), NodeOrNone(), NodeOrNone()))]),
         14 => _random.Next(2) == 0
             ? new MoveFinished(Id(), Partition(), Coin() ? MoveNumber() : -MoveNumber(), _random.Next(-1, 6), NodeOrNone())
             : new MoveCancelled(Id(), Partition(), MoveNumber()),
-        15 => new PartitionsPlaced([.. Enumerable.Range(0, _random.Next(1, 5)).Select(_ => new PlacedPartition(Id(), Partition(), _random.Next(-1, 4), Coin() ? null : Coin() ? [-1, -1] : Nodes()))]),
+        15 =>
+            new PartitionsPlaced(
+                [.. Enumerable.Range(0, _random.Next(1, 5)).Select(
+                    _ => new PlacedPartition(Id(), Partition(), _random.Next(-1, 4), Coin() ? null : Coin() ? [-1, -1] : Nodes()))]),
         16 => new NodeThrottled(Node(), new NodeThrottle(Coin() ? 1 + Small() : null, Coin() ? 1 + Small() : null)),
-        17 or 18 => new InSyncChanged([.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => new LaggingReplicas(Id(), Partition(), _random.Next(-1, 6), [Node(), Node()]))]),
-        19 => new ReplicasGivenUp([.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => new RemainingReplica(Id(), Partition(), Node(), _random.Next(-1, 9)))], Coin() ? null : [Id()]),
-        20 => new QuotaConfigured(new QuotaEntity(Coin() ? QuotaEntity.ClientId : QuotaEntity.Ip, Coin() ? null : Name()), Coin() ? [] : new() { [QuotaKey.ProducerByteRate] = 1.5 + Small() }),
+        17 or 18 =>
+            new InSyncChanged(
+                [.. Enumerable.Range(0, _random.Next(1, 4))
+                    .Select(_ => new LaggingReplicas(Id(), Partition(), _random.Next(-1, 6), [Node(), Node()]))]),
+        19 =>
+            new ReplicasGivenUp(
+                [.. Enumerable.Range(0, _random.Next(1, 4))
+                    .Select(_ => new RemainingReplica(Id(), Partition(), Node(), _random.Next(-1, 9)))], Coin() ? null : [Id()]),
+        20 =>
+            new QuotaConfigured(
+                new QuotaEntity(Coin() ? QuotaEntity.ClientId : QuotaEntity.Ip, Coin() ? null : Name()),
+                Coin() ? [] : new() { [QuotaKey.ProducerByteRate] = 1.5 + Small() }),
         21 => new GroupConfigured(Name(), Coin() ? null : 6000 + Small(), Coin() ? null : 500 + Small()),
         _ => new ProducerIdsReserved(_random.Next(10_000)),
     };
@@ -40,7 +58,8 @@ internal sealed class RandomEvents(int seed)
     private LedTopic Led()
     {
         var partitions = Enumerable.Range(0, _random.Next(0, 4)).Select(_ => Partition()).ToArray();
-        return new LedTopic(Id(), partitions, [.. Enumerable.Range(0, _random.Next(partitions.Length + 3)).Select(_ => _random.Next(-1, 6))]);
+        return new LedTopic(
+            Id(), partitions, [.. Enumerable.Range(0, _random.Next(partitions.Length + 3)).Select(_ => _random.Next(-1, 6))]);
     }
 
     private int[][] Replicas() => [.. Enumerable.Range(0, _random.Next(1, 5)).Select(_ => Nodes())];

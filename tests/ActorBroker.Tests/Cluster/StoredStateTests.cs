@@ -15,11 +15,26 @@ public sealed class StoredStateTests
     [Theory]
     [InlineData("term-started-1", "{}")]
     [InlineData("term-started-1", "null")]
-    [InlineData("topic-created-1", """{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":[[]],"Configs":{}}""")]
-    [InlineData("metadata-replica-1", """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":null}""")]
-    [InlineData("metadata-replica-1", """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":null,"Memberships":[null]}""")]
-    [InlineData("metadata-replica-1", """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":null,"Memberships":[{"Offset":-1,"Epoch":-1,"Voters":[],"Learners":[]}]}""")]
-    [InlineData("metadata-replica-1", """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":null,"Memberships":[{"Offset":-1,"Epoch":-1,"Voters":[{"Node":1,"Incarnation":0}],"Learners":[{"Node":1,"Incarnation":0}]}]}""")]
+    [InlineData(
+        "topic-created-1",
+        """{"TopicId":"00000001-0000-0000-0000-000000000000","Name":"t","IsInternal":false,"Replicas":[[]],"Configs":{}}""")]
+    [InlineData(
+        "metadata-replica-1",
+        """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":"""
+            + """null}""")]
+    [InlineData(
+        "metadata-replica-1",
+        """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":"""
+            + """null,"Memberships":[null]}""")]
+    [InlineData(
+        "metadata-replica-1",
+        """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":"""
+            + """null,"Memberships":[{"Offset":-1,"Epoch":-1,"Voters":[],"Learners":[]}]}""")]
+    [InlineData(
+        "metadata-replica-1",
+        """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":"""
+            + """null,"Memberships":[{"Offset":-1,"Epoch":-1,"Voters":[{"Node":1,"Incarnation":0}],"Learners":[{"Node":1,"Incarnation":"""
+            + """0}]}]}""")]
     public void Missing_required_field_is_rejected(string manifest, string json) =>
         Assert.Throws<System.Text.Json.JsonException>(() => StateSerializer.Read(manifest, Encoding.UTF8.GetBytes(json)));
 
@@ -43,7 +58,9 @@ public sealed class StoredStateTests
 
         var partition = MetadataState.From(stored, 9).Image.Topics["t"].Partitions[1];
 
-        Assert.Equal(("2", 2, 1, 1), (string.Join(',', partition.Replicas), partition.Leader.Value, partition.Move!.To.Value, partition.Placed!.Single().Value));
+        Assert.Equal(
+            ("2", 2, 1, 1),
+            (string.Join(',', partition.Replicas), partition.Leader.Value, partition.Move!.To.Value, partition.Placed!.Single().Value));
     }
 
     [Fact]

@@ -23,7 +23,8 @@ public sealed class HoconTests
     [InlineData("a", "line 1: a has no value")]
     [InlineData("a =", "line 1: a has no value")]
     [InlineData("a = , b = 1", "line 1: a has no value")]
-    [InlineData("a =\nb = 1", "line 2: '=' in a value is allowed only in quotes. Or is a value, a comma or a line's end missing before it?")]
+    [InlineData(
+        "a =\nb = 1", "line 2: '=' in a value is allowed only in quotes. Or is a value, a comma or a line's end missing before it?")]
     [InlineData("a { b = 1 } c = 1", "line 1: '=' in a value")]
     [InlineData("a = akka.tcp://x:1", "line 1: ':' in a value is allowed only in quotes")]
     [InlineData("a = “x”", "line 1: '“' is allowed only in quotes")]
@@ -44,7 +45,11 @@ public sealed class HoconTests
     [InlineData('[')]
     [InlineData('{')]
     public void Excessive_nesting_is_rejected(char open) =>
-        Assert.Contains("more than 100", Assert.Throws<NodeStartException>(() => Read("a = " + string.Concat(Enumerable.Repeat(open == '[' ? "[" : "{ a = ", 100_000)))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "more than 100",
+            Assert.Throws<NodeStartException>(
+                () => Read("a = " + string.Concat(Enumerable.Repeat(open == '[' ? "[" : "{ a = ", 100_000)))).Message,
+                    StringComparison.Ordinal);
 
     [Fact]
     public void Endless_substitution_chain_is_rejected()
@@ -81,17 +86,20 @@ public sealed class HoconTests
     [InlineData("a = [1] [2]\na += 3", "a=[1,2,3]")]
     [InlineData("include = 1, included = 2", "include=1 included=2")]
     [InlineData("a = ${defaults.port}", "a=9")]
-    public void Valid_HOCON_is_parsed_as_specified(string text, string expected) => Assert.Equal(expected, string.Join(' ', Flat(Read(text).Config.Root.GetObject(), "")));
+    public void Valid_HOCON_is_parsed_as_specified(string text, string expected) =>
+        Assert.Equal(expected, string.Join(' ', Flat(Read(text).Config.Root.GetObject(), "")));
 
     [Fact]
     public void Substitution_resolves_environment_variables()
     {
         var (name, value) = Environment.GetEnvironmentVariables().Cast<System.Collections.DictionaryEntry>()
-            .Select(variable => ((string)variable.Key, (string)variable.Value!)).First(variable => variable.Item1.All(char.IsAsciiLetter) && variable.Item2.Trim().Length > 0);
+            .Select(variable => ((string)variable.Key, (string)variable.Value!))
+            .First(variable => variable.Item1.All(char.IsAsciiLetter) && variable.Item2.Trim().Length > 0);
         Assert.Equal(value.Trim(), Read($"a = ${{{name}}}").Config.GetString("a"));
     }
 
-    /// <summary>Akka's parser drops a substituted section when its key is extended later. The values that it does find must match.</summary>
+    /// <summary>Akka's parser drops a substituted section when its key is extended later. The values that it does find must
+    /// match.</summary>
     [Theory]
     [InlineData(typeof(ActorSystem))]
     [InlineData(typeof(RemoteSettings))]
@@ -110,7 +118,8 @@ public sealed class HoconTests
     }
 
     private static HoconDocument Read(string text) =>
-        new(new HoconSource("my.hocon", text, Path.Combine(AppContext.BaseDirectory, "my.hocon")), ConfigurationFactory.ParseString("defaults.port = 9"));
+        new(new HoconSource("my.hocon", text, Path.Combine(AppContext.BaseDirectory, "my.hocon")),
+            ConfigurationFactory.ParseString("defaults.port = 9"));
 
     private static IEnumerable<string> Flat(HoconObject section, string path) => section.Items.SelectMany(item =>
     {
@@ -119,5 +128,6 @@ public sealed class HoconTests
     });
 
     private static string? Text(HoconValue value) =>
-        value.GetObject() is { } section ? $"{{{string.Join(',', Flat(section, ""))}}}" : value.IsString() ? value.GetString() : $"[{string.Join(',', value.GetArray().Select(Text))}]";
+        value.GetObject() is { } section ? $"{{{string.Join(',', Flat(section, ""))}}}" : value.IsString() ? value.GetString()
+            : $"[{string.Join(',', value.GetArray().Select(Text))}]";
 }

@@ -81,5 +81,6 @@ public sealed class SettingsFileTests : IDisposable
 
     private string Refused(string name) => Assert.Throws<NodeStartException>(() => Read(name)).Message;
 
-    private BrokerSettings Read(string name) => BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { IsEmbedded = false, ConfigFile = At(name) }));
+    private BrokerSettings Read(string name) =>
+        BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { IsEmbedded = false, ConfigFile = At(name) }));
 }

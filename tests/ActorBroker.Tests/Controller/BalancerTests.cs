@@ -83,7 +83,8 @@ public sealed class BalancerTests(ITestOutputHelper output)
     public void Leaderless_and_replicated_partitions_are_not_reassigned()
     {
         var leaderless = Images.Partition(0, 1) with { Leader = NodeId.None };
-        var image = Images.OfNodes(3).WithTopic("orders", leaderless, Images.Partition(1, 1, 2), Images.Partition(2, 1, 2), Images.Partition(3, 1));
+        var image = Images.OfNodes(3)
+            .WithTopic("orders", leaderless, Images.Partition(1, 1, 2), Images.Partition(2, 1, 2), Images.Partition(3, 1));
 
         Assert.Equal("orders-3 1>3", Text(Balancer.Plan(image, NoLimit, NoLimit)));
     }
@@ -184,7 +185,8 @@ public sealed class BalancerTests(ITestOutputHelper output)
                 .WithTopicOn("crowd", [.. Enumerable.Repeat(1 + count, crowd)]),
             (image, topic) => image.WithTopicOn($"topic-{topic.Index}", topic.Item)), movesMax, movesPerNodeMax);
 
-    /// <summary>Executes plans until none is left. One reassignment completes between two plans, so most plans see ongoing reassignments.</summary>
+    /// <summary>Executes plans until none is left. One reassignment completes between two plans, so most plans see ongoing
+    /// reassignments.</summary>
     private static ClusterImage Settle(ClusterImage image, int movesMax, int movesPerNodeMax)
     {
         var underWay = new Queue<Balancer.PlannedReassignment>();
@@ -199,7 +201,8 @@ public sealed class BalancerTests(ITestOutputHelper output)
             }
 
             Assert.InRange(underWay.Count, 0, movesMax);
-            Assert.All(image.Nodes.Keys, node => Assert.InRange(underWay.Count(move => move.From == node || move.To == node), 0, movesPerNodeMax));
+            Assert.All(
+                image.Nodes.Keys, node => Assert.InRange(underWay.Count(move => move.From == node || move.To == node), 0, movesPerNodeMax));
             if (underWay.Count == 0) return image;
             image = End(image, underWay.Dequeue());
         }

@@ -219,7 +219,8 @@ public sealed class ConfirmedIsrTests
     {
         var registered = FakeMetadataLeader.Registered(node);
         registered = isEmpty ? registered with { FolderId = Guid.NewGuid() } : registered;
-        var request = new RegisterNode(node, registered.FolderId, Guid.Empty, 0, registered.Host, registered.Port, null, registered.AkkaAddress)
+        var request = new RegisterNode(
+            node, registered.FolderId, Guid.Empty, 0, registered.Host, registered.Port, null, registered.AkkaAddress)
         {
             Process = process,
         };
@@ -252,7 +253,8 @@ public sealed class ConfirmedIsrTests
 
     private MoveRefusal? AcceptLoss()
     {
-        new UncleanElectionManager(_leader).Elect(new ElectRemaining(default, [new TopicPartition("orders", 0)]), FakeMetadataLeader.Sender);
+        new UncleanElectionManager(_leader)
+            .Elect(new ElectRemaining(default, [new TopicPartition("orders", 0)]), FakeMetadataLeader.Sender);
         _leader.Commit();
         return _leader.OneReply<MovesPlanned>().Refusals.Single();
     }

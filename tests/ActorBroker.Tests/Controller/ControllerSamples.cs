@@ -85,19 +85,29 @@ internal static class ControllerSamples
         new CreateTopic(Request, "orders", 3, -1, [[new NodeId(1)], [new NodeId(2), new NodeId(3)]], Configs, true, false),
         new DeleteTopic(Request, "orders"),
         new CreatePartitions(Request, "orders", 7, [], false),
-        new ConfigureTopic(Request, "orders", [new("note", SettingOperation.Set, "\"ü\u0001"), new("other", SettingOperation.Delete, null)], false, true),
+        new ConfigureTopic(
+            Request, "orders", [new("note", SettingOperation.Set, "\"ü\u0001"), new("other", SettingOperation.Delete, null)], false, true),
         new ReserveProducerId(Request),
-        new MovePartitions(Request, [new PartitionTarget(new TopicPartition("orders", 1), [new NodeId(2)]), new PartitionTarget(new TopicPartition("orders", 2), [])]),
+        new MovePartitions(
+            Request,
+            [new PartitionTarget(new TopicPartition("orders", 1), [new NodeId(2)]),
+                new PartitionTarget(new TopicPartition("orders", 2), [])]),
         new DrainNode(Request, new NodeId(4), true),
-        new ThrottleNode(Request, new NodeId(4), [new RateChange(ThrottledRate.Follower, 1000), new RateChange(ThrottledRate.Folders, null)]),
+        new ThrottleNode(
+            Request, new NodeId(4), [new RateChange(ThrottledRate.Follower, 1000), new RateChange(ThrottledRate.Folders, null)]),
         new DescribeQuorum(Request),
         new MetadataBarrier(Request),
         new RestoreMetadata(Request, new StoredCluster(Id, 7, 1, [], []), [new(Id, "orders", 3, 2, true, Configs.ToDictionary())]),
         new ElectRemaining(Request, [new TopicPartition("orders", 1)]),
         new RemoveNode(Request, new NodeId(4), true),
-        new ChangeQuota(Request, new QuotaEntity(QuotaEntity.ClientId, null), ImmutableDictionary<string, double?>.Empty.Add(QuotaKey.ProducerByteRate, 0.5).Add(QuotaKey.ConsumerByteRate, null), true),
+        new ChangeQuota(
+            Request, new QuotaEntity(QuotaEntity.ClientId, null),
+            ImmutableDictionary<string, double?>.Empty.Add(QuotaKey.ProducerByteRate, 0.5).Add(QuotaKey.ConsumerByteRate, null), true),
         new ConfigureGroup(Request, "g", ImmutableDictionary<string, int?>.Empty.Add(GroupConfigured.SessionTimeout, null), 9, 3, true),
-        new ChangeUsers(Request, [new PasswordChange("alice", ScramMechanism.Sha256, ScramCredential.Of(ScramMechanism.Sha256, "x", [1, 2])), new PasswordChange("bob", ScramMechanism.Sha512, null)]),
+        new ChangeUsers(
+            Request,
+            [new PasswordChange("alice", ScramMechanism.Sha256, ScramCredential.Of(ScramMechanism.Sha256, "x", [1, 2])),
+                new PasswordChange("bob", ScramMechanism.Sha512, null)]),
         new ChangeAccess(Request, [new AccessRule(ResourceKind.Topic, "orders", true, "User:alice", "*", AccessOperation.Read, true)], []),
     ];
 
@@ -107,12 +117,19 @@ internal static class ControllerSamples
         new QuotaChanged(Request),
         new MetadataCommitted(Request, 7),
         new SecurityChanged(Request),
-        new TopicReady(Request, new TopicImage(Id, "orders", true, [new PartitionImage(0, [new NodeId(1), new NodeId(2)], new NodeId(1), new LeaderEpoch(4), new PartitionMove(7, new NodeId(1), new NodeId(3)), OutOfSync: [new NodeId(2)])], Configs)),
+        new TopicReady(
+            Request,
+            new TopicImage(
+                Id, "orders", true,
+                [new PartitionImage(
+                    0, [new NodeId(1), new NodeId(2)], new NodeId(1), new LeaderEpoch(4),
+                    new PartitionMove(7, new NodeId(1), new NodeId(3)), OutOfSync: [new NodeId(2)])], Configs)),
         new TopicGone(Request, "orders", Id),
         new ProducerIdReserved(Request, long.MaxValue),
         new ControllerRefused(Request, ControllerError.NoOtherNode, "why"),
         new MovesPlanned(Request, [null, new MoveRefusal(ControllerError.UnknownPartition, "why")]),
         new NodeChanged(Request, new NodeId(4), NodeStatus.Draining),
-        new QuorumDescribed(Request, new NodeId(1), 3, 100, [new QuorumReplica(new NodeId(1), 100)], [new QuorumReplica(new NodeId(2), -1)]),
+        new QuorumDescribed(
+            Request, new NodeId(1), 3, 100, [new QuorumReplica(new NodeId(1), 100)], [new QuorumReplica(new NodeId(2), -1)]),
     ];
 }

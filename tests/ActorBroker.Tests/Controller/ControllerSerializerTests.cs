@@ -11,7 +11,8 @@ namespace ActorBroker.Tests.Controller;
 
 public sealed class ControllerSerializerTests
 {
-    private static readonly string[] Tokens = ["null", "[]", "{}", "-1", "99999999999999999999", "\"\"", "1.5", "true", "[null]", "[[],[]]", "NaN"];
+    private static readonly string[] Tokens =
+        ["null", "[]", "{}", "-1", "99999999999999999999", "\"\"", "1.5", "true", "[null]", "[[],[]]", "NaN"];
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
 
     [Fact]
@@ -34,12 +35,14 @@ public sealed class ControllerSerializerTests
         var samples = ControllerSamples.All();
         object[] inside =
         [
-            .. samples.OfType<RaftEnvelope>().Select(envelope => envelope.Message), .. samples.OfType<ForwardedCommand>().Select(forwarded => forwarded.Command),
+            .. samples.OfType<RaftEnvelope>().Select(envelope => envelope.Message),
+            .. samples.OfType<ForwardedCommand>().Select(forwarded => forwarded.Command),
             .. samples.OfType<CommandResponded>().Select(response => response.Reply),
         ];
         var seen = samples.Concat(inside).Select(sample => sample.GetType()).ToHashSet();
         var all = typeof(IPeerMessage).Assembly.GetTypes().Concat(typeof(RaftMessage).Assembly.GetTypes()).Where(type => !type.IsAbstract
-            && (type.IsAssignableTo(typeof(IPeerMessage)) || type.IsAssignableTo(typeof(IControllerCommand)) || type.IsAssignableTo(typeof(RaftMessage))));
+            && (type.IsAssignableTo(typeof(IPeerMessage)) || type.IsAssignableTo(typeof(IControllerCommand))
+                || type.IsAssignableTo(typeof(RaftMessage))));
 
         Assert.Empty(all.Where(type => !seen.Contains(type)).Select(type => type.Name));
     }
@@ -54,7 +57,8 @@ public sealed class ControllerSerializerTests
     {
         var sample = ControllerSamples.All().First(sample => _serializer.Manifest(sample) == manifest);
 
-        var refused = Assert.Throws<SerializationException>(() => new ControllerSerializer(null!).FromBinary(_serializer.ToBinary(sample), manifest));
+        var refused = Assert.Throws<SerializationException>(
+            () => new ControllerSerializer(null!).FromBinary(_serializer.ToBinary(sample), manifest));
 
         Assert.Contains("was refused", refused.Message, StringComparison.Ordinal);
     }
@@ -75,14 +79,22 @@ public sealed class ControllerSerializerTests
     [Fact]
     public void A_topic_of_ten_thousand_partitions_travels_in_one_message()
     {
-        var partitions = Enumerable.Range(0, 10_000).Select(number => new PartitionImage(number, [new NodeId(number % 5)], new NodeId(number % 5), new LeaderEpoch(3)));
-        var sent = new CommandResponded(1, 2, new TopicReady(ControllerSamples.Request, new TopicImage(ControllerSamples.Id, "orders", false, [.. partitions], ControllerSamples.Configs)));
+        var partitions = Enumerable.Range(0, 10_000)
+            .Select(number => new PartitionImage(number, [new NodeId(number % 5)], new NodeId(number % 5), new LeaderEpoch(3)));
+        var sent = new CommandResponded(
+            1, 2,
+            new TopicReady(
+                ControllerSamples.Request,
+                new TopicImage(ControllerSamples.Id, "orders", false, [.. partitions], ControllerSamples.Configs)));
         var bytes = _serializer.ToBinary(sent);
         var read = (CommandResponded)_serializer.FromBinary(bytes, "answered");
 
         var topic = ((TopicReady)read.Reply).Topic;
         Assert.Equal(10_000, topic.Partitions.Length);
-        Assert.Equal((9_999, 4, 4, 3), (topic.Partitions[^1].Number, topic.Partitions[^1].Replicas.Single().Value, topic.Partitions[^1].Leader.Value, topic.Partitions[^1].Epoch.Value));
+        Assert.Equal(
+            (9_999, 4, 4, 3),
+            (topic.Partitions[^1].Number, topic.Partitions[^1].Replicas.Single().Value, topic.Partitions[^1].Leader.Value,
+                topic.Partitions[^1].Epoch.Value));
         Assert.InRange(bytes.Length, 100_000, 2_000_000);
     }
 
@@ -90,7 +102,8 @@ public sealed class ControllerSerializerTests
     public void Twenty_thousand_corrupt_messages_are_either_parsed_or_rejected()
     {
         var random = new Random(4711);
-        var samples = ControllerSamples.All().Select(sample => (Manifest: _serializer.Manifest(sample), Bytes: _serializer.ToBinary(sample))).ToArray();
+        var samples = ControllerSamples.All()
+            .Select(sample => (Manifest: _serializer.Manifest(sample), Bytes: _serializer.ToBinary(sample))).ToArray();
         var refused = 0;
         for (var run = 0; run < 20_000; run++)
         {
@@ -121,13 +134,22 @@ public sealed class ControllerSerializerTests
     [InlineData("command", """{"Call":1,"Command":null}""")]
     [InlineData("command", """{"Call":1,"Command":["MovePartitions",{"Id":{"Call":1,"Part":0},"Targets":null}]}""")]
     [InlineData("command", """{"Call":1,"Command":["MovePartitions",{"Id":{"Call":1,"Part":0}}]}""")]
-    [InlineData("command", """{"Call":1,"Command":["MovePartitions",{"Id":{"Call":1,"Part":0},"Targets":[{"Partition":{},"Replicas":[]}]}]}""")]
-    [InlineData("command", """{"Call":1,"Command":["MovePartitions",{"Id":{"Call":1,"Part":0},"Targets":[{"Partition":{"Topic":null,"Partition":0},"Replicas":[]}]}]}""")]
-    [InlineData("raft", """{"ClusterId":"00000000-0000-0000-0000-000000000000","Message":["InstallRequest",{"StartOffset":1,"Epochs":[],"Membership":{"Offset":5,"Epoch":2,"Membership":[[[3,0]],[[3,0]]]},"SentAt":7,"From":[1,0],"To":[2,0],"Epoch":3}]}""")]
+    [InlineData(
+        "command", """{"Call":1,"Command":["MovePartitions",{"Id":{"Call":1,"Part":0},"Targets":[{"Partition":{},"Replicas":[]}]}]}""")]
+    [InlineData(
+        "command",
+        """{"Call":1,"Command":["MovePartitions",{"Id":{"Call":1,"Part":0},"Targets":[{"Partition":{"Topic":null,"Partition":"""
+            + """0},"Replicas":[]}]}]}""")]
+    [InlineData(
+        "raft",
+        """{"ClusterId":"00000000-0000-0000-0000-000000000000","Message":["InstallRequest",{"StartOffset":1,"Epochs":[],"Membership":"""
+            + """{"Offset":5,"Epoch":2,"Membership":[[[3,0]],[[3,0]]]},"SentAt":7,"From":[1,0],"To":[2,0],"Epoch":3}]}""")]
     [InlineData("command", """{"Call":1,"Command":["CreateTopic",{"Id":{"Call":1,"Part":0},"Name":null}]}""")]
     [InlineData("command", """{"Call":1,"Command":["BrokerNode",{}]}""")]
     [InlineData("leaders", """{"Leaders":{"Node":1,"Topics":null}}""")]
-    [InlineData("leaders", """{"Leaders":{"Node":1,"Topics":[{"TopicId":"00000000-0000-0000-0000-000000000000","Partitions":null,"Epochs":null}]}}""")]
+    [InlineData(
+        "leaders",
+        """{"Leaders":{"Node":1,"Topics":[{"TopicId":"00000000-0000-0000-0000-000000000000","Partitions":null,"Epochs":null}]}}""")]
     [InlineData("register", """{"Node":1}""")]
     [InlineData("move-ready", """{"Move":null}""")]
     [InlineData("raft", "null")]
@@ -180,7 +202,8 @@ public sealed class ControllerSerializerTests
     /// <summary>Replaces a JSON value with a different one.</summary>
     private static void Replace(List<byte> bytes, Random random)
     {
-        var starts = Enumerable.Range(4, Math.Max(0, bytes.Count - 4)).Where(at => bytes[at - 1] is (byte)':' or (byte)',' or (byte)'[').ToArray();
+        var starts = Enumerable.Range(4, Math.Max(0, bytes.Count - 4)).Where(at => bytes[at - 1] is (byte)':' or (byte)',' or (byte)'[')
+            .ToArray();
         if (starts.Length == 0)
         {
             return;

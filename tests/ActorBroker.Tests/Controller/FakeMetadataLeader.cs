@@ -30,7 +30,9 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
             settings.DefaultReplicas,
             PartitionsMax: 100,
             PartitionsTotalMax: 150,
-            new ClusterLimits(4, 2, TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15), TimeSpan.FromMinutes(1), 1000),
+            new ClusterLimits(
+                4, 2, TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15),
+                TimeSpan.FromMinutes(1), 1000),
             () => new Guid(++_ids, 0, 0, new byte[8]),
             new Random(1));
         Peers = new ClusterPeers(Address.Parse(AddressOf(1)));
@@ -154,9 +156,11 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
     private void Follow(ImmutableHashSet<int> lost)
     {
         _lost = lost;
-        Peers.Follow(new MembershipView([.. _members.Values.Select(member => member with { IsReachable = !lost.Contains(member.Node.Value) })]));
+        Peers.Follow(
+            new MembershipView([.. _members.Values.Select(member => member with { IsReachable = !lost.Contains(member.Node.Value) })]));
     }
 
     /// <summary>A full member of the cluster.</summary>
-    public static ClusterMember MemberAt(int node, string address) => new(Address.Parse(address), new NodeId(node), MemberStatus.Up, IsReachable: true);
+    public static ClusterMember MemberAt(int node, string address) =>
+        new(Address.Parse(address), new NodeId(node), MemberStatus.Up, IsReachable: true);
 }

@@ -16,7 +16,8 @@ internal static class Images
     public static void Holds<T>(Gen<T> input, Action<T> property, int runs = 100) =>
         FsCheck.Check.One(Same.WithMaxTest(runs), Prop.ForAll(input.ToArbitrary(), property));
 
-    public static ClusterImage Of(params NodeImage[] nodes) => ClusterImage.Empty with { Nodes = nodes.ToImmutableDictionary(node => node.Id) };
+    public static ClusterImage Of(params NodeImage[] nodes) =>
+        ClusterImage.Empty with { Nodes = nodes.ToImmutableDictionary(node => node.Id) };
 
     /// <summary>Nodes 1 … count.</summary>
     public static ClusterImage OfNodes(int count) => Of([.. Enumerable.Range(1, count).Select(id => Node(id))]);
@@ -49,7 +50,8 @@ internal static class Images
     public static PartitionImage Moving(this PartitionImage partition, int to) =>
         partition with { Move = new PartitionMove(1, partition.Replicas[0], new NodeId(to)) };
 
-    public static IEnumerable<PartitionImage> Partitions(this ClusterImage image) => image.Topics.Values.SelectMany(topic => topic.Partitions);
+    public static IEnumerable<PartitionImage> Partitions(this ClusterImage image) =>
+        image.Topics.Values.SelectMany(topic => topic.Partitions);
 
     /// <summary>Replicas of each node that is in the image, by id.</summary>
     public static SortedDictionary<int, int> Loads(this ClusterImage image)
@@ -62,7 +64,8 @@ internal static class Images
     /// <summary>The greatest difference between two online nodes.</summary>
     public static int Imbalance(this ClusterImage image)
     {
-        var loads = image.Loads().Where(load => image.Nodes[new NodeId(load.Key)].Status == NodeStatus.Online).Select(load => load.Value).ToArray();
+        var loads = image.Loads().Where(load => image.Nodes[new NodeId(load.Key)].Status == NodeStatus.Online).Select(load => load.Value)
+            .ToArray();
         return loads.Max() - loads.Min();
     }
 }

@@ -21,7 +21,8 @@ public sealed class LeaderBalancerTests
     [Fact]
     public void Leadership_of_single_partition_topics_is_spread_too()
     {
-        var image = Enumerable.Range(0, 9).Aggregate(Images.OfNodes(3), (image, number) => image.WithTopic($"t{number}", Images.Partition(0, 1, 2, 3)));
+        var image = Enumerable.Range(0, 9)
+            .Aggregate(Images.OfNodes(3), (image, number) => image.WithTopic($"t{number}", Images.Partition(0, 1, 2, 3)));
 
         Assert.All(Balanced(image).Partitions().CountBy(partition => partition.Replicas[0]), each => Assert.InRange(each.Value, 2, 4));
     }
@@ -59,7 +60,9 @@ public sealed class LeaderBalancerTests
             {
                 var topic = image.Topic(name.Topic)!;
                 Assert.Equal(topic.Partitions[name.Partition].Replicas.OrderBy(node => node.Value), replicas.OrderBy(node => node.Value));
-                image = image.WithTopic(topic.Name, [.. topic.Partitions.SetItem(name.Partition, topic.Partitions[name.Partition] with { Replicas = replicas })]);
+                image = image.WithTopic(
+                    topic.Name,
+                    [.. topic.Partitions.SetItem(name.Partition, topic.Partitions[name.Partition] with { Replicas = replicas })]);
             }
         }
 

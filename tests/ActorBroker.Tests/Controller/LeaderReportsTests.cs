@@ -80,5 +80,7 @@ public sealed class LeaderReportsTests
     }
 
     private bool Add(int partition, int epoch) =>
-        _reports.Add(new LeaderElected(new TopicPartition("orders", partition), _topic, new NodeId(2), new LeaderEpoch(epoch)), _leadership.Committed);
+        _reports.Add(
+            new LeaderElected(new TopicPartition("orders", partition), _topic, new NodeId(2), new LeaderEpoch(epoch)),
+            _leadership.Committed);
 }

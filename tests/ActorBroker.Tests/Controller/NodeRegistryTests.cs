@@ -27,7 +27,8 @@ public sealed class NodeRegistryTests
         _leadership.Commit();
 
         var accepted = _client.One<NodeAccepted>();
-        Assert.Equal((FakeMetadataLeader.ClusterId, 0, _leadership.Committed.Version), (accepted.ClusterId, accepted.Incarnation, accepted.Version));
+        Assert.Equal(
+            (FakeMetadataLeader.ClusterId, 0, _leadership.Committed.Version), (accepted.ClusterId, accepted.Incarnation, accepted.Version));
         Assert.Equal(NodeStatus.Online, Node(4).Status);
     }
 
@@ -131,7 +132,8 @@ public sealed class NodeRegistryTests
     public void Node_with_possibly_conflicting_data_rejoins_only_with_an_empty_directory()
     {
         _leadership.Lost(2);
-        _leadership.Have(new NodeStatusChanged(2, false, false, false, IsGivenUp: true), new ReplicasGivenUp([], [FakeMetadataLeader.FolderOf(2)]));
+        _leadership.Have(
+            new NodeStatusChanged(2, false, false, false, IsGivenUp: true), new ReplicasGivenUp([], [FakeMetadataLeader.FolderOf(2)]));
         _registry.Register(Registration(2) with { ClusterId = FakeMetadataLeader.ClusterId }, _client);
         Assert.Contains("empty data folder", _client.One<NodeRejected>().Reason, StringComparison.Ordinal);
 

@@ -85,7 +85,9 @@ public sealed class PlacementTests(ITestOutputHelper output)
         Assert.Equal(image.PlaceableNodes < replicas, assigned is null);
         if (assigned is null) return;
         Assert.Equal(partitions, assigned.Value.Length);
-        Assert.All(assigned.Value, nodes => Assert.Equal((replicas, Math.Min(replicas, online.Count)), (nodes.Distinct().Count(), nodes.Count(online.Contains))));
+        Assert.All(
+            assigned.Value,
+            nodes => Assert.Equal((replicas, Math.Min(replicas, online.Count)), (nodes.Distinct().Count(), nodes.Count(online.Contains))));
         Assert.Equal(Text(assigned), Text(Placement.Assign(image, partitions, replicas, null)));
     });
 
@@ -96,7 +98,8 @@ public sealed class PlacementTests(ITestOutputHelper output)
         if (Online(image) < replicas || Placement.Assign(image, partitions, replicas, null) is not { } assigned) return;
         var racks = image.Nodes.Values.Where(node => node.Status == NodeStatus.Online).Select(node => node.Rack).Distinct().Count();
 
-        Assert.All(assigned, nodes => Assert.Equal(Math.Min(racks, replicas), nodes.Select(node => image.Nodes[node].Rack).Distinct().Count()));
+        Assert.All(
+            assigned, nodes => Assert.Equal(Math.Min(racks, replicas), nodes.Select(node => image.Nodes[node].Rack).Distinct().Count()));
     });
 
     [Fact]
@@ -120,7 +123,8 @@ public sealed class PlacementTests(ITestOutputHelper output)
             {
                 var existing = image.Topic("orders")!.Partitions;
                 var added = Placement.Assign(image, step, 1, existing)!.Value;
-                image = image.WithTopicOn("orders", [.. existing.Select(partition => partition.Replicas[0].Value), .. added.Select(placed => placed[0].Value)]);
+                image = image.WithTopicOn(
+                    "orders", [.. existing.Select(partition => partition.Replicas[0].Value), .. added.Select(placed => placed[0].Value)]);
                 AssertSpread(image, image.Topic("orders")!.Partitions.Select(partition => partition.Leader), 1);
             }
         });
@@ -143,12 +147,15 @@ public sealed class PlacementTests(ITestOutputHelper output)
     private static int Online(ClusterImage image) => image.Nodes.Values.Count(node => node.Status == NodeStatus.Online);
 
     private static Gen<(ClusterImage Image, int Partitions, int Replicas)> Cases =>
-        from nodes in Gen.ArrayOf(Gen.Choose(0, 3).Zip(Gen.Elements(NodeStatus.Online, NodeStatus.Online, NodeStatus.Online, NodeStatus.Draining, NodeStatus.Offline)), 9)
+        from nodes in Gen.ArrayOf(
+            Gen.Choose(0, 3)
+                .Zip(Gen.Elements(NodeStatus.Online, NodeStatus.Online, NodeStatus.Online, NodeStatus.Draining, NodeStatus.Offline)), 9)
         from count in Gen.Choose(1, 9)
         from others in Gen.ArrayOf(Gen.Choose(1, count))
         from partitions in Gen.Choose(0, 40)
         from replicas in Gen.Choose(1, 4)
-        select (Images.Of([.. nodes.Take(count).Select((node, i) => Images.Node(i + 1, node.Item1 == 3 ? null : $"rack-{node.Item1}", node.Item2))])
+        select (Images.Of(
+            [.. nodes.Take(count).Select((node, i) => Images.Node(i + 1, node.Item1 == 3 ? null : $"rack-{node.Item1}", node.Item2))])
             .WithTopicOn("other", others), partitions, replicas);
 
     private static void AssertSpread(ClusterImage image, IEnumerable<NodeId> held, int difference)

@@ -14,14 +14,17 @@ public sealed class PreferredElectionsTests
     private readonly PreferredElections _elections;
 
     public PreferredElectionsTests() =>
-        _elections = new PreferredElections((node, request) => _sent.Add((node.Value, request)), (_, reply) => _replies.Add(Assert.IsType<MovesPlanned>(reply)));
+        _elections = new PreferredElections(
+            (node, request) => _sent.Add((node.Value, request)), (_, reply) => _replies.Add(Assert.IsType<MovesPlanned>(reply)));
 
     [Fact]
     public void Preferred_election_requests_a_leadership_transfer_and_waits_for_it()
     {
         var topic = _metadata.HaveReplicated("orders", 2, 1, 2, 3);
         _metadata.Have(new LeadersElected(3, [new LedTopic(topic, [0], [2])]));
-        _elections.Begin(new ElectPreferred(new RequestId(1, 0), [new("orders", 0), new("orders", 1)]), new RecordingActorRef(), _metadata.Committed, Now);
+        _elections.Begin(
+            new ElectPreferred(new RequestId(1, 0), [new("orders", 0), new("orders", 1)]), new RecordingActorRef(), _metadata.Committed,
+            Now);
         Assert.Equal([(3, new PreferLeader(topic, 0, 1))], _sent);
         _elections.OnTick(_metadata.Committed, Now + TimeSpan.FromSeconds(4));
         Assert.Empty(_replies);

@@ -108,8 +108,12 @@ public sealed class QuorumManagerTests
     [InlineData("1,2,3", "", "1,2,3", "", false)]
     public void Voter_is_removed_only_if_that_helps_the_quorum(string voters, string learners, string leaving, string away, bool isTooMany)
     {
-        _leadership.Have([.. Numbers(leaving).Select(node => new NodeStatusChanged(node, true, false, true)), .. Numbers(away).Select(node => new NodeStatusChanged(node, false, false, false))]);
-        Assert.Equal(isTooMany, QuorumManager.IsOneVoteTooMany(new Raft.Membership(Numbers(voters).Select(Replica), Numbers(learners).Select(Replica)), _leadership.Committed));
+        _leadership.Have(
+            [.. Numbers(leaving).Select(node => new NodeStatusChanged(node, true, false, true)),
+                .. Numbers(away).Select(node => new NodeStatusChanged(node, false, false, false))]);
+        Assert.Equal(
+            isTooMany, QuorumManager.IsOneVoteTooMany(
+                new Raft.Membership(Numbers(voters).Select(Replica), Numbers(learners).Select(Replica)), _leadership.Committed));
 
         static IEnumerable<int> Numbers(string list) => list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse);
         static ReplicaId Replica(int node) => new(node);

@@ -61,7 +61,10 @@ public sealed class QuotaManagerTests
 
     private ControllerRefused? Change(QuotaEntity client, params (string Key, double? Limit)[] changes)
     {
-        _quotas.Change(new ChangeQuota(new RequestId(1, 0), client, changes.ToImmutableDictionary(each => each.Key, each => each.Limit), ValidateOnly: false), FakeMetadataLeader.Sender);
+        _quotas.Change(
+            new ChangeQuota(
+                new RequestId(1, 0), client, changes.ToImmutableDictionary(each => each.Key, each => each.Limit), ValidateOnly: false),
+                    FakeMetadataLeader.Sender);
         _leadership.Commit();
         var reply = Assert.Single(_leadership.Replies);
         _leadership.Replies.Clear();

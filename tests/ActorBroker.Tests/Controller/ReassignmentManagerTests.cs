@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>At most four concurrent reassignments, two per node. Balancing starts after 30 s without changes; a failed reassignment is retried after 20 s.</summary>
+/// <summary>At most four concurrent reassignments, two per node. Balancing starts after 30 s without changes; a failed reassignment is
+/// retried after 20 s.</summary>
 public sealed class ReassignmentManagerTests
 {
     private readonly FakeMetadataLeader _leadership = new();
@@ -287,7 +288,9 @@ public sealed class ReassignmentManagerTests
     private MoveRefusal?[] Move(string topic, int partition, params int[] replicas)
     {
         _moves.Reassign(
-            new MovePartitions(new RequestId(1, 0), [new PartitionTarget(new TopicPartition(topic, partition), [.. replicas.Select(node => new NodeId(node))])]),
+            new MovePartitions(
+                new RequestId(1, 0),
+                [new PartitionTarget(new TopicPartition(topic, partition), [.. replicas.Select(node => new NodeId(node))])]),
             FakeMetadataLeader.Sender,
             nodes => _leadership.Committed.Nodes.ContainsKey(nodes[0]) ? null : "there is no such node");
         _leadership.Commit();
@@ -321,7 +324,9 @@ public sealed class ReassignmentManagerTests
     {
         var image = _leadership.Committed.Topic(topic)!.Partitions[partition];
         var leader = image.Move!.To == NodeId.None ? image.Leader : image.Move.To;
-        _moves.OnReady(new ReportReassignmentReady(new MoveFinished(topic, partition, image.Move.Number, image.Epoch.Value + (leader == image.Leader ? 0 : 1), leader.Value)));
+        _moves.OnReady(
+            new ReportReassignmentReady(
+                new MoveFinished(topic, partition, image.Move.Number, image.Epoch.Value + (leader == image.Leader ? 0 : 1), leader.Value)));
     }
 
     private void Tick()
@@ -330,7 +335,8 @@ public sealed class ReassignmentManagerTests
         _moves.OnTick();
     }
 
-    private IEnumerable<PartitionMove> Moving() => _leadership.Committed.Partitions().Where(partition => partition.Move is not null).Select(partition => partition.Move!);
+    private IEnumerable<PartitionMove> Moving() =>
+        _leadership.Committed.Partitions().Where(partition => partition.Move is not null).Select(partition => partition.Move!);
 
     private int OngoingCount() => Moving().Count();
 }

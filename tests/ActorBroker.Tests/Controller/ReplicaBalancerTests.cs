@@ -32,7 +32,8 @@ public sealed class ReplicaBalancerTests
     public void Manually_assigned_replicas_stay()
     {
         var image = Images.OfNodes(3).WithPlacedTopic("orders", 8, 3).With(Images.Node(4));
-        var pinned = image.WithTopic("orders", [.. image.Partitions().Select(partition => partition with { Placed = [.. partition.Replicas] })]);
+        var pinned = image.WithTopic(
+            "orders", [.. image.Partitions().Select(partition => partition with { Placed = [.. partition.Replicas] })]);
 
         Assert.Empty(ReplicaBalancer.Plan(pinned, 100, 100));
     }
@@ -80,6 +81,12 @@ public sealed class ReplicaBalancerTests
         var partition = topic.Partitions[move.Partition.Partition];
         var replicas = partition.Replicas.Replace(move.From, move.To);
         return image.WithTopic(topic.Name, [.. topic.Partitions.SetItem(
-            partition.Number, partition with { Replicas = replicas, Leader = replicas.Contains(partition.Leader) ? partition.Leader : replicas[0], Epoch = new LeaderEpoch(partition.Epoch.Value + 1) })]);
+            partition.Number,
+            partition with
+            {
+                Replicas = replicas,
+                Leader = replicas.Contains(partition.Leader) ? partition.Leader : replicas[0],
+                Epoch = new LeaderEpoch(partition.Epoch.Value + 1),
+            })]);
     }
 }

@@ -64,7 +64,9 @@ public sealed class ReplicaReassignmentTests
             Finish();
         }
 
-        Assert.All(_leadership.Committed.Partitions(), partition => Assert.Equal((factor, true), (partition.Replicas.Length, partition.Placed is null)));
+        Assert.All(
+            _leadership.Committed.Partitions(),
+            partition => Assert.Equal((factor, true), (partition.Replicas.Length, partition.Placed is null)));
         if (factor == 3)
         {
             Assert.InRange(_leadership.Committed.Loads().Where(load => load.Key > 1).Select(load => load.Value).Distinct().Count(), 1, 2);
@@ -159,7 +161,8 @@ public sealed class ReplicaReassignmentTests
     public void Partition_without_a_majority_is_never_reassigned(string replicas, bool isPlaced)
     {
         _leadership.HaveReplicated("orders", 1, Nodes(replicas));
-        _leadership.Have([.. Nodes(replicas)[^(Nodes(replicas).Length / 2)..].Select(node => new NodeStatusChanged(node, false, false, false))]);
+        _leadership.Have(
+            [.. Nodes(replicas)[^(Nodes(replicas).Length / 2)..].Select(node => new NodeStatusChanged(node, false, false, false))]);
         if (isPlaced)
         {
             Reassign("orders", 0, [4, 5]);
@@ -301,7 +304,9 @@ public sealed class ReplicaReassignmentTests
         _moves.OnReady(new ReportReassignmentReady(new MoveFinished(topic, 0, 1, 2, 2)));
         _leadership.Commit();
 
-        Assert.Equal(("1,2,4", 2, 2), (Replicas("orders", 0), _leadership.Partition("orders", 0).Leader.Value, _leadership.Partition("orders", 0).Epoch.Value));
+        Assert.Equal(
+            ("1,2,4", 2, 2),
+            (Replicas("orders", 0), _leadership.Partition("orders", 0).Leader.Value, _leadership.Partition("orders", 0).Epoch.Value));
     }
 
     [Fact]
@@ -323,14 +328,17 @@ public sealed class ReplicaReassignmentTests
     private MoveRefusal? Reassign(string topic, int partition, int[] nodes)
     {
         _moves.Reassign(
-            new MovePartitions(new RequestId(1, 0), [new PartitionTarget(new TopicPartition(topic, partition), [.. nodes.Select(node => new NodeId(node))])]),
+            new MovePartitions(
+                new RequestId(1, 0),
+                [new PartitionTarget(new TopicPartition(topic, partition), [.. nodes.Select(node => new NodeId(node))])]),
             FakeMetadataLeader.Sender,
             _topics.WrongReplicas);
         _leadership.Commit();
         return Assert.Single(_leadership.OneReply<MovesPlanned>().Refusals);
     }
 
-    /// <summary>Starts and completes every possible reassignment. A leader that is removed is succeeded by the first remaining replica.</summary>
+    /// <summary>Starts and completes every possible reassignment. A leader that is removed is succeeded by the first remaining
+    /// replica.</summary>
     private void Finish()
     {
         Tick();
@@ -340,7 +348,9 @@ public sealed class ReplicaReassignmentTests
             foreach (var partition in topic.Partitions.Where(partition => partition.Move is not null))
             {
                 var move = partition.Move!;
-                var leader = partition.Leader != move.From ? partition.Leader : partition.Replicas.Append(move.To).First(node => node != move.From && node != NodeId.None);
+                var leader = partition.Leader != move.From
+                    ? partition.Leader
+                    : partition.Replicas.Append(move.To).First(node => node != move.From && node != NodeId.None);
                 var epoch = partition.Epoch.Value + (leader == partition.Leader ? 0 : 1);
                 _moves.OnReady(new ReportReassignmentReady(new MoveFinished(topic.Id, partition.Number, move.Number, epoch, leader.Value)));
             }
@@ -364,7 +374,8 @@ public sealed class ReplicaReassignmentTests
         _moves.OnTick();
     }
 
-    private int ReplicaCountOn(int node) => _leadership.Committed.Partitions().Count(partition => partition.Replicas.Contains(new NodeId(node)));
+    private int ReplicaCountOn(int node) =>
+        _leadership.Committed.Partitions().Count(partition => partition.Replicas.Contains(new NodeId(node)));
 
     private string Replicas(string topic, int partition) => string.Join(',', _leadership.Partition(topic, partition).Replicas);
 

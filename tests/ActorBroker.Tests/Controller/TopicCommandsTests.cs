@@ -73,7 +73,10 @@ public sealed class TopicCommandsTests
         _leadership.Commit();
         _leadership.OneReply<TopicReady>();
 
-        _topics.Configure(new ConfigureTopic(Id, "__consumer_offsets", [new("cleanup.policy", SettingOperation.Set, "delete")], IsWhole: false, ValidateOnly: false), FakeMetadataLeader.Sender);
+        _topics.Configure(
+            new ConfigureTopic(
+                Id, "__consumer_offsets", [new("cleanup.policy", SettingOperation.Set, "delete")], IsWhole: false, ValidateOnly: false),
+                    FakeMetadataLeader.Sender);
 
         Assert.Contains("cleanup.policy stays compact", _leadership.OneReply<ControllerRefused>().Message, StringComparison.Ordinal);
     }
@@ -116,7 +119,9 @@ public sealed class TopicCommandsTests
         _leadership.HaveTopic("payments", 1);
         _topics.CreatePartitions(More("payments", 3) with { ValidateOnly = true }, FakeMetadataLeader.Sender);
         Assert.Equal(3, _leadership.OneReply<TopicReady>().Topic.Partitions.Length);
-        _topics.Configure(new ConfigureTopic(Id, "payments", [new("retention.ms", SettingOperation.Set, "1000")], IsWhole: false, ValidateOnly: true), FakeMetadataLeader.Sender);
+        _topics.Configure(
+            new ConfigureTopic(Id, "payments", [new("retention.ms", SettingOperation.Set, "1000")], IsWhole: false, ValidateOnly: true),
+            FakeMetadataLeader.Sender);
         Assert.Empty(_leadership.OneReply<TopicReady>().Topic.Configs);
         Assert.Empty(_leadership.Proposed);
     }
@@ -135,11 +140,15 @@ public sealed class TopicCommandsTests
         Assert.Equal(ControllerError.InvalidReplicationFactor, Refusal(Topic("orders") with { ReplicationFactor = -2 }));
         Assert.Equal(ControllerError.InvalidReplicationFactor, Refusal(Topic("orders") with { ReplicationFactor = 4 }));
         Assert.Equal(ControllerError.InvalidAssignment, Refusal(Topic("orders") with { Assignment = [[new NodeId(9)]] }));
-        Assert.Equal(ControllerError.InvalidConfig, Refusal(Topic("orders") with { Configs = ImmutableDictionary<string, string>.Empty.Add("retention.ms", "long") }));
+        Assert.Equal(
+            ControllerError.InvalidConfig,
+            Refusal(Topic("orders") with { Configs = ImmutableDictionary<string, string>.Empty.Add("retention.ms", "long") }));
         Assert.Equal(ControllerError.InvalidPartitions, Refusal(More("full", 60)));
         Assert.Equal(ControllerError.UnknownTopic, Refusal(More("orders", 3)));
         Assert.Equal(ControllerError.InvalidAssignment, Refusal(More("full", 62) with { Assignment = [[new NodeId(1)]] }));
-        _leadership.Have(new NodeStatusChanged(1, true, true, false), new NodeStatusChanged(2, false, false, false), new NodeStatusChanged(3, true, false, true));
+        _leadership.Have(
+            new NodeStatusChanged(1, true, true, false), new NodeStatusChanged(2, false, false, false),
+            new NodeStatusChanged(3, true, false, true));
         Assert.Equal(ControllerError.InvalidReplicationFactor, Refusal(Topic("orders")));
     }
 
@@ -153,7 +162,9 @@ public sealed class TopicCommandsTests
     public void Explicit_assignment_needs_equal_replica_counts_and_existing_nodes(string assignment, int? partitions)
     {
         ImmutableArray<ImmutableArray<NodeId>> chosen =
-            [.. assignment.Split('|').Select(nodes => nodes.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(node => new NodeId(int.Parse(node))).ToImmutableArray())];
+            [.. assignment.Split('|').Select(
+                nodes => nodes.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(node => new NodeId(int.Parse(node)))
+                    .ToImmutableArray())];
         var command = Topic("orders") with { Assignment = chosen };
         if (partitions is null)
         {
@@ -207,7 +218,8 @@ public sealed class TopicCommandsTests
         _topics.Create(Topic("orders") with { Partitions = 6, ReplicationFactor = 3 }, FakeMetadataLeader.Sender);
         _leadership.Commit();
 
-        Assert.Equal([1, 1, 1, 3, 3, 3], _leadership.OneReply<TopicReady>().Topic.Partitions.Select(partition => partition.Leader.Value).Order());
+        Assert.Equal(
+            [1, 1, 1, 3, 3, 3], _leadership.OneReply<TopicReady>().Topic.Partitions.Select(partition => partition.Leader.Value).Order());
     }
 
     [Fact]

@@ -24,7 +24,9 @@ public sealed class UncleanElectionManagerTests
     {
         _leadership.HaveReplicated("orders", 1, [.. replicas.Split(',').Select(int.Parse)]);
         var losses = UncleanElectionPlan.Of(_leadership.Committed, node => lost.Split(',').Contains(node.ToString()));
-        Assert.Equal(expected is null ? [] : [expected], losses.Select(loss => $"{(loss.RestartsEmpty ? "new on " : "")}{loss.Remaining.Node} of {loss.Remaining.Epoch}"));
+        Assert.Equal(
+            expected is null ? [] : [expected],
+            losses.Select(loss => $"{(loss.RestartsEmpty ? "new on " : "")}{loss.Remaining.Node} of {loss.Remaining.Epoch}"));
     }
 
     [Fact]
@@ -32,8 +34,12 @@ public sealed class UncleanElectionManagerTests
     {
         _leadership.HaveReplicated("orders", 10, 5);
         Offline(5);
-        _leadership.Have(new NodeStatusChanged(1, true, IsDrained: true, IsLeaving: false), new NodeStatusChanged(2, true, IsDrained: false, IsLeaving: true));
-        Assert.Equal([3, 4], UncleanElectionPlan.Of(_leadership.Committed, node => node.Value == 5).Select(loss => loss.Remaining.Node).Distinct().Order());
+        _leadership.Have(
+            new NodeStatusChanged(1, true, IsDrained: true, IsLeaving: false),
+            new NodeStatusChanged(2, true, IsDrained: false, IsLeaving: true));
+        Assert.Equal(
+            [3, 4],
+            UncleanElectionPlan.Of(_leadership.Committed, node => node.Value == 5).Select(loss => loss.Remaining.Node).Distinct().Order());
     }
 
     /// <summary>A replica that is being added may or may not be a voter. It is enough that either case leaves no majority.</summary>
@@ -54,7 +60,9 @@ public sealed class UncleanElectionManagerTests
         Offline([.. lost.Split(',').Select(int.Parse)]);
 
         var losses = UncleanElectionPlan.Of(_leadership.Committed, node => !_leadership.Committed.IsOnline(node));
-        Assert.Equal(expected is null ? [] : [expected], losses.Select(loss => $"{(loss.RestartsEmpty ? "new on " : "")}{loss.Remaining.Node} of {loss.Remaining.Epoch}"));
+        Assert.Equal(
+            expected is null ? [] : [expected],
+            losses.Select(loss => $"{(loss.RestartsEmpty ? "new on " : "")}{loss.Remaining.Node} of {loss.Remaining.Epoch}"));
 
         _losses.Elect(new ElectRemaining(Id, [new("orders", 0)]), FakeMetadataLeader.Sender);
         _leadership.Commit();
@@ -65,8 +73,10 @@ public sealed class UncleanElectionManagerTests
     public void Election_prefers_the_leader_then_an_in_sync_replica_then_a_lagging_one()
     {
         var topic = _leadership.HaveReplicated("orders", 2, 1, 2, 3, 4, 5);
-        _leadership.Have(new LeadersElected(3, [new LedTopic(topic, [0], [2])]), new InSyncChanged([new LaggingReplicas(topic, 1, 1, [2])]));
-        Assert.Equal([3, 3], UncleanElectionPlan.Of(_leadership.Committed, node => node.Value is 1 or 4 or 5).Select(loss => loss.Remaining.Node));
+        _leadership.Have(
+            new LeadersElected(3, [new LedTopic(topic, [0], [2])]), new InSyncChanged([new LaggingReplicas(topic, 1, 1, [2])]));
+        Assert.Equal(
+            [3, 3], UncleanElectionPlan.Of(_leadership.Committed, node => node.Value is 1 or 4 or 5).Select(loss => loss.Remaining.Node));
     }
 
     [Fact]
@@ -90,7 +100,9 @@ public sealed class UncleanElectionManagerTests
         _losses.OnTick();
         Assert.Empty(_leadership.Proposed);
 
-        _leadership.Have(new MovesStarted([new StartedMove(topic, 0, 1, 3, 4)]), new MoveFinished(topic, 0, 1, 1, 1), new MoveFinished(topic, 0, -1, 1, 1));
+        _leadership.Have(
+            new MovesStarted([new StartedMove(topic, 0, 1, 3, 4)]), new MoveFinished(topic, 0, 1, 1, 1),
+            new MoveFinished(topic, 0, -1, 1, 1));
         _losses.OnTick();
         Assert.Equal([new NodeRemoved(3)], _leadership.Commit());
         _losses.OnTick();
@@ -109,11 +121,14 @@ public sealed class UncleanElectionManagerTests
         // Removing the first node lost nothing. Removing this one too leaves one replica of three.
         refusal = Remove(3, mayLoseData: false)!;
         Assert.Equal(ControllerError.DataWouldBeLost, refusal.Error);
-        Assert.Contains("1 partition continues from one surviving replica, which may lack the latest records (orders-0), 1 partition restarts empty (audit-0)", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "1 partition continues from one surviving replica, which may lack the latest records (orders-0), 1 partition restarts empty "
+                + "(audit-0)", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(_leadership.Proposed);
 
         Assert.Null(Remove(3, mayLoseData: true));
-        Assert.Equal((2, true), (_leadership.Partition("orders", 0).Replicas.Single().Value, _leadership.Partition("orders", 0).IsLeftAlone));
+        Assert.Equal(
+            (2, true), (_leadership.Partition("orders", 0).Replicas.Single().Value, _leadership.Partition("orders", 0).IsLeftAlone));
         Assert.True(_leadership.Committed.IsOnline(_leadership.Partition("audit", 0).Replicas.Single()));
     }
 
@@ -125,11 +140,13 @@ public sealed class UncleanElectionManagerTests
         _leadership.HaveReplicated("audit", 1, 3);
         Offline(3, 4);
 
-        _losses.Elect(new ElectRemaining(Id, [new("orders", 0), new("payments", 0), new("audit", 0), new("none", 0)]), FakeMetadataLeader.Sender);
+        _losses.Elect(
+            new ElectRemaining(Id, [new("orders", 0), new("payments", 0), new("audit", 0), new("none", 0)]), FakeMetadataLeader.Sender);
         _leadership.Commit();
 
         Assert.Equal(
-            [null, ControllerError.LeaderIsThere, ControllerError.NoReplicaLeft, ControllerError.UnknownPartition], _leadership.OneReply<MovesPlanned>().Refusals.Select(refusal => refusal?.Error));
+            [null, ControllerError.LeaderIsThere, ControllerError.NoReplicaLeft, ControllerError.UnknownPartition],
+            _leadership.OneReply<MovesPlanned>().Refusals.Select(refusal => refusal?.Error));
         Assert.True(_leadership.Partition("orders", 0).IsLeftAlone);
         Assert.Equal(3, _leadership.Partition("payments", 0).Replicas.Length);
     }
@@ -160,7 +177,8 @@ public sealed class UncleanElectionManagerTests
         Assert.Contains("Node 2 runs an older version", refusal.Message, StringComparison.Ordinal);
     }
 
-    private void Offline(params int[] nodes) => _leadership.Have([.. nodes.Select(node => new NodeStatusChanged(node, false, false, false))]);
+    private void Offline(params int[] nodes) =>
+        _leadership.Have([.. nodes.Select(node => new NodeStatusChanged(node, false, false, false))]);
 
     /// <returns>Null if the command was accepted.</returns>
     private ControllerRefused? Remove(int node, bool mayLoseData)

@@ -29,7 +29,8 @@ public sealed class WiderValuesTests
 
         new SecurityCommands(leader).Change(new ChangeAccess(Id, [isNew ? GroupAcl : GroupAcl with { Principal = "User:a" }], []), sender);
         new QuotaCommands(leader).Change(new ChangeQuota(Id, isNew ? QuotaEntity.Pair("a", "b") : user, rate, false), sender);
-        new QuotaCommands(leader).Change(new ChangeQuota(Id, user, rate.Add(QuotaKey.ControllerMutationRate, isNew ? 1 : null), false), sender);
+        new QuotaCommands(leader)
+            .Change(new ChangeQuota(Id, user, rate.Add(QuotaKey.ControllerMutationRate, isNew ? 1 : null), false), sender);
         new TopicCommands(leader).Configure(new ConfigureTopic(Id, "t", [policy], IsWhole: false, ValidateOnly: false), sender);
         leader.Commit();
 

@@ -20,12 +20,14 @@ public sealed class WireNamesTests
     [Fact]
     public void Messages_of_1_1_0_are_read_and_written_with_the_same_names_and_values()
     {
-        var rows = Repository.Read(Released).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t')).ToArray();
+        var rows = Repository.Read(Released).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t'))
+            .ToArray();
         Assert.Equal(66, rows.Length);
         foreach (var row in rows)
         {
             var (manifest, json, rest) = (row[0], Encoding.UTF8.GetBytes(row[1]), Convert.FromHexString(row.ElementAtOrDefault(2) ?? ""));
-            var message = _serializer.FromBinary(json.Length == 0 ? rest : [.. BitConverter.GetBytes(json.Length), .. json, .. rest], manifest);
+            var message = _serializer.FromBinary(
+                json.Length == 0 ? rest : [.. BitConverter.GetBytes(json.Length), .. json, .. rest], manifest);
             var written = _serializer.ToBinary(message);
 
             Assert.Equal(manifest, _serializer.Manifest(message));
@@ -78,7 +80,8 @@ public sealed class WireNamesTests
     {
         (JsonObject now, JsonObject before) => new JsonObject(now.Where(each => before.ContainsKey(each.Key))
             .Select(each => KeyValuePair.Create(each.Key, WithoutAdditions(each.Value, before[each.Key])))),
-        (JsonArray now, JsonArray before) => new JsonArray([.. now.Select((item, i) => WithoutAdditions(item, before.ElementAtOrDefault(i)))]),
+        (JsonArray now, JsonArray before) =>
+            new JsonArray([.. now.Select((item, i) => WithoutAdditions(item, before.ElementAtOrDefault(i)))]),
         _ => current?.DeepClone(),
     };
 }

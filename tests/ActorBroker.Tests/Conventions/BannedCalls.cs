@@ -2,8 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>The bans that BannedApiAnalyzers cannot express (the others are in src/Shared/BannedSymbols): statements, a call of a method that
-/// may still be passed as a delegate, and bans with exemptions for whole folders, where suppressing RS0030 would lift every ban.</summary>
+/// <summary>The bans that BannedApiAnalyzers cannot express (the others are in src/Shared/BannedSymbols): statements, a call of
+/// a method that may still be passed as a delegate, and bans with exemptions for whole folders, where suppressing RS0030 would lift every
+/// ban.</summary>
 public static class BannedCalls
 {
     private const string Broker = "src/ActorBroker/";
@@ -14,7 +15,8 @@ public static class BannedCalls
     private const string WebConsole = "src/ActorBroker.WebConsole/";
     private const string Streams = "src/ActorBroker.Streams/";
 
-    /// <param name="Name">The name in the failure message.</param> <param name="Pattern">Matched against code, excluding comments and literals.</param> <param name="Instead">The replacement.</param> <param name="Allowed">Exemptions, each with a reason.</param>
+    /// <param name="Name">The name in the failure message.</param> <param name="Pattern">Matched against code, excluding comments and
+    /// literals.</param> <param name="Instead">The replacement.</param> <param name="Allowed">Exemptions, each with a reason.</param>
     public sealed record Ban(string Name, string Pattern, string Instead, params Allowance[] Allowed);
 
     /// <param name="Path">A file, or the beginning of a folder's name.</param>
@@ -40,7 +42,9 @@ public static class BannedCalls
             new Allowance(Broker + "Controller/Replication/", "records of the metadata are dated"),
             new Allowance(Broker + "Replication/ReplicatedLog.cs", "dates records of the group's own"),
             new Allowance(Broker + "Partitions/States/LeaderRequestHandler.cs", "dates records where the topic wants it"),
-            new Allowance(Broker + "Partitions/Maintenance/DelayScheduler.cs", "compares with the times at which records are due, which outlive the node"),
+            new Allowance(
+                Broker + "Partitions/Maintenance/DelayScheduler.cs",
+                "compares with the times at which records are due, which outlive the node"),
             new Allowance(Broker + "Partitions/States/RecoveringState.cs", "has to be later than in a life of which nothing is left"),
             new Allowance(Broker + "Partitions/PartitionHostActor.cs", "compares with the dates of records: retention"),
             new Allowance(Broker + "Partitions/Tiering/", "dates objects, and compares with the dates of records"),
@@ -62,16 +66,22 @@ public static class BannedCalls
             new Allowance(Broker + "Storage/DataFolder.cs", "names a data folder before there is a node"),
             new Allowance(Backup, "names a lease"),
             new Allowance(Cli, "names what a benchmark makes")),
-        new("lock", @"(\block\s*\(|\bMonitor\.(Try)?Enter\b|\bnew (SemaphoreSlim|Mutex|ReaderWriterLockSlim|ManualResetEvent(Slim)?|AutoResetEvent|Lock)\()",
+        new("lock",
+            @"(\block\s*\(|\bMonitor\.(Try)?Enter\b|\bnew "
+                + @"(SemaphoreSlim|Mutex|ReaderWriterLockSlim|ManualResetEvent(Slim)?|AutoResetEvent|Lock)\()",
             "the actor that owns the state",
             new Allowance(Broker + "Limits/", "what all sessions count in; only who finds no room takes the lock"),
-            new Allowance("src/ActorBroker.Log/Files/OpenFiles.cs", "the files of all partitions are counted together, and one that is opened has to wait for another one's end"),
+            new Allowance(
+                "src/ActorBroker.Log/Files/OpenFiles.cs",
+                "the files of all partitions are counted together, and one that is opened has to wait for another one's end"),
             new Allowance("src/ActorBroker.Log/Files/DiskFile.cs", "only one of two concurrent flushes would see an error"),
             new Allowance("src/Shared/Threading/", "idle threads wait for work"),
             new Allowance(Broker + "Scheduling/", "the threads of dispatchers wait for work"),
             new Allowance(Broker + "Partitions/Tiering/TierResources.cs", "limits background tasks, which wait outside the actors"),
             new Allowance(Broker + "Partitions/SmallMessageQueue.cs", "the way into an actor, where all who send to it meet"),
-            new Allowance("src/ActorBroker.Client/Producing/", "records are accepted on their callers' threads; batches, not records, go to the actor"),
+            new Allowance(
+                "src/ActorBroker.Client/Producing/",
+                "records are accepted on their callers' threads; batches, not records, go to the actor"),
             new Allowance("src/ActorBroker.Objects/ChunkTable.cs", "all partitions read through one cache"),
             new Allowance(Backup, "partitions are copied in parallel, without actors"),
             new Allowance(Cli, "single questions and counts need no actor"),
@@ -81,7 +91,8 @@ public static class BannedCalls
         new("async void", @"\basync\s+void\b", "async Task, awaited or piped to an actor"),
     ];
 
-    private static readonly Allowance SlowNetwork = new("tests/ActorBroker.MultiNode/Links/", "stands for a network that is slow and loses bytes");
+    private static readonly Allowance SlowNetwork = new(
+        "tests/ActorBroker.MultiNode/Links/", "stands for a network that is slow and loses bytes");
 
     /// <summary>Excludes reads, receives and pauses, which already wait.</summary>
     private const string Asking = @"((?!Read|Receive|Next|Pause)[^;{}])*";
@@ -101,12 +112,15 @@ public static class BannedCalls
             new Allowance("tests/ActorBroker.MultiNode/", "load has a pace"),
             new Allowance("tests/ActorBroker.Clients.Acceptance/Drivers/", "load has a pace")),
         new("spinning", @"\b(Task\.Yield|Thread\.(Yield|SpinWait)|SpinOnce)\(", "Eventually: it takes the time from what it waits for"),
-        new("loop that only asks", $@"\bwhile\s*\({Asking}\)\s*(\{{\s*({OnlyWaiting})*\}}|{OnlyWaiting})", "Eventually: it takes the time from what it waits for"),
-        new("time limit", @"\bAssert\.(InRange|True)\([^;]*\b(Elapsed|GetElapsedTime)\b(?![^;]*>)", "the test's output: a busy machine is no defect",
+        new("loop that only asks", $@"\bwhile\s*\({Asking}\)\s*(\{{\s*({OnlyWaiting})*\}}|{OnlyWaiting})",
+            "Eventually: it takes the time from what it waits for"),
+        new("time limit", @"\bAssert\.(InRange|True)\([^;]*\b(Elapsed|GetElapsedTime)\b(?![^;]*>)",
+            "the test's output: a busy machine is no defect",
             new Allowance("tests/ActorBroker.MultiNode/Kit/LinkProxyTests.cs", "how slow a link is, is what it tests")),
         new("unfinished code", @"\bNotImplementedException\b", "the code, or a refusal that names what is not supported"),
         new("skipped test", @"\[(Fact|Theory)\([^\]]*\bSkip\s*=", "a test that runs, or none"),
-        new("chance without a seed", @"(\bnew Random\(\)|Random\.Shared)", "new Random(seed), with the seed in the failure message", SlowNetwork),
+        new("chance without a seed", @"(\bnew Random\(\)|Random\.Shared)", "new Random(seed), with the seed in the failure message",
+            SlowNetwork),
     ];
 
     /// <summary>Every use of a banned call without an exemption.</summary>

@@ -1,6 +1,7 @@
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Separates C# code, comments and literals, well enough for the convention tests. Interpolation holes count as literals.</summary>
+/// <summary>Separates C# code, comments and literals, well enough for the convention tests. Interpolation holes count as
+/// literals.</summary>
 internal static class CSharpText
 {
     private enum Part { Code, Comment, Literal }

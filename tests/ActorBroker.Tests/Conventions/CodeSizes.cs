@@ -47,7 +47,8 @@ public static partial class CodeSizes
                     var lines = file.LineAt(at) - from + 1;
                     if (block.IsMember && lines > MemberLinesMax)
                     {
-                        yield return new Finding(file.Path, from, $"{lines} lines in one member, at most {MemberLinesMax}: give its parts names.");
+                        yield return new Finding(
+                            file.Path, from, $"{lines} lines in one member, at most {MemberLinesMax}: give its parts names.");
                     }
 
                     headAt = at + 1;
@@ -58,7 +59,8 @@ public static partial class CodeSizes
         }
     }
 
-    private static int LeadingSpace(string code, int from, int to) => code.Length - code.AsSpan(from).TrimStart().Length - from is var space && from + space < to ? space : 0;
+    private static int LeadingSpace(string code, int from, int to) =>
+        code.Length - code.AsSpan(from).TrimStart().Length - from is var space && from + space < to ? space : 0;
 
     private static bool IsType(string head) => TypeWord().IsMatch(GenericConstraints().Replace(head, ""));
 

@@ -5,7 +5,8 @@ namespace ActorBroker.Tests.Conventions;
 /// <summary>Every shipped configuration file must load.</summary>
 public sealed class ConfigFilesTests
 {
-    public static TheoryData<string> All => [.. Repository.Files("config").Append("broker.hocon").Where(path => path.EndsWith(".hocon", StringComparison.Ordinal))];
+    public static TheoryData<string> All =>
+        [.. Repository.Files("config").Append("broker.hocon").Where(path => path.EndsWith(".hocon", StringComparison.Ordinal))];
 
     [Theory]
     [MemberData(nameof(All))]
@@ -31,5 +32,6 @@ public sealed class ConfigFilesTests
 
     private static BrokerSettings Shipped(string path) => Load(new BrokerNodeOptions { ConfigFile = Path.Combine(Repository.Root, path) });
 
-    private static BrokerSettings Load(BrokerNodeOptions options) => BrokerSettings.Read(NodeConfig.Build(options with { IsEmbedded = false }));
+    private static BrokerSettings Load(BrokerNodeOptions options) =>
+        BrokerSettings.Read(NodeConfig.Build(options with { IsEmbedded = false }));
 }

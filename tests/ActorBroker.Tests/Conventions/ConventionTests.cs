@@ -6,12 +6,17 @@ public sealed class ConventionTests
     private static readonly string[] TopLevelNames =
     [
         "src", "tests", "config", "docs", "ActorBroker.sln", "broker.hocon", "README.md", "global.json",
-        "Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "Directory.Solution.props", "Directory.Solution.targets",
+        "Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "Directory.Solution.props",
+        "Directory.Solution.targets",
     ];
 
     private static IEnumerable<SourceFile> Sources => Repository.Sources.Where(file => file.IsIn("src/"));
 
     private static IEnumerable<SourceFile> Tests => Repository.Sources.Where(file => file.IsIn("tests/"));
+
+    /// <summary>Without the programs of the first release, which must stay as they were written.</summary>
+    private static IEnumerable<SourceFile> Maintained =>
+        Repository.Sources.Where(file => !file.Path.Contains("/FirstRelease/", StringComparison.Ordinal));
 
     private static IEnumerable<SourceFile> Projects => Repository.Files("src").Concat(Repository.Files("tests"))
         .Where(path => path.EndsWith(".csproj", StringComparison.Ordinal)).Select(Repository.Read);
@@ -49,7 +54,8 @@ public sealed class ConventionTests
     public void Members_fit_on_a_screen() => None(Repository.Sources.SelectMany(CodeSizes.LongMembers));
 
     [Fact]
-    public void Projects_reference_downwards_only() => None(Projects.Where(project => project.IsIn("src/")).SelectMany(ProjectFiles.ForbiddenReferences));
+    public void Projects_reference_downwards_only() =>
+        None(Projects.Where(project => project.IsIn("src/")).SelectMany(ProjectFiles.ForbiddenReferences));
 
     [Fact]
     public void Package_versions_are_in_one_file() => None(Projects.SelectMany(ProjectFiles.StrayVersions));
@@ -70,7 +76,23 @@ public sealed class ConventionTests
     [Fact]
     public void Repository_root_has_only_the_expected_entries() => None(Repository.TopLevel
         .Where(name => name[0] != '.' && !TopLevelNames.Contains(name))
-        .Select(name => new Finding(name, 1, $"not for the top level, which holds {string.Join(", ", TopLevelNames)} and dotfiles: move it.")));
+        .Select(
+            name => new Finding(name, 1, $"not for the top level, which holds {string.Join(", ", TopLevelNames)} and dotfiles: move it.")));
+
+    [Fact]
+    public void Lines_fit_the_declared_width() => None(Maintained.SelectMany(Readability.LongLines));
+
+    /// <summary>The samples are exempt, because a bookshop has books.</summary>
+    [Fact]
+    public void Only_released_identifiers_have_retired_words()
+    {
+        string[] ofAkka = ["Nobody", "IsNobody", "InternalCurrentActorCellKeeper"];
+        var released = Repository.Files("src").Where(path => path.EndsWith("PublicAPI.Shipped.txt", StringComparison.Ordinal))
+            .Select(Repository.Read).SelectMany(Readability.ReleasedNames).Concat(ofAkka).ToHashSet();
+
+        None(Maintained.Where(file => !file.IsIn("src/Samples/")).SelectMany(file => Readability.RetiredWords(
+            file, name => released.Contains(name) || released.Contains($"{Path.GetFileNameWithoutExtension(file.Path)}:{name}"))));
+    }
 
     private static void None(IEnumerable<Finding> findings)
     {

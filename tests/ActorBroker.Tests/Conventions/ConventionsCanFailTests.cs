@@ -114,7 +114,8 @@ public sealed class ConventionsCanFailTests
     [InlineData("private static readonly Dictionary<int, int> Table = new()\n{", "};", 200, 0)]
     public void A_member_of_71_lines_is_found(string head, string tail, int bodyLines, int count)
     {
-        var file = new SourceFile("src/X/A.cs", $"namespace N;\n\npublic sealed class A\n{{\n    private int _x;\n\n{head}\n{Lines(bodyLines)}{tail}\n}}\n");
+        var file = new SourceFile(
+            "src/X/A.cs", $"namespace N;\n\npublic sealed class A\n{{\n    private int _x;\n\n{head}\n{Lines(bodyLines)}{tail}\n}}\n");
 
         var findings = CodeSizes.LongMembers(file).ToArray();
 
@@ -130,7 +131,8 @@ public sealed class ConventionsCanFailTests
     [InlineData("ActorBroker.Kafka", "<PackageReference Include=\"Snappier\" />")]
     [InlineData("ActorBroker.Unheard", "")]
     public void A_reference_upwards_is_found(string project, string content) =>
-        Assert.Single(ProjectFiles.ForbiddenReferences(new SourceFile($"src/{project}/{project}.csproj", $"<Project>\n{content}\n</Project>")));
+        Assert.Single(
+            ProjectFiles.ForbiddenReferences(new SourceFile($"src/{project}/{project}.csproj", $"<Project>\n{content}\n</Project>")));
 
     [Theory]
     [InlineData("<PackageReference Include=\"xunit\" Version=\"2.0.0\" />", 1)]

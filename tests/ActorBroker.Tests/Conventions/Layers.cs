@@ -20,11 +20,14 @@ public static class Layers
         "ActorBroker.Restore", "ActorBroker.Sessions", "ActorBroker.Gateway", "ActorBroker.Testing",
     ];
 
-    /// <summary>The folders of other projects. Files in a project's root are its entry point: they may use every folder, and every folder may use them.</summary>
+    /// <summary>The folders of other projects. Files in a project's root are its entry point: they may use every folder, and every folder
+    /// may use them.</summary>
     private static readonly Dictionary<string, string[]> FoldersOf = new()
     {
-        ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration", "DeadLetters", "Doctor", "Top", "Completion"],
-        ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
+        ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration",
+            "DeadLetters", "Doctor", "Top", "Completion"],
+        ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "Links", "DeadLetters", "Retrying",
+            "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] =
             ["Codecs", "Columnar", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Testing"],
         ["ActorBroker.SchemaRegistry"] = ["Schemas", "Rows", "Codecs"],
@@ -37,9 +40,11 @@ public static class Layers
     private static readonly (string Layer, string Names, string Reason)[] Without =
     [
         ("ActorBroker.Log", @"Microsoft\.Extensions|System\.Diagnostics\.Tracing", "the log returns facts, the owning actor tells people"),
-        ("ActorBroker.Raft", @"Microsoft\.Extensions|System\.(IO|Net|Threading)", "the core is a pure state machine: its caller carries out what it says"),
+        ("ActorBroker.Raft", @"Microsoft\.Extensions|System\.(IO|Net|Threading)",
+            "the core is a pure state machine: its caller carries out what it says"),
         ("ActorBroker.Kafka", @"Microsoft\.Extensions|System\.(IO|Net)", "the protocol is bytes and values: no I/O, no logging"),
-        ("ActorBroker.Messages", @"Akka\.(?!Actor|Serialization|Configuration)\w", "messages know no actor but its reference, and how they are serialized"),
+        ("ActorBroker.Messages", @"Akka\.(?!Actor|Serialization|Configuration)\w",
+            "messages know no actor but its reference, and how they are serialized"),
     ];
 
     /// <summary>Public types keep the namespace under which they were released.</summary>
@@ -60,10 +65,13 @@ public static class Layers
         var layer = Array.FindIndex(Order, each => $"{space}.".StartsWith($"{each}.", StringComparison.Ordinal));
         if (layer < 0)
         {
-            return file.IsIn(Broker) && space != "ActorBroker" ? [new Finding(file.Path, 1, $"{space} has no place in {nameof(Layers)}.{nameof(Order)}: give it one.")] : [];
+            return file.IsIn(Broker) && space != "ActorBroker"
+                ? [new Finding(file.Path, 1, $"{space} has no place in {nameof(Layers)}.{nameof(Order)}: give it one.")]
+                : [];
         }
 
-        var findings = Names(file, @"(?<![\w.])(ActorBroker\.\w+|Akka)\b[\w.]*").Where(name => Array.IndexOf(Order, name.Groups[1].Value) > layer)
+        var findings = Names(file, @"(?<![\w.])(ActorBroker\.\w+|Akka)\b[\w.]*")
+            .Where(name => Array.IndexOf(Order, name.Groups[1].Value) > layer)
             .Select(name => Wrong(file, name, $"{Order[layer]} uses what is before it in {nameof(Layers)}.{nameof(Order)}"));
         foreach (var (_, names, reason) in Without.Where(each => each.Layer == Order[layer]))
         {
@@ -75,7 +83,8 @@ public static class Layers
 
     private static IEnumerable<Finding> InProject(SourceFile file, string project, string[] folders, int place) => place < 0
         ? [new Finding(file.Path, 1, $"its folder has no place in {nameof(Layers)}.{nameof(FoldersOf)}: give it one.")]
-        : Names(file, $@"(?<![\w.]){Regex.Escape(project)}\.(\w+)[\w.]*").Where(name => Array.IndexOf(folders, name.Groups[1].Value) > place)
+        : Names(file, $@"(?<![\w.]){Regex.Escape(project)}\.(\w+)[\w.]*")
+            .Where(name => Array.IndexOf(folders, name.Groups[1].Value) > place)
             .Select(name => Wrong(file, name, $"{folders[place]} uses what is before it in {nameof(Layers)}.{nameof(FoldersOf)}"));
 
     /// <summary>The schema registry keeps the namespaces in which its public types were released.</summary>
@@ -90,5 +99,7 @@ public static class Layers
 
     private static IEnumerable<Finding> Misplaced(SourceFile file, string space) => Names(file, @"(?m)^namespace\s+([\w.]+)")
         .Where(name => name.Groups[1].Value != space && !(ReleasedAs.GetValueOrDefault(space) == name.Groups[1].Value && IsPublic(file)))
-        .Select(name => new Finding(file.Path, file.LineAt(name.Index), $"namespace {name.Groups[1].Value} in the folder of {space}: they have one name."));
+        .Select(
+            name => new Finding(
+                file.Path, file.LineAt(name.Index), $"namespace {name.Groups[1].Value} in the folder of {space}: they have one name."));
 }

@@ -14,7 +14,9 @@ public sealed class ListsTests
         string[] names = [.. SettingsIn(NodeConfig.Defaults.GetValue("broker").GetObject())];
 
         Assert.Contains("partitions-max", names);
-        Assert.All(names, name => Assert.True(sources.Contains($"{name}\"", StringComparison.Ordinal), $"nothing reads {name}: remove it from reference.conf."));
+        Assert.All(
+            names, name => Assert.True(
+                sources.Contains($"{name}\"", StringComparison.Ordinal), $"nothing reads {name}: remove it from reference.conf."));
     }
 
     [Fact]

@@ -32,7 +32,8 @@ public static class ProjectFiles
         ["ActorBroker.Query"] = ["ActorBroker.Cli", "ActorBroker.Tables"],
         ["ActorBroker.Backup"] = ["ActorBroker.Client", "ActorBroker.Objects"],
         ["ActorBroker.Cli"] =
-            ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Links", "ActorBroker.Log", "ActorBroker.SchemaRegistry"],
+            ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Links", "ActorBroker.Log",
+                "ActorBroker.SchemaRegistry"],
     };
 
     /// <summary>Allowed packages of the projects that limit their dependencies.</summary>
@@ -50,20 +51,24 @@ public static class ProjectFiles
         var name = Path.GetFileNameWithoutExtension(project.Path);
         if (!MayReference.TryGetValue(name, out var allowed))
         {
-            yield return new Finding(project.Path, 1, $"project {name} has no place in the layering: add it to {nameof(ProjectFiles)}.{nameof(MayReference)}.");
+            yield return new Finding(
+                project.Path, 1, $"project {name} has no place in the layering: add it to {nameof(ProjectFiles)}.{nameof(MayReference)}.");
             yield break;
         }
 
         foreach (var (target, line) in References(project).Where(reference => !allowed.Contains(reference.Name)))
         {
             yield return new Finding(project.Path, line, $"{name} must not reference {target}; it may reference "
-                + $"{(allowed.Length == 0 ? "nothing of ours" : string.Join(", ", allowed))}. Move the code, or pass what is needed as an argument.");
+                + $"{(allowed.Length == 0 ? "nothing of ours" : string.Join(", ", allowed))}. Move the code, or pass what is needed as an "
+                + "argument.");
         }
 
         if (!MayTake.TryGetValue(name, out var packages)) yield break;
-        foreach (var package in Elements(project, "PackageReference").Where(package => !packages.Contains(package.Attribute("Include")?.Value)))
+        foreach (var package in Elements(project, "PackageReference")
+            .Where(package => !packages.Contains(package.Attribute("Include")?.Value)))
         {
-            yield return new Finding(project.Path, LineOf(package), $"{name} must not take package {package.Attribute("Include")?.Value}; it may take "
+            yield return new Finding(
+                project.Path, LineOf(package), $"{name} must not take package {package.Attribute("Include")?.Value}; it may take "
                 + $"{(packages.Length == 0 ? "none" : string.Join(", ", packages))}.");
         }
     }
@@ -73,11 +78,13 @@ public static class ProjectFiles
     {
         foreach (var package in Elements(project, "PackageReference").Concat(Elements(project, "PackageVersion")))
         {
-            var isVersioned = package.Attribute("Version") is not null || package.Attribute("VersionOverride") is not null || package.Elements().Any(e => e.Name.LocalName.StartsWith("Version", StringComparison.Ordinal));
+            var isVersioned = package.Attribute("Version") is not null || package.Attribute("VersionOverride") is not null
+                || package.Elements().Any(e => e.Name.LocalName.StartsWith("Version", StringComparison.Ordinal));
             if (isVersioned || package.Name.LocalName == "PackageVersion")
             {
                 yield return new Finding(project.Path, LineOf(package),
-                    $"version of {(package.Attribute("Include") ?? package.Attribute("Update"))?.Value}: write it in Directory.Packages.props.");
+                    $"version of {(package.Attribute("Include") ?? package.Attribute("Update"))?.Value}: write it in "
+                        + "Directory.Packages.props.");
             }
         }
     }
@@ -86,7 +93,8 @@ public static class ProjectFiles
     {
         foreach (var reference in Elements(project, "ProjectReference"))
         {
-            yield return (Path.GetFileNameWithoutExtension(((string?)reference.Attribute("Include") ?? "").Replace('\\', '/')), LineOf(reference));
+            yield return (Path.GetFileNameWithoutExtension(((string?)reference.Attribute("Include") ?? "").Replace('\\', '/')),
+                LineOf(reference));
         }
     }
 

@@ -9,9 +9,12 @@ public sealed class RecordTests
     [Fact]
     public void No_record_has_a_recursive_ToString()
     {
-        var records = new[] { typeof(BrokerNode), typeof(Raft.RaftCore), typeof(Log.PartitionLog), typeof(Kafka.ApiKey), typeof(Messages.NodeId) }
+        var records =
+            new[] { typeof(BrokerNode), typeof(Raft.RaftCore), typeof(Log.PartitionLog), typeof(Kafka.ApiKey), typeof(Messages.NodeId) }
             .SelectMany(one => one.Assembly.GetTypes())
-            .Where(type => type.GetMethod("PrintMembers", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.DeclaredOnly) is not null)
+            .Where(
+                type => type.GetMethod(
+                    "PrintMembers", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.DeclaredOnly) is not null)
             .ToArray();
 
         Assert.True(records.Length > 100);

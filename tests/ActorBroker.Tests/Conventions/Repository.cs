@@ -68,6 +68,7 @@ public static class Repository
             }
         }
 
-        throw new FileNotFoundException($"{Solution} is in no folder above {AppContext.BaseDirectory}: run the tests inside the repository.");
+        throw new FileNotFoundException(
+            $"{Solution} is in no folder above {AppContext.BaseDirectory}: run the tests inside the repository.");
     }
 }

@@ -7,8 +7,10 @@ public static class StoredNames
 {
     private static readonly (string Pattern, string[] Homes)[] Names =
     [
-        (@"""__(?!complete"")|(-dead-letters|\.replayed)""", ["src/Shared/InternalNames.cs", "src/ActorBroker/Topics/TopicNames.cs", "src/ActorBroker.Messages/CausalEvent.cs"]),
-        (@"""(deliver-(at|after|cancel)|(retry|dead-letter)\.[a-z-]*)""|[""}]\.(retry|dead-letters)""", ["src/ActorBroker.Messages/Delivery/"]),
+        (@"""__(?!complete"")|(-dead-letters|\.replayed)""",
+            ["src/Shared/InternalNames.cs", "src/ActorBroker/Topics/TopicNames.cs", "src/ActorBroker.Messages/CausalEvent.cs"]),
+        (@"""(deliver-(at|after|cancel)|(retry|dead-letter)\.[a-z-]*)""|[""}]\.(retry|dead-letters)""",
+            ["src/ActorBroker.Messages/Delivery/"]),
     ];
 
     /// <remarks>Samples are exempt: they show applications, which have only the literal names.</remarks>
@@ -17,5 +19,6 @@ public static class StoredNames
         where !file.IsIn("src/Samples/") && !name.Homes.Any(file.IsIn)
         from Match match in Regex.Matches(file.Text, name.Pattern)
         where file.Comments[match.Index] == ' '
-        select new Finding(file.Path, file.LineAt(match.Index), $"`{match.Value}` spells a stored name again: take it from {name.Homes[0]}.");
+        select new Finding(
+            file.Path, file.LineAt(match.Index), $"`{match.Value}` spells a stored name again: take it from {name.Homes[0]}.");
 }

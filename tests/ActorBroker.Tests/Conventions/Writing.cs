@@ -19,7 +19,8 @@ public static partial class Writing
         {
             var braces = match.Groups["body"];
             if (!string.IsNullOrWhiteSpace(file.Comments.Substring(braces.Index, braces.Length))) continue;
-            yield return new Finding(file.Path, file.LineAt(match.Index), "a catch that swallows: handle it, let it go up, or say in it why nothing is to do.");
+            yield return new Finding(
+                file.Path, file.LineAt(match.Index), "a catch that swallows: handle it, let it go up, or say in it why nothing is to do.");
         }
     }
 
@@ -32,7 +33,12 @@ public static partial class Writing
             // A dot sorts first, so a namespace precedes its children.
             var name = match.Groups["name"].Value;
             var rank = (name == "System" || name.StartsWith("System.", StringComparison.Ordinal) ? "0 " : "1 ") + name.Replace('.', '\t');
-            if (comparer.Compare(last, rank) > 0) yield return new Finding(file.Path, file.LineAt(match.Index), $"`{match.Value}` stands too low: `dotnet format` sorts imports.");
+            if (comparer.Compare(last, rank) > 0)
+            {
+                yield return new Finding(
+                    file.Path, file.LineAt(match.Index), $"`{match.Value}` stands too low: `dotnet format` sorts imports.");
+            }
+
             last = rank;
         }
     }
@@ -66,7 +72,8 @@ public static partial class Writing
     private static partial Regex NoteWord();
 
     // Written so that this file contains no such path itself. The path of `app` exists in every base image of the node.
-    [GeneratedRegex(@"(?<![\w.$}*])(/(tmp|root|work|home/(?!app\b)\w+|Users/\w+)/[\w.-]*|[A-Z]:\\{1,2}(Users|temp)\b)", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"(?<![\w.$}*])(/(tmp|root|work|home/(?!app\b)\w+|Users/\w+)/[\w.-]*|[A-Z]:\\{1,2}(Users|temp)\b)", RegexOptions.IgnoreCase)]
     private static partial Regex MachinePath();
 
     [GeneratedRegex(@"\bcatch\b\s*(\([^{]*\))?\s*(?<body>\{\s*\})")]

@@ -9,7 +9,8 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Coordination;
 
-/// <summary>A command that makes a coordinator throw gets a fatal error, or its client would retry forever. Other pending commands still get a response.</summary>
+/// <summary>A command that makes a coordinator throw gets a fatal error, or its client would retry forever. Other pending commands still
+/// get a response.</summary>
 public sealed class FailedCommandTests : SessionKit
 {
     /// <summary>Too long for any record.</summary>
@@ -43,10 +44,13 @@ public sealed class FailedCommandTests : SessionKit
         var log = Topic("__consumer_offsets");
         Topic("t");
         var node = Node();
-        var settings = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).Groups with { InitialRebalanceDelay = TimeSpan.FromSeconds(10) };
+        var settings = BrokerSettings.Read(
+            NodeConfig.Build(new BrokerNodeOptions())).Groups with
+        { InitialRebalanceDelay = TimeSpan.FromSeconds(10) };
         var groups = Start(Props.Create(() => new GroupsActor(node.Node, settings, node.Metadata, Directory, node.Clock)));
         groups.Tell(new JoinGroup(
-            new RequestId(1, 0), "waits", "", null, "c", "h", "consumer", [new GroupProtocol("range", [])], TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(30), false), Client);
+            new RequestId(1, 0), "waits", "", null, "c", "h", "consumer", [new GroupProtocol("range", [])], TimeSpan.FromSeconds(30),
+            TimeSpan.FromSeconds(30), false), Client);
         Load(log);
 
         groups.Tell(Commit(2, TooLong), Client);
@@ -59,10 +63,12 @@ public sealed class FailedCommandTests : SessionKit
         Assert.Equal(GroupError.None, Assert.Single(Client.ExpectMsg<OffsetsCommitted>().Outcomes));
     }
 
-    private static BeginProducer Begin(long call, string id) => new(new RequestId(call, 0), id, TimeSpan.FromMinutes(1), -1, -1, FreshProducerId: 7);
+    private static BeginProducer Begin(long call, string id) =>
+        new(new RequestId(call, 0), id, TimeSpan.FromMinutes(1), -1, -1, FreshProducerId: 7);
 
     private static CommitOffsets Commit(long call, string group) => new(
-        new RequestId(call, 0), group, -1, "", null, [(new TopicPartition("t", 0), new CommittedOffset(Offset.Zero, LeaderEpoch.None, "", 0))]);
+        new RequestId(call, 0), group, -1, "", null,
+        [(new TopicPartition("t", 0), new CommittedOffset(Offset.Zero, LeaderEpoch.None, "", 0))]);
 
     /// <summary>Loads an empty log.</summary>
     private static void Load(TestProbe log)

@@ -26,15 +26,19 @@ public sealed class DelayAdmissionTests
     [InlineData(MetadataState.DeliverySince - 1, ErrorCode.InvalidRecord)]
     [InlineData(null, ErrorCode.NotEnoughReplicas)]
     [InlineData(MetadataState.DeliverySince, null)]
-    public void Delays_are_rejected_until_all_nodes_support_them(int? version, ErrorCode? error) => Assert.Equal(error, Split(Defaults, version)?.Error);
+    public void Delays_are_rejected_until_all_nodes_support_them(int? version, ErrorCode? error) =>
+        Assert.Equal(error, Split(Defaults, version)?.Error);
 
     [Fact]
-    public void Compacted_companion_topic_is_rejected() => Assert.Contains("is compacted", Split(Retrying, partnerPolicy: "compact")?.Message, StringComparison.Ordinal);
+    public void Compacted_companion_topic_is_rejected() =>
+        Assert.Contains("is compacted", Split(Retrying, partnerPolicy: "compact")?.Message, StringComparison.Ordinal);
 
     [Fact]
     public void Decompression_bomb_is_rejected() => Assert.Equal(ErrorCode.MessageTooLarge, Split(Defaults, valueBytes: 17 << 20)?.Error);
 
-    private static DelayRefusal? Split(TopicSettings topic, int? version = MetadataState.EventsVersion, string allowed = "billing.", string partnerPolicy = "delete", int valueBytes = 1)
+    private static DelayRefusal? Split(
+        TopicSettings topic, int? version = MetadataState.EventsVersion, string allowed = "billing.", string partnerPolicy = "delete",
+        int valueBytes = 1)
     {
         var acls = new AccessBook([new(ResourceKind.Topic, allowed, IsPrefix: true, "User:alice", "*", AccessOperation.Write, true)]);
         var permissions = new ClientPermissions(new AccessSettings(true, []), () => acls, "1.1.1.1") { User = "alice" };
@@ -53,7 +57,8 @@ public sealed class DelayAdmissionTests
     {
         private static readonly ImmutableArray<NodeId> Ids = [new(1), new(2)];
 
-        public ClusterImage Current { get; } = (ClusterImage.Empty with { Nodes = Ids.ToImmutableDictionary(id => id, id => new NodeImage(id, "localhost", 9092, null)) })
+        public ClusterImage Current { get; } =
+            (ClusterImage.Empty with { Nodes = Ids.ToImmutableDictionary(id => id, id => new NodeImage(id, "localhost", 9092, null)) })
             .With(Topic("billing.retry", "delete")).With(Topic("billing.dead-letters", partnerPolicy));
 
         public NodeId Leader => Ids[0];
@@ -63,6 +68,7 @@ public sealed class DelayAdmissionTests
         public int? VersionOf(NodeId node) => version;
 
         private static TopicImage Topic(string name, string policy) => new(
-            Guid.NewGuid(), name, IsInternal: false, [new PartitionImage(0, Ids, Ids[0], new LeaderEpoch(1))], ImmutableDictionary<string, string>.Empty.Add("cleanup.policy", policy));
+            Guid.NewGuid(), name, IsInternal: false, [new PartitionImage(0, Ids, Ids[0], new LeaderEpoch(1))],
+            ImmutableDictionary<string, string>.Empty.Add("cleanup.policy", policy));
     }
 }

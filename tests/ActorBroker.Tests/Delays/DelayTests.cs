@@ -21,9 +21,14 @@ public sealed class DelayTests(DeliveryNode at)
     {
         await at.Client.CreateTopicAsync("times");
         var sentMs = at.NowMs;
-        var iso = DateTimeOffset.FromUnixTimeMilliseconds(sentMs + 20_000).ToOffset(TimeSpan.FromHours(2)).ToString("yyyy-MM-dd'T'HH:mm:ss.fffzzz", CultureInfo.InvariantCulture);
+        var iso = DateTimeOffset.FromUnixTimeMilliseconds(sentMs + 20_000).ToOffset(TimeSpan.FromHours(2))
+            .ToString("yyyy-MM-dd'T'HH:mm:ss.fffzzz", CultureInfo.InvariantCulture);
 
-        Assert.Equal(-1, await at.SendAsync("times", "a:third x=1 deliver-after=30s y", $"second deliver-at={iso}", $"first deliver-at={sentMs + 10_000} deliver-after=5"));
+        Assert.Equal(
+            -1,
+            await at.SendAsync(
+                "times", "a:third x=1 deliver-after=30s y", $"second deliver-at={iso}",
+                $"first deliver-at={sentMs + 10_000} deliver-after=5"));
         at.Pass((10 * Second) - TimeSpan.FromMilliseconds(1));
         Assert.Empty(await at.TextsAsync("times"));
         at.Pass(TimeSpan.FromMilliseconds(1));
@@ -42,9 +47,15 @@ public sealed class DelayTests(DeliveryNode at)
     {
         var topic = $"mixed-{codec}";
         await at.Client.CreateTopicAsync(topic);
-        string[][] sent = [["a", "late-1 deliver-after=1s", "b"], ["late-2 deliver-after=1s"], ["c"], ["d", "late-3 deliver-after=1s"], ["late-4 deliver-after=1s"]];
+        string[][] sent =
+        [
+            ["a", "late-1 deliver-after=1s", "b"], ["late-2 deliver-after=1s"], ["c"], ["d", "late-3 deliver-after=1s"],
+            ["late-4 deliver-after=1s"],
+        ];
         var batches = sent.Select((records, i) =>
-            at.Batch(new BatchWriter { Codec = codec, ProducerId = 7, ProducerEpoch = 0, BaseSequence = sent[..i].Sum(before => before.Length) }, records)).ToArray();
+            at.Batch(
+                new BatchWriter { Codec = codec, ProducerId = 7, ProducerEpoch = 0, BaseSequence = sent[..i].Sum(before => before.Length) },
+                records)).ToArray();
 
         foreach (var (batch, i) in batches.Concat(batches).Select((batch, i) => (batch, i % sent.Length)))
         {
@@ -52,7 +63,8 @@ public sealed class DelayTests(DeliveryNode at)
             Assert.Equal((0, i != 2), (response.ErrorCode, response.BaseOffset == -1));
         }
 
-        var gap = await at.Client.ProduceBatchAsync(topic, 0, at.Batch(new BatchWriter { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 9 }, "never deliver-after=0"));
+        var gap = await at.Client.ProduceBatchAsync(
+            topic, 0, at.Batch(new BatchWriter { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 9 }, "never deliver-after=0"));
         Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (ErrorCode)gap.ErrorCode);
         at.Pass(Second);
         Assert.Equal(["a", "b", "c", "d", "late-1", "late-2", "late-3", "late-4"], await at.TextsAsync(topic));
@@ -89,13 +101,16 @@ public sealed class DelayTests(DeliveryNode at)
         using var meter = new MeterReading(DeliveryNode.Id);
         await at.Client.CreateTopicAsync("timeouts");
         await at.SendAsync("timeouts", "a:1 deliver-after=1s", "b:1 deliver-after=1s", "c:1 deliver-after=1s", "a:2 deliver-after=2s");
-        await at.SendAsync("timeouts", "a:- deliver-cancel", "a:3 deliver-after=3s", "c:2 deliver-cancel deliver-after=4s", "d:1 deliver-after=1s", "d:- deliver-cancel=yes");
+        await at.SendAsync(
+            "timeouts", "a:- deliver-cancel", "a:3 deliver-after=3s", "c:2 deliver-cancel deliver-after=4s", "d:1 deliver-after=1s",
+            "d:- deliver-cancel=yes");
         await Eventually.GetAsync(meter.Read, seen => seen.GetValueOrDefault("delivery.waiting timeouts 0") == 7);
         at.Pass(4 * Second);
 
         Assert.Equal(["b:1", "a:3", "c:2"], await at.AwaitAsync("timeouts", 3));
         var seen = await Eventually.GetAsync(meter.Read, seen => !seen.ContainsKey("delivery.waiting timeouts 0"));
-        Assert.Equal((9, 3, 4), (seen["produce.records timeouts"], seen["delivery.released timeouts"], seen["delivery.cancelled timeouts"]));
+        Assert.Equal(
+            (9, 3, 4), (seen["produce.records timeouts"], seen["delivery.released timeouts"], seen["delivery.cancelled timeouts"]));
     }
 
     [Fact]
@@ -121,7 +136,13 @@ public sealed class DelayTests(DeliveryNode at)
         async Task SendAsync(int sequence, params string[] records)
         {
             await Eventually.TrueAsync(async () => await producer.AddAsync("deals") == ErrorCode.None);
-            var batch = new BatchWriter { IsTransactional = true, ProducerId = producer.ProducerId, ProducerEpoch = producer.Epoch, BaseSequence = sequence };
+            var batch = new BatchWriter
+            {
+                IsTransactional = true,
+                ProducerId = producer.ProducerId,
+                ProducerEpoch = producer.Epoch,
+                BaseSequence = sequence,
+            };
             var request = KafkaRequests.Produce("deals", 0, at.Batch(batch, records));
             request.TransactionalId = "dealer";
             Assert.Equal(0, (await at.Client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses[0].ErrorCode);
@@ -141,7 +162,11 @@ public sealed class DelayTests(DeliveryNode at)
         at.Pass(TimeSpan.FromMinutes(59));
         await Eventually.GetAsync(() => at.Node.ReadAsync("short"), records => records is [{ ValueText: "behind" }]);
 
-        var delete = new DeleteRecordsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "short", Partitions = [new() { PartitionIndex = 0, Offset = -1 }] }] };
+        var delete = new DeleteRecordsRequest
+        {
+            TimeoutMs = 10_000,
+            Topics = [new() { Name = "short", Partitions = [new() { PartitionIndex = 0, Offset = -1 }] }],
+        };
         var deleted = (await at.Client.AskAsync<DeleteRecordsResponse>(delete, 2)).Topics[0].Partitions[0];
         Assert.Equal((0, (await at.Node.ReadAsync("short"))[0].Offset - 1), (deleted.ErrorCode, deleted.LowWatermark));
 

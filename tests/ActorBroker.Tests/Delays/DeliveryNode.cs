@@ -57,7 +57,9 @@ public sealed class DeliveryNode : IAsyncLifetime, IAsyncDisposable
         foreach (var words in records.Select(record => record.Split(' ')))
         {
             var content = words[0].Split(':');
-            RecordHeader[] headers = [.. words.Skip(1).Select(word => word.Split('=', 2)).Select(header => new RecordHeader(header[0], Utf8(header.ElementAtOrDefault(1))))];
+            RecordHeader[] headers =
+                [.. words.Skip(1).Select(word => word.Split('=', 2))
+                    .Select(header => new RecordHeader(header[0], Utf8(header.ElementAtOrDefault(1))))];
             batch.Add(NowMs, Utf8(content.Length > 1 ? content[0] : null), Utf8(content[^1]), headers);
         }
 
@@ -92,7 +94,8 @@ public sealed class DeliveryNode : IAsyncLifetime, IAsyncDisposable
 
     internal static string Text(DoorRecord record) => string.Join(' ', [
         record.Key is { } key ? $"{Encoding.UTF8.GetString(key.Span)}:{record.ValueText}" : record.ValueText,
-        .. record.Headers.Select(header => header.Value is { } value ? $"{header.Name}={Encoding.UTF8.GetString(value.Span)}" : header.Name)]);
+        .. record.Headers.Select(
+            header => header.Value is { } value ? $"{header.Name}={Encoding.UTF8.GetString(value.Span)}" : header.Name)]);
 
     private static byte[]? Utf8(string? text) => text is null ? null : Encoding.UTF8.GetBytes(text);
 

@@ -15,10 +15,12 @@ public sealed class DeliveryRulesTests
     private static readonly string Requested = RequestedMs.ToString(CultureInfo.InvariantCulture);
 
     [Fact]
-    public void Absolute_due_time_ignores_the_leader_clock() => Assert.Equal(RequestedMs, DueMs(DeliverySettings.Default, "deliver-at", Requested));
+    public void Absolute_due_time_ignores_the_leader_clock() =>
+        Assert.Equal(RequestedMs, DueMs(DeliverySettings.Default, "deliver-at", Requested));
 
     [Fact]
-    public void A_dead_letter_is_due_at_once() => Assert.Equal(0, DueMs(DeliverySettings.Default with { Delays = "1s" }, "retry.attempt", "1"));
+    public void A_dead_letter_is_due_at_once() =>
+        Assert.Equal(0, DueMs(DeliverySettings.Default with { Delays = "1s" }, "retry.attempt", "1"));
 
     [Fact]
     public void Relative_delay_counts_from_the_leader_clock()

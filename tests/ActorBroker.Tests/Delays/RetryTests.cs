@@ -31,7 +31,8 @@ public sealed class RetryTests(DeliveryNode at)
         await at.SendAsync("billing.retry", record);
 
         Assert.Equal(
-            [$"k:v trace=7 dead-letter.reason=declined dead-letter.origin=orders-3@17 dead-letter.attempt=4 dead-letter.time={Now} dead-letter.exception=boom dead-letter.group=billing"],
+            [$"k:v trace=7 dead-letter.reason=declined dead-letter.origin=orders-3@17 dead-letter.attempt=4 dead-letter.time={Now} "
+                + "dead-letter.exception=boom dead-letter.group=billing"],
             await at.AwaitAsync("billing.dead-letters", 1));
         Assert.Equal(3, (await at.TextsAsync("billing.retry")).Length);
     }
@@ -42,7 +43,9 @@ public sealed class RetryTests(DeliveryNode at)
         await CreateAsync("poison", ("retry.delays", "1h"));
         await at.SendAsync("poison.retry", "v retry.give-up");
         var letter = Assert.Single(await at.AwaitAsync("poison.dead-letters", 1));
-        Assert.StartsWith("v dead-letter.reason=given up by its consumer dead-letter.origin=poison.retry dead-letter.attempt=1 ", letter, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "v dead-letter.reason=given up by its consumer dead-letter.origin=poison.retry dead-letter.attempt=1 ", letter,
+            StringComparison.Ordinal);
 
         await RefusedAsync("poison.retry", "v dead-letter.group=poison", "would loop forever");
         await RefusedAsync("poison.retry", "v retry.attempt=-1", "retry.attempt='-1'");
@@ -54,9 +57,22 @@ public sealed class RetryTests(DeliveryNode at)
     public async Task Retry_topic_needs_its_companion_and_the_name_alone_makes_no_retry_topic()
     {
         await CreateAsync("widow", ("retry.delays", "1s"));
-        var compact = new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "widow.dead-letters", Configs = [new() { Name = "cleanup.policy", Value = "compact" }] }] };
-        Assert.Contains("dead letters of widow.retry", (await at.Client.AskAsync<IncrementalAlterConfigsResponse>(compact, 1)).Responses[0].ErrorMessage, StringComparison.Ordinal);
-        await at.Client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["widow.dead-letters"], TimeoutMs = 10_000 }, 5);
+        var compact =
+            new IncrementalAlterConfigsRequest
+            {
+                Resources =
+                    [new()
+                    {
+                        ResourceType = 2,
+                        ResourceName = "widow.dead-letters",
+                        Configs = [new() { Name = "cleanup.policy", Value = "compact" }],
+                    }],
+            };
+        Assert.Contains(
+            "dead letters of widow.retry",
+            (await at.Client.AskAsync<IncrementalAlterConfigsResponse>(compact, 1)).Responses[0].ErrorMessage, StringComparison.Ordinal);
+        await at.Client.AskAsync<DeleteTopicsResponse>(
+            new DeleteTopicsRequest { TopicNames = ["widow.dead-letters"], TimeoutMs = 10_000 }, 5);
         await RefusedAsync("widow.retry", "v", "its dead-letter topic widow.dead-letters does not exist");
 
         await at.Client.CreateTopicAsync("plain.retry");
@@ -76,8 +92,13 @@ public sealed class RetryTests(DeliveryNode at)
     [InlineData("a", "delivery.delay.max.ms=367d", "up to 366d")]
     public async Task Invalid_settings_are_rejected_with_the_reason(string topic, string settings, string reason)
     {
-        var configs = settings.Split(' ').Select(each => each.Split('=')).Select(each => new CreateTopicsRequest.CreatableTopicConfig { Name = each[0], Value = each[1] });
-        var request = new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1, Configs = [.. configs] }] };
+        var configs = settings.Split(' ').Select(each => each.Split('='))
+            .Select(each => new CreateTopicsRequest.CreatableTopicConfig { Name = each[0], Value = each[1] });
+        var request = new CreateTopicsRequest
+        {
+            TimeoutMs = 10_000,
+            Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1, Configs = [.. configs] }],
+        };
 
         var response = (await at.Client.AskAsync<CreateTopicsResponse>(request, 5)).Topics[0];
 

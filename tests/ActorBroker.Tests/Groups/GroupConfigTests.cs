@@ -20,7 +20,13 @@ public sealed class GroupConfigTests(GroupProtocolTests.SharedNode shared) : ICl
 
         Assert.Equal(ErrorCode.None, await AlterAsync("g", Interval, "7000"));
         Assert.Equal([("7000", 8), ("45000", 5)], await DescribeAsync("g"));
-        var join = new ConsumerGroupHeartbeatRequest { GroupId = "g", RebalanceTimeoutMs = 1, SubscribedTopicNames = [], TopicPartitions = [] };
+        var join = new ConsumerGroupHeartbeatRequest
+        {
+            GroupId = "g",
+            RebalanceTimeoutMs = 1,
+            SubscribedTopicNames = [],
+            TopicPartitions = [],
+        };
         Assert.Equal(7000, (await shared.Client.AskAsync<ConsumerGroupHeartbeatResponse>(join, 0)).HeartbeatIntervalMs);
 
         var whole = new AlterConfigsRequest

@@ -8,7 +8,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Groups;
 
-/// <summary>Drives a <see cref="Group"/> without actors: takes commands, collects replies by request number, and has a manual clock.</summary>
+/// <summary>Drives a <see cref="Group"/> without actors: takes commands, collects replies by request number, and has a manual
+/// clock.</summary>
 internal sealed class GroupDriver
 {
     public static readonly GroupSettings Settings = new(
@@ -20,7 +21,8 @@ internal sealed class GroupDriver
         MembersMax: 3,
         OffsetsRetention: TimeSpan.FromDays(7),
         OffsetsRetentionCheckInterval: TimeSpan.FromMinutes(10),
-        Consumers: new ConsumerGroupSettings(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(45), ["uniform", "range"]));
+        Consumers: new ConsumerGroupSettings(
+            TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(45), ["uniform", "range"]));
 
     private readonly Dictionary<long, object> _replies = [];
     private long _calls;
@@ -32,10 +34,14 @@ internal sealed class GroupDriver
     public long Now { get; private set; } = 1_000_000;
 
     /// <summary>Joins, and returns the request number of the reply.</summary>
-    public long Join(string memberId = "", string? instance = null, bool mustKnowId = false, string type = "consumer", int sessionSeconds = 10, int rebalanceSeconds = 60, string metadata = "", bool canSkip = false, params string[] protocols) =>
+    public long Join(
+        string memberId = "", string? instance = null, bool mustKnowId = false, string type = "consumer", int sessionSeconds = 10,
+        int rebalanceSeconds = 60, string metadata = "", bool canSkip = false, params string[] protocols) =>
         Join(Encoding.UTF8.GetBytes(metadata), memberId, instance, mustKnowId, type, sessionSeconds, rebalanceSeconds, canSkip, protocols);
 
-    public long Join(byte[] metadata, string memberId = "", string? instance = null, bool mustKnowId = false, string type = "consumer", int sessionSeconds = 10, int rebalanceSeconds = 60, bool canSkip = false, params string[] protocols)
+    public long Join(
+        byte[] metadata, string memberId = "", string? instance = null, bool mustKnowId = false, string type = "consumer",
+        int sessionSeconds = 10, int rebalanceSeconds = 60, bool canSkip = false, params string[] protocols)
     {
         var call = ++_calls;
         var names = protocols.Length == 0 ? ["range"] : protocols;
@@ -53,7 +59,9 @@ internal sealed class GroupDriver
     public long Sync(JoinedGroup member, params (string MemberId, byte Assignment)[] assignments) =>
         Sync(member.MemberId, member.Generation, null, "range", assignments);
 
-    public long Sync(string memberId, int generation, string? instance = null, string? protocol = "range", params (string MemberId, byte Assignment)[] assignments)
+    public long Sync(
+        string memberId, int generation, string? instance = null, string? protocol = "range",
+        params (string MemberId, byte Assignment)[] assignments)
     {
         var call = ++_calls;
         Group.Sync(
@@ -90,7 +98,9 @@ internal sealed class GroupDriver
 
     public GroupError Commit(string memberId, int generation, string? instance = null) =>
         Group.CheckCommit(
-            new CommitOffsets(default, "g", generation, memberId, instance, [(new TopicPartition("t", 0), new CommittedOffset(new Offset(1), LeaderEpoch.None, "", 0))]),
+            new CommitOffsets(
+                default, "g", generation, memberId, instance,
+                [(new TopicPartition("t", 0), new CommittedOffset(new Offset(1), LeaderEpoch.None, "", 0))]),
             Now);
 
     public void Pass(double seconds)

@@ -38,9 +38,12 @@ public sealed class GroupRecordsTests
     {
         using var writer = new WireWriter();
         writer.WriteInt16(version);
-        new OffsetCommitValue { Offset = 42, LeaderEpoch = 3, Metadata = "note", CommitTimestamp = 1000, ExpireTimestamp = 2000 }.Write(writer, version);
+        new OffsetCommitValue { Offset = 42, LeaderEpoch = 3, Metadata = "note", CommitTimestamp = 1000, ExpireTimestamp = 2000 }.Write(
+            writer, version);
         Assert.True(GroupRecords.Apply(_table, GroupRecords.OffsetKey("g", Partition), writer.ToArray()));
-        Assert.Equal(new CommittedOffset(new Offset(42), new LeaderEpoch(epoch), "note", 1000, expiresAt, Guid.Empty), _table.OffsetsOf("g")[Partition]);
+        Assert.Equal(
+            new CommittedOffset(new Offset(42), new LeaderEpoch(epoch), "note", 1000, expiresAt, Guid.Empty),
+            _table.OffsetsOf("g")[Partition]);
     }
 
     [Fact]

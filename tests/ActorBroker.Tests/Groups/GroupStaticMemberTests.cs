@@ -231,7 +231,9 @@ public sealed class GroupStaticMemberTests
     [Fact]
     public void Member_restored_after_a_restart_resumes()
     {
-        var join = new JoinGroup(default, "g", "m1", "i", "client", "/host", "consumer", [new GroupProtocol("range", [])], TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60), true);
+        var join = new JoinGroup(
+            default, "g", "m1", "i", "client", "/host", "consumer", [new GroupProtocol("range", [])], TimeSpan.FromSeconds(10),
+            TimeSpan.FromSeconds(60), true);
         _group.Group.Restore(5, "consumer", "range", "m1", [(join, [4])]);
         _group.Group.Resume(_group.Now);
 

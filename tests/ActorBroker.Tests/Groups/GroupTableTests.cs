@@ -144,15 +144,19 @@ public sealed class GroupTableTests
     private static TopicImage Topic(string name) => new(Guid.NewGuid(), name, false, [], ImmutableDictionary<string, string>.Empty);
 
     private static JoinGroup Member(byte[] metadata) => new(
-        default, "g", "m", null, "client", "/host", "consumer", [new GroupProtocol("range", metadata)], TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60), false);
+        default, "g", "m", null, "client", "/host", "consumer", [new GroupProtocol("range", metadata)], TimeSpan.FromSeconds(10),
+        TimeSpan.FromSeconds(60), false);
 
     private void Restore(string group, long? emptySince, params JoinGroup[] members) =>
-        _store.Group(group).Restore(1, "consumer", members.Length > 0 ? "range" : null, null, members.Select(member => (member, Array.Empty<byte>())), emptySince * Day);
+        _store.Group(group).Restore(
+            1, "consumer", members.Length > 0 ? "range" : null, null, members.Select(member => (member, Array.Empty<byte>())),
+            emptySince * Day);
 
     private void Set(string group, int partition, long committedAt, TopicImage? topic = null, long expiresAt = -1) => _store.Set(
         group,
         new TopicPartition((topic ?? Read).Name, partition),
-        new CommittedOffset(new Offset(1), LeaderEpoch.None, "", committedAt * Day, expiresAt < 0 ? -1 : expiresAt * Day, (topic ?? Read).Id));
+        new CommittedOffset(
+            new Offset(1), LeaderEpoch.None, "", committedAt * Day, expiresAt < 0 ? -1 : expiresAt * Day, (topic ?? Read).Id));
 
     private (string Group, int Positions, bool AlsoGroup)[] Expired(long day) =>
         [.. _store.Expired(Image, day * Day).Select(expired => (expired.Group, expired.Positions.Length, expired.AlsoGroup))];

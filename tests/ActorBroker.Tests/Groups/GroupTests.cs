@@ -65,7 +65,9 @@ public sealed class GroupTests
         Assert.Equal((2, 2), (again.Generation, second.Generation));
         Assert.Equal((first.MemberId, first.MemberId), (again.LeaderId, second.LeaderId));
         Assert.Empty(second.Members);
-        Assert.Equal(["first", "second"], again.Members.Select(member => System.Text.Encoding.UTF8.GetString(member.Metadata)).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["first", "second"],
+            again.Members.Select(member => System.Text.Encoding.UTF8.GetString(member.Metadata)).Order(StringComparer.Ordinal));
 
         var waiting = _group.Sync(second);
         Assert.False(_group.HasReply(waiting));
@@ -121,7 +123,8 @@ public sealed class GroupTests
     public void A_sync_that_names_another_protocol_is_refused()
     {
         var member = _group.Stable()[0];
-        Assert.Equal(GroupError.InconsistentProtocol, _group.Synced(_group.Sync(member.MemberId, member.Generation, protocol: "sticky")).Error);
+        Assert.Equal(
+            GroupError.InconsistentProtocol, _group.Synced(_group.Sync(member.MemberId, member.Generation, protocol: "sticky")).Error);
     }
 
     [Fact]

@@ -46,11 +46,15 @@ public sealed class GroupsActorTests : SessionKit
     [Fact]
     public void Coordinator_is_the_leader_of_the_local_replica_when_metadata_lags()
     {
-        Image = Image with { Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(new NodeId(2), "localhost", 9093, null)) };
+        Image = Image with
+        {
+            Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(new NodeId(2), "localhost", 9093, null)),
+        };
         Topic(Offsets);
         var name = new TopicPartition(Offsets, 0);
         var route = Directory.Find(name)!;
-        Directory.Set(name, route with { Role = PartitionRole.Follower, Epoch = new LeaderEpoch(route.Epoch.Value + 1), Followed = new NodeId(2) });
+        Directory.Set(
+            name, route with { Role = PartitionRole.Follower, Epoch = new LeaderEpoch(route.Epoch.Value + 1), Followed = new NodeId(2) });
 
         Groups().Tell(new PrepareCoordinator(new RequestId(1, 0), "g"), Client);
 
@@ -97,7 +101,10 @@ public sealed class GroupsActorTests : SessionKit
     [InlineData(2)]
     public void OffsetFetch_is_refused_like_any_command_whichever_leader_the_metadata_names(int leader)
     {
-        Image = Image with { Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(new NodeId(2), "localhost", 9093, null)) };
+        Image = Image with
+        {
+            Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(new NodeId(2), "localhost", 9093, null)),
+        };
         Topic(Offsets);
         Unroute(Offsets);
         Lead(0, new NodeId(leader));
@@ -317,10 +324,12 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     private static CommitOffsets Commit(string group) => new(
-        new RequestId(1, 0), group, -1, "", null, [(new TopicPartition("t", 0), new CommittedOffset(Offset.Zero, LeaderEpoch.None, "", 0))]);
+        new RequestId(1, 0), group, -1, "", null,
+        [(new TopicPartition("t", 0), new CommittedOffset(Offset.Zero, LeaderEpoch.None, "", 0))]);
 
     private static JoinGroup Join(string group) => new(
-        new RequestId(1, 0), group, "", null, "c", "h", "consumer", [new GroupProtocol("range", [1])], TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(30), false);
+        new RequestId(1, 0), group, "", null, "c", "h", "consumer", [new GroupProtocol("range", [1])], TimeSpan.FromSeconds(30),
+        TimeSpan.FromSeconds(30), false);
 
     /// <summary>Loads an empty log.</summary>
     private static void Load(TestProbe log, int epoch = 1)
@@ -361,13 +370,16 @@ public sealed class GroupsActorTests : SessionKit
     private void Lead(int partition, NodeId leader)
     {
         var topic = Image.Topic(Offsets)!;
-        Image = Image.With(topic with { Partitions = topic.Partitions.SetItem(partition, topic.Partitions[partition] with { Leader = leader }) });
+        Image = Image.With(
+            topic with { Partitions = topic.Partitions.SetItem(partition, topic.Partitions[partition] with { Leader = leader }) });
     }
 
     private new IActorRef Groups(TimeSpan? initialDelay = null)
     {
         var node = Node();
-        var settings = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).Groups with { InitialRebalanceDelay = initialDelay ?? TimeSpan.FromSeconds(10) };
+        var settings = BrokerSettings.Read(
+            NodeConfig.Build(new BrokerNodeOptions())).Groups with
+        { InitialRebalanceDelay = initialDelay ?? TimeSpan.FromSeconds(10) };
         return Start(Props.Create(() => new GroupsActor(node.Node, settings, node.Metadata, Directory, node.Clock)));
     }
 }

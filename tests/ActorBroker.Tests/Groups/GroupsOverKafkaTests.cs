@@ -17,7 +17,8 @@ public sealed class GroupsOverKafkaTests
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
 
-        var response = await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g", CoordinatorKeys = ["g", "h"] }, version);
+        var response = await client.AskAsync<FindCoordinatorResponse>(
+            new FindCoordinatorRequest { Key = "g", CoordinatorKeys = ["g", "h"] }, version);
 
         if (version < 4)
         {
@@ -56,7 +57,9 @@ public sealed class GroupsOverKafkaTests
             leave);
         Assert.Equal(0, left.ErrorCode);
         Assert.Equal(leave < 3 ? [] : [0, (short)ErrorCode.UnknownMemberId], left.Members.Select(member => member.ErrorCode));
-        Assert.Equal(ErrorCode.UnknownMemberId, (ErrorCode)(await client.AskAsync<HeartbeatResponse>(GroupRequests.Heartbeat("g", joined), heartbeat)).ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnknownMemberId,
+            (ErrorCode)(await client.AskAsync<HeartbeatResponse>(GroupRequests.Heartbeat("g", joined), heartbeat)).ErrorCode);
     }
 
     [Theory]
@@ -73,7 +76,8 @@ public sealed class GroupsOverKafkaTests
         await client.CreateTopicAsync("t", partitions: 2);
 
         var committed = await client.AskAsync<OffsetCommitResponse>(GroupRequests.Commit("g", "t", (0, 11), (1, 22), (2, 33)), commit);
-        Assert.Equal([0, 0, (short)ErrorCode.UnknownTopicOrPartition], committed.Topics[0].Partitions.Select(partition => partition.ErrorCode));
+        Assert.Equal(
+            [0, 0, (short)ErrorCode.UnknownTopicOrPartition], committed.Topics[0].Partitions.Select(partition => partition.ErrorCode));
 
         var offsets = await client.FetchOffsetsAsync("g", fetch, "t", 1, 0, 7);
         Assert.Equal([(1, 22L), (0, 11L), (7, -1L)], offsets);
@@ -105,10 +109,12 @@ public sealed class GroupsOverKafkaTests
             GroupId = "g",
             Topics = [new() { TopicId = gone, PartitionIndexes = [0] }, new() { TopicId = id, PartitionIndexes = [0] }],
         };
-        var fetched = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { Groups = [some, new() { GroupId = "g", Topics = null }] }, 10);
+        var fetched = await client.AskAsync<OffsetFetchResponse>(
+            new OffsetFetchRequest { Groups = [some, new() { GroupId = "g", Topics = null }] }, 10);
         Assert.Equal(
             [(gone, -1, ErrorCode.UnknownTopicId), (id, 11, ErrorCode.None)],
-            fetched.Groups[0].Topics.Select(topic => (topic.TopicId, topic.Partitions[0].CommittedOffset, (ErrorCode)topic.Partitions[0].ErrorCode)));
+            fetched.Groups[0].Topics.Select(
+                topic => (topic.TopicId, topic.Partitions[0].CommittedOffset, (ErrorCode)topic.Partitions[0].ErrorCode)));
         Assert.Equal((id, 11), (fetched.Groups[1].Topics.Single().TopicId, fetched.Groups[1].Topics[0].Partitions[0].CommittedOffset));
     }
 
@@ -174,7 +180,8 @@ public sealed class GroupsOverKafkaTests
         var all = await client.AskAsync<ListGroupsResponse>(new ListGroupsRequest(), 0);
         Assert.Equal([("busy", "consumer"), ("plain", "")], all.Groups.Select(group => (group.GroupId, group.ProtocolType)));
         var stable = await client.AskAsync<ListGroupsResponse>(new ListGroupsRequest { StatesFilter = ["Stable"] }, 5);
-        Assert.Equal(("busy", "Stable", "classic"), stable.Groups.Select(group => (group.GroupId, group.GroupState, group.GroupType)).Single());
+        Assert.Equal(
+            ("busy", "Stable", "classic"), stable.Groups.Select(group => (group.GroupId, group.GroupState, group.GroupType)).Single());
 
         var described = await client.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = ["busy", "plain", "none"] }, 5);
         Assert.Equal(["Stable", "Empty", "Dead"], described.Groups.Select(group => group.GroupState));
@@ -182,7 +189,9 @@ public sealed class GroupsOverKafkaTests
         Assert.Equal((joined.MemberId, "test", 6), (member.MemberId, member.ClientId, member.MemberAssignment.Span[0]));
 
         var deleted = await client.AskAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["busy", "plain", "none"] }, 2);
-        Assert.Equal([ErrorCode.NonEmptyGroup, ErrorCode.None, ErrorCode.GroupIdNotFound], deleted.Results.Select(result => (ErrorCode)result.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.NonEmptyGroup, ErrorCode.None, ErrorCode.GroupIdNotFound],
+            deleted.Results.Select(result => (ErrorCode)result.ErrorCode));
         Assert.Equal([(0, -1L)], await client.FetchOffsetsAsync("plain", 7, "t", 0));
     }
 
@@ -195,7 +204,8 @@ public sealed class GroupsOverKafkaTests
         await client.CreateTopicAsync("t", partitions: 2);
         await client.AskAsync<OffsetCommitResponse>(GroupRequests.Commit("g", "t", (0, 1), (1, 2)), 8);
 
-        var request = new OffsetDeleteRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0 }] }] };
+        var request =
+            new OffsetDeleteRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0 }] }] };
         var deleted = await client.AskAsync<OffsetDeleteResponse>(request, 0);
         Assert.Equal((0, 0), (deleted.ErrorCode, deleted.Topics[0].Partitions[0].ErrorCode));
         Assert.Equal([(1, 2L)], await client.FetchOffsetsAsync("g", 7, null));
@@ -229,14 +239,17 @@ public sealed class GroupsOverKafkaTests
         var request = new OffsetDeleteRequest
         {
             GroupId = "g",
-            Topics = [new() { Name = "read", Partitions = [new() { PartitionIndex = 0 }] }, new() { Name = "left", Partitions = [new() { PartitionIndex = 0 }] }],
+            Topics = [new() { Name = "read", Partitions = [new() { PartitionIndex = 0 }] },
+                new() { Name = "left", Partitions = [new() { PartitionIndex = 0 }] }],
         };
         var deleted = await client.AskAsync<OffsetDeleteResponse>(request, 0);
-        Assert.Equal([ErrorCode.GroupSubscribedToTopic, ErrorCode.None], deleted.Topics.Select(topic => (ErrorCode)topic.Partitions[0].ErrorCode));
+        Assert.Equal(
+            [ErrorCode.GroupSubscribedToTopic, ErrorCode.None], deleted.Topics.Select(topic => (ErrorCode)topic.Partitions[0].ErrorCode));
         Assert.Equal([(0, 1L)], await client.FetchOffsetsAsync("g", 7, null));
     }
 
-    /// <summary>A copied epoch would imply that the records before the offset are lost: Kafka's topics start in epoch 0, ours never do.</summary>
+    /// <summary>A copied epoch would imply that the records before the offset are lost: Kafka's topics start in epoch 0, ours never
+    /// do.</summary>
     [Fact]
     public async Task A_commit_without_membership_keeps_the_current_leader_epoch_and_drops_a_foreign_one()
     {
@@ -255,7 +268,8 @@ public sealed class GroupsOverKafkaTests
 
             var fetched = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { GroupId = commit.GroupId, Topics = null }, 7);
 
-            Assert.Equal((50, kept), (fetched.Topics[0].Partitions[0].CommittedOffset, fetched.Topics[0].Partitions[0].CommittedLeaderEpoch));
+            Assert.Equal(
+                (50, kept), (fetched.Topics[0].Partitions[0].CommittedOffset, fetched.Topics[0].Partitions[0].CommittedLeaderEpoch));
         }
     }
 

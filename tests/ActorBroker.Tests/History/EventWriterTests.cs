@@ -16,7 +16,9 @@ public sealed class EventWriterTests : TestKit
     private readonly TestProbe _mailbox;
 
     public EventWriterTests()
-        : base("""akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit", test.single-expect-default = 60s }""")
+        : base(
+            """akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit", test.single-expect-default """
+                + """= 60s }""")
     {
         _mailbox = CreateTestProbe();
         var trail = _trail = new EventRecorder(_mailbox, new NodeId(2), new FakeTimeProvider());
@@ -36,7 +38,8 @@ public sealed class EventWriterTests : TestKit
         Pass(TimeSpan.FromSeconds(3));
         Assert.Same(first, ExpectMsg<Produce>());
         _writer.Tell(new Produced(first.Topic, 0, 0, first.Correlation));
-        _writer.Tell(new Produced(first.Topic, 0, 1, first.Correlation));    // a late response to the earlier event does not acknowledge the next
+        // A late response to the earlier event does not acknowledge the next.
+        _writer.Tell(new Produced(first.Topic, 0, 1, first.Correlation));
 
         Assert.Equal("shipping", Read(ExpectMsg<Produce>()).Group);
         Pass(TimeSpan.FromSeconds(3));
@@ -47,12 +50,16 @@ public sealed class EventWriterTests : TestKit
     public void Changes_to_many_partitions_are_aggregated_into_few_events()
     {
         Add(Enumerable.Range(0, 250).Select(number =>
-            new CausalEvent(EventKinds.Election, $"node 2 took the lead of {CausalEvent.PartitionsMark}", "node 1 is gone") { Partitions = [new("orders", number)], Epoch = 2 }));
+            new CausalEvent(
+                EventKinds.Election, $"node 2 took the lead of {CausalEvent.PartitionsMark}",
+                "node 1 is gone")
+            { Partitions = [new("orders", number)], Epoch = 2 }));
 
         var written = WriteAll();
 
         Assert.Equal([100, 100, 50], written.Select(told => told.Partitions.Count));
-        Assert.Equal("node 2 took the lead of orders-0, orders-1, orders-2, orders-3, orders-4 and 95 more: node 1 is gone", written[0].Sentence);
+        Assert.Equal(
+            "node 2 took the lead of orders-0, orders-1, orders-2, orders-3, orders-4 and 95 more: node 1 is gone", written[0].Sentence);
     }
 
     [Fact]
@@ -85,7 +92,8 @@ public sealed class EventWriterTests : TestKit
     {
         for (var client = 0; client < 1000; client++)
         {
-            _trail.AddOfClient(new CausalEvent(EventKinds.Disconnect, "closed", "noise") { Address = "10.0.0.7", Client = $"client-{client}" });
+            _trail.AddOfClient(
+                new CausalEvent(EventKinds.Disconnect, "closed", "noise") { Address = "10.0.0.7", Client = $"client-{client}" });
         }
 
         _trail.AddOfClient(new CausalEvent(EventKinds.Disconnect, "closed", "idle") { Address = "10.0.0.8" });
@@ -98,13 +106,16 @@ public sealed class EventWriterTests : TestKit
     [InlineData("null")]
     [InlineData("""{"kind":"node"}""")]
     [InlineData("""{"kind":"node","what":null,"cause":"c"}""")]
-    public void Invalid_record_is_not_parsed_as_an_event(string json) => Assert.Null(CausalEvent.FromJson(System.Text.Encoding.UTF8.GetBytes(json)));
+    public void Invalid_record_is_not_parsed_as_an_event(string json) =>
+        Assert.Null(CausalEvent.FromJson(System.Text.Encoding.UTF8.GetBytes(json)));
 
     [Fact]
     public void An_event_of_a_later_version_is_read() =>
-        Assert.Equal("it rained: clouds", CausalEvent.FromJson("""{"kind":"weather","what":"it rained","cause":"clouds","litres":3}"""u8)!.Sentence);
+        Assert.Equal(
+            "it rained: clouds", CausalEvent.FromJson("""{"kind":"weather","what":"it rained","cause":"clouds","litres":3}"""u8)!.Sentence);
 
-    private static CausalEvent Of(string group) => new(EventKinds.Rebalance, $"{group} began a rebalance", "a member joined") { Group = group };
+    private static CausalEvent Of(string group) =>
+        new(EventKinds.Rebalance, $"{group} began a rebalance", "a member joined") { Group = group };
 
     private static CausalEvent Read(Produce record) => CausalEvent.FromJson(record.Value!.Value.Span)!;
 

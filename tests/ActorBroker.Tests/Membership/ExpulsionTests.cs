@@ -4,7 +4,8 @@ using Akka.Cluster;
 
 namespace ActorBroker.Tests.Membership;
 
-/// <summary>Members are written as letters, oldest first: <c>S</c> this node, <c>h</c> reachable, <c>x</c> unreachable; <c>j</c> and <c>y</c> are reachable and unreachable joining members.</summary>
+/// <summary>Members are written as letters, oldest first: <c>S</c> this node, <c>h</c> reachable, <c>x</c> unreachable; <c>j</c> and
+/// <c>y</c> are reachable and unreachable joining members.</summary>
 public class ExpulsionTests
 {
     private const int TimeLimit = 15;
@@ -31,7 +32,8 @@ public class ExpulsionTests
     public void Reachable_again_resets_the_timeout() => Assert.Equal((15 + TimeLimit, "2"), First(("Shx", 14), ("Shh", 1), ("Shx", 60)));
 
     [Fact]
-    public void Partition_that_heals_at_the_last_moment_downs_only_still_unreachable_nodes() => Assert.Equal((TimeLimit, "4"), First(("Shhxx", 14), ("Shhhx", 60)));
+    public void Partition_that_heals_at_the_last_moment_downs_only_still_unreachable_nodes() =>
+        Assert.Equal((TimeLimit, "4"), First(("Shhxx", 14), ("Shhhx", 60)));
 
     [Fact]
     public void Flapping_nodes_neither_down_others_nor_keep_a_dead_node() =>
@@ -48,7 +50,10 @@ public class ExpulsionTests
     {
         var expulsion = new DowningPolicy(At(times[0].Members.IndexOf('S', StringComparison.Ordinal)), TimeSpan.FromSeconds(TimeLimit));
         return times.SelectMany(time => Enumerable.Repeat(time.Members, time.Seconds))
-            .Select(members => expulsion.Check([.. members.Select((state, place) => new ObservedMember(At(place), state is 'j' or 'y', state is 'x' or 'y'))], TimeSpan.FromSeconds(1)))
+            .Select(
+                members => expulsion.Check(
+                    [.. members.Select((state, place) => new ObservedMember(At(place), state is 'j' or 'y', state is 'x' or 'y'))],
+                    TimeSpan.FromSeconds(1)))
             .Select((expelled, second) => (second + 1, Places: string.Join(' ', expelled.Select(member => member.Uid).Order())))
             .First(each => each.Places.Length > 0);
     }

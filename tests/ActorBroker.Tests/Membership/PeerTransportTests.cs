@@ -35,7 +35,8 @@ public sealed class PeerTransportTests : TestKit
         var transport = Props.Create(() => new PeerTransportActor(settings, _replicas));
         Sys.ActorOf(Props.Create(() => new Parent(transport, _broker, _peer)), "broker");
         _transport = _broker.ExpectMsg<IActorRef>();
-        _transport.Tell(new MembershipView([new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true)]));
+        _transport.Tell(
+            new MembershipView([new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true)]));
     }
 
     [Fact]

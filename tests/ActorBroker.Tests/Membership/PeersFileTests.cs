@@ -28,7 +28,8 @@ public sealed class PeersFileTests : IDisposable
     [Fact]
     public void Lines_that_cannot_be_read_are_left_out()
     {
-        _files.Replace(Path.Combine(_folder.Path, "cluster.peers"), Encoding.UTF8.GetBytes($"2 {Two}\nnonsense\n-1 {One}\n4 akka://local\n3 {Three}"));
+        _files.Replace(
+            Path.Combine(_folder.Path, "cluster.peers"), Encoding.UTF8.GetBytes($"2 {Two}\nnonsense\n-1 {One}\n4 akka://local\n3 {Three}"));
         Assert.Equal(TwoAndThree, PeersFile.Read(_files, _folder.Path));
     }
 

@@ -93,13 +93,16 @@ public sealed class BrokerMeterTests
         }
 
         var coordinator = await Eventually.GetAsync(
-            () => client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "billing" }, 2), found => found.ErrorCode == 0);
+            () => client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "billing" }, 2),
+            found => found.ErrorCode == 0);
         await Eventually.GetAsync(
-            () => (coordinator.NodeId == 73 ? client : other).AskAsync<OffsetCommitResponse>(GroupRequests.Commit("billing", "orders", (0, 1), (1, 2)), 8),
+            () => (coordinator.NodeId == 73 ? client : other)
+                .AskAsync<OffsetCommitResponse>(GroupRequests.Commit("billing", "orders", (0, 1), (1, 2)), 8),
             committed => committed.Topics[0].Partitions.TrueForAll(partition => partition.ErrorCode == 0));
 
         await Eventually.GetAsync(
-            () => one.Read().Concat(two.Read()).Where(each => each.Key.StartsWith("consumer_group.lag", StringComparison.Ordinal)).Select(each => each.Value).Order().ToArray(),
+            () => one.Read().Concat(two.Read()).Where(each => each.Key.StartsWith("consumer_group.lag", StringComparison.Ordinal))
+                .Select(each => each.Value).Order().ToArray(),
             lags => lags is [1, 2]);
     }
 

@@ -24,7 +24,8 @@ public sealed class LogLinesTests
     public void Exception_follows_its_line_unless_it_is_an_operating_system_error()
     {
         var failed = LogLines.Format(new Error(new InvalidOperationException("bug"), "mine", typeof(PartitionActor), "It failed"));
-        var refused = LogLines.Format(new Error(new IOException("No space left"), "mine", typeof(PartitionActor), "It was not written: No space left"));
+        var refused = LogLines.Format(
+            new Error(new IOException("No space left"), "mine", typeof(PartitionActor), "It was not written: No space left"));
 
         Assert.Matches($"^{Start}ERROR mine        It failed\n    System.InvalidOperationException: bug", failed);
         Assert.Matches($"^{Start}ERROR mine        It was not written: No space left$", refused);
@@ -32,7 +33,9 @@ public sealed class LogLinesTests
 
     [Fact]
     public void Client_name_cannot_inject_a_log_line() =>
-        Assert.EndsWith("  Client x\n    2026 y", LogLines.Format(new Warning("mine", typeof(PartitionActor), "Client x\r\n2026 y")), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "  Client x\n    2026 y", LogLines.Format(new Warning("mine", typeof(PartitionActor), "Client x\r\n2026 y")),
+            StringComparison.Ordinal);
 
     [Theory]
     [InlineData("AssociationError [a] -> b: Error [Connection refused tcp://b] []", false)]
@@ -40,8 +43,12 @@ public sealed class LogLinesTests
     [InlineData("AssociationError [a] -> b: Error [Association failed with b] [The certificate is not trusted]", true)]
     [InlineData("AssociationError [a] -> b: Error [The certificate is not trusted] []", true)]
     [InlineData("Couldn't join seed nodes after [2] attempts, will try again. seed-nodes=[b]", false)]
-    [InlineData("Unable to REMOVE channel [[::ffff:127.0.0.1]:1->[::ffff:127.0.0.1]:2](Id=3) from connection group. May not shut down cleanly.", false)]
-    [InlineData("Tried to associate with unreachable remote address [x]. Caused by: [System.InvalidCastException: Unable to cast\n at TcpTransport.AssociateInternal(Address remoteAddress)]", false)]
+    [InlineData(
+        "Unable to REMOVE channel [[::ffff:127.0.0.1]:1->[::ffff:127.0.0.1]:2](Id=3) from connection group. May not shut down cleanly.",
+        false)]
+    [InlineData(
+        "Tried to associate with unreachable remote address [x]. Caused by: [System.InvalidCastException: Unable to cast\n at "
+            + "TcpTransport.AssociateInternal(Address remoteAddress)]", false)]
     [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: One or more errors occurred. (Failed to write)", false)]
     [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: The remote certificate was rejected", true)]
     [InlineData("Scheduled sending of heartbeat was delayed", true)]

@@ -14,7 +14,8 @@ internal sealed class MeterReading : IDisposable
     {
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument.Meter.Name == BrokerNode.MeterName && instrument.Meter.Tags!.Any(tag => tag is ("actorbroker.node.id", int id) && id == node))
+            if (instrument.Meter.Name == BrokerNode.MeterName
+                && instrument.Meter.Tags!.Any(tag => tag is ("actorbroker.node.id", int id) && id == node))
             {
                 _instruments.Add(instrument);
                 listener.EnableMeasurementEvents(instrument);

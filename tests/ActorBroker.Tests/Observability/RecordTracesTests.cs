@@ -23,12 +23,18 @@ public sealed class RecordTracesTests : IDisposable
 
         Assert.IsType<Appended>(await trio.AppendAsync(1, Batch(CompressionCodec.None, _spans.Header())));
         var (append, replicate) = (await _spans.NamedAsync("append t"), await _spans.NamedAsync("replicate t"));
-        Assert.Equal((_spans.Producer, 1L, 1), (append.ParentSpanId, append.GetTagItem("messaging.kafka.offset"), append.GetTagItem("actorbroker.node.id")));
-        Assert.Equal((append.SpanId, ActivityStatusCode.Unset, 3), (replicate.ParentSpanId, replicate.Status, replicate.GetTagItem("actorbroker.replicas")));
+        Assert.Equal(
+            (_spans.Producer, 1L, 1),
+            (append.ParentSpanId, append.GetTagItem("messaging.kafka.offset"), append.GetTagItem("actorbroker.node.id")));
+        Assert.Equal(
+            (append.SpanId, ActivityStatusCode.Unset, 3),
+            (replicate.ParentSpanId, replicate.Status, replicate.GetTagItem("actorbroker.replicas")));
 
         trio.CutOff(1);
         Assert.IsType<AppendRefused>(await trio.AppendAsync(1, Batch(CompressionCodec.None, _spans.Header())));
-        Assert.Equal([ActivityStatusCode.Unset, ActivityStatusCode.Error], _spans.Ended.Where(span => span.DisplayName == "replicate t").Select(span => span.Status));
+        Assert.Equal(
+            [ActivityStatusCode.Unset, ActivityStatusCode.Error],
+            _spans.Ended.Where(span => span.DisplayName == "replicate t").Select(span => span.Status));
     }
 
     [Theory]
@@ -38,21 +44,25 @@ public sealed class RecordTracesTests : IDisposable
     {
         RecordHeader[] headers =
         [
-            _spans.Header(), _spans.Header("00"), new("traceparent", null), new("traceparent", [.. Enumerable.Repeat((byte)'1', 55)]), new("other", _spans.Header().Value),
+            _spans.Header(), _spans.Header("00"), new("traceparent", null), new("traceparent", [.. Enumerable.Repeat((byte)'1', 55)]),
+            new("other", _spans.Header().Value),
             _spans.Header("03"), _spans.Header(),
         ];
 
         RecordTraces.Delivered(new NodeId(1), Orders, Batch(codec, headers), new Offset(1), "billing", end: new Offset(6));
 
         var span = Assert.Single(_spans.Ended);
-        Assert.Equal(("deliver orders", 5L, "billing"), (span.DisplayName, span.GetTagItem("messaging.kafka.offset"), span.GetTagItem("messaging.client.id")));
+        Assert.Equal(
+            ("deliver orders", 5L, "billing"),
+            (span.DisplayName, span.GetTagItem("messaging.kafka.offset"), span.GetTagItem("messaging.client.id")));
         Assert.Null(Activity.Current);
     }
 
     [Fact]
     public void A_batch_has_a_bounded_number_of_spans()
     {
-        RecordTraces.Delivered(new NodeId(1), Orders, Batch(CompressionCodec.None, [.. Enumerable.Repeat(_spans.Header(), 1000)]), Offset.Zero, null);
+        RecordTraces.Delivered(
+            new NodeId(1), Orders, Batch(CompressionCodec.None, [.. Enumerable.Repeat(_spans.Header(), 1000)]), Offset.Zero, null);
 
         Assert.Equal(RecordTraces.SpansOfBatchMax, _spans.Ended.Count);
     }

@@ -14,7 +14,8 @@ internal static class Channels
     }
 
     /// <summary>The next response, which must arrive within 30 seconds.</summary>
-    public static Task<object> NextAsync(this ChannelReader<object> responses) => responses.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+    public static Task<object> NextAsync(this ChannelReader<object> responses) =>
+        responses.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 
     private sealed class Receiver : ReceiveActor
     {

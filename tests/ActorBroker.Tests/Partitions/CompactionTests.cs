@@ -75,7 +75,8 @@ public class CompactionTests
     [Fact]
     public async Task Superseded_record_in_the_active_segment_is_removed_after_the_maximum_lag()
     {
-        await using var trio = await ReplicaTrio.StartAsync([("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1"), ("delete.retention.ms", "0")]);
+        await using var trio = await ReplicaTrio.StartAsync(
+            [("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1"), ("delete.retention.ms", "0")]);
         await WriteAsync(trio, "a", "old");
         await WriteAsync(trio, "a", "new");
 
@@ -104,12 +105,14 @@ public class CompactionTests
         {
             var batch = new BatchWriter();
             batch.Add(now, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
-            return await trio.AppendAsync(await trio.LeaderAsync(-1, 1, 2, 3), batch.ToArray()) is Appended;    // the leader may have changed since
+            // The leader may have changed since.
+            return await trio.AppendAsync(await trio.LeaderAsync(-1, 1, 2, 3), batch.ToArray()) is Appended;
         });
         await Eventually.TrueAsync(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > now + 1);    // the next record starts a segment
     }
 
-    /// <summary>Waits until these replicas have exactly these records. Keeps rewriting the last one, so that its predecessor can be compacted.</summary>
+    /// <summary>Waits until these replicas have exactly these records. Keeps rewriting the last one, so that its predecessor can be
+    /// compacted.</summary>
     private static Task<string[]> CompactedAsync(ReplicaTrio trio, string expected, params int[] nodes) => Eventually.GetAsync(
         async () =>
         {

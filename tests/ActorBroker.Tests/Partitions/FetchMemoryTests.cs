@@ -14,7 +14,8 @@ public sealed class FetchMemoryTests
         await using var sole = await SolePartition.StartAsync();
         var memory = new LimitShare(new SharedLimit(Room, room: 1));
         memory.Take(Room);
-        var responses = Channels.Receive(sole.Node.System, sole.Leader, new Fetch(default, new Offset(0), 1 << 20, 1, LeaderEpoch.None) { Memory = memory });
+        var responses = Channels.Receive(
+            sole.Node.System, sole.Leader, new Fetch(default, new Offset(0), 1 << 20, 1, LeaderEpoch.None) { Memory = memory });
         Assert.False(Assert.IsType<FetchParked>(await responses.NextAsync()).IsShortOfMemory);
 
         await sole.StoreAsync("a");

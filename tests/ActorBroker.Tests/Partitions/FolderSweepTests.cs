@@ -53,7 +53,9 @@ public sealed class FolderSweepTests : IDisposable
     {
         var (orders, before, other) = (Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid());
         var image = ClusterImage.Empty.With(new TopicImage(
-            orders, "orders", false, [.. Enumerable.Range(0, 3).Select(number => new PartitionImage(number, [Self], Self, new LeaderEpoch(1)))], ImmutableDictionary<string, string>.Empty));
+            orders, "orders", false,
+            [.. Enumerable.Range(0, 3).Select(number => new PartitionImage(number, [Self], Self, new LeaderEpoch(1)))],
+            ImmutableDictionary<string, string>.Empty));
         Make("deleted-0", before);
         Make("deleted-1", other);
         Make("orders-0", before);
@@ -61,7 +63,9 @@ public sealed class FolderSweepTests : IDisposable
         Make("orders-2", orders);
         using (var states = HardStates.Open(_storage))
         {
-            states.Write([State("deleted", 0, before), State("deleted", 1, before), State("orders", 0, before), State("orders", 1, before), State("orders", 2, orders)]);
+            states.Write(
+                [State("deleted", 0, before), State("deleted", 1, before), State("orders", 0, before), State("orders", 1, before),
+                    State("orders", 2, orders)]);
         }
 
         FolderSweep.Run(_storage, image, Self, NoLogger.Instance);
@@ -89,7 +93,8 @@ public sealed class FolderSweepTests : IDisposable
     private static StateEvent State(string topic, int partition, Guid topicId) =>
         new(NodeStorage.PersistenceIdOf(new TopicPartition(topic, partition), topicId), 1, IsWhole: true, 1, "state", [1]);
 
-    private IEnumerable<string?> Folders() => Directory.GetDirectories(_storage.PartitionsFolder).Select(Path.GetFileName).Order(StringComparer.Ordinal);
+    private IEnumerable<string?> Folders() =>
+        Directory.GetDirectories(_storage.PartitionsFolder).Select(Path.GetFileName).Order(StringComparer.Ordinal);
 
     private void Make(string name, Guid topicId) => FolderIdentity.Claim(_files, Path.Combine(_storage.PartitionsFolder, name), topicId);
 }

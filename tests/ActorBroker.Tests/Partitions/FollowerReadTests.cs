@@ -14,9 +14,13 @@ public sealed class FollowerReadTests
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
 
-        using var batches = (await Eventually.GetAsync(() => AskAsync(trio, 2, 0), response => response is Fetched { Batches: not null }) as Fetched)!.Batches;
+        using var batches =
+            (await Eventually.GetAsync(
+                () => AskAsync(trio, 2, 0), response => response is Fetched { Batches: not null }) as Fetched)!.Batches;
 
-        Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await trio.AskAsync(2, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
+        Assert.Equal(
+            FetchError.NotLeader,
+            Assert.IsType<FetchRefused>(await trio.AskAsync(2, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
     }
 
     [Fact]
@@ -28,7 +32,8 @@ public sealed class FollowerReadTests
         trio.Cut(2, 1);    // it receives records, but its acknowledgements are lost
         Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.Batch("a"), Acks.Leader));
 
-        var fetched = await Eventually.GetAsync(() => AskAsync(trio, 2, 2), response => response is Fetched);    // until then it does not have it
+        // Until then it does not have it.
+        var fetched = await Eventually.GetAsync(() => AskAsync(trio, 2, 2), response => response is Fetched);
 
         Assert.Equal(1, Assert.IsType<Fetched>(fetched).HighWatermark.Value);
         Assert.Null(Assert.IsType<Fetched>(await AskAsync(trio, 2, 1)).Batches);
@@ -86,7 +91,8 @@ public sealed class FollowerReadTests
         Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await responses.NextAsync()).Error);
     }
 
-    private static Fetch Near(int node, long from) => new(default, new Offset(from), 1 << 20, 0, LeaderEpoch.None) { Near = new NodeId(node) };
+    private static Fetch Near(int node, long from) =>
+        new(default, new Offset(from), 1 << 20, 0, LeaderEpoch.None) { Near = new NodeId(node) };
 
     private static Task<IReply> AskAsync(ReplicaTrio trio, int node, long from) => trio.AskAsync(node, Near(node, from));
 }

@@ -19,10 +19,14 @@ public sealed class GroupPlanTests
     public void Stale_reassignment_does_not_remove_a_replica_added_by_a_later_one(string members, long move, int from, string leaving)
     {
         var group = new Raft.Membership(members.Split(' ').Select(Replica));
-        var (kind, change) = MembershipPlanner.Next(group, Self, [new NodeId(2), new NodeId(3)], new PartitionMove(move, new NodeId(from), NodeId.None));
+        var (kind, change) = MembershipPlanner.Next(
+            group, Self, [new NodeId(2), new NodeId(3)], new PartitionMove(move, new NodeId(from), NodeId.None));
         Assert.Equal(
-            leaving.Length == 0 ? (MembershipPlanner.StepKind.Done, default) : (MembershipPlanner.StepKind.Change, new MembershipChange(ChangeKind.Remove, Replica(leaving))), (kind, change));
+            leaving.Length == 0
+                ? (MembershipPlanner.StepKind.Done, default)
+                : (MembershipPlanner.StepKind.Change, new MembershipChange(ChangeKind.Remove, Replica(leaving))), (kind, change));
     }
 
-    private static ReplicaId Replica(string text) => text.Split('.') is [var node, var incarnation] ? new(int.Parse(node), int.Parse(incarnation)) : new(int.Parse(text));
+    private static ReplicaId Replica(string text) =>
+        text.Split('.') is [var node, var incarnation] ? new(int.Parse(node), int.Parse(incarnation)) : new(int.Parse(text));
 }

@@ -89,5 +89,6 @@ public sealed class LeadershipReconcilerTests : TestKit
     private void OutOfSync(params int[] nodes) => _metadata.Have(new InSyncChanged([new LaggingReplicas(_topic, 0, 1, nodes)]));
 
     private void Lead(int epoch) => _directory.Set(
-        Orders, new PartitionRoute(ActorRefs.Nobody, PartitionRole.Leader, new LeaderEpoch(epoch), _topic, _metadata.Settings.Defaults, null));
+        Orders,
+        new PartitionRoute(ActorRefs.Nobody, PartitionRole.Leader, new LeaderEpoch(epoch), _topic, _metadata.Settings.Defaults, null));
 }

@@ -50,5 +50,8 @@ public sealed class LostLeadershipsTests
 
     private void Is(PartitionRole role, NodeId followed) => _directory.Set(
         new TopicPartition("orders", 0),
-        new PartitionRoute(ActorRefs.Nobody, role, new LeaderEpoch(1), _image.Topic("orders")!.Id, BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults, null) { Followed = followed });
+        new PartitionRoute(
+            ActorRefs.Nobody, role, new LeaderEpoch(1), _image.Topic("orders")!.Id,
+            BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults, null)
+        { Followed = followed });
 }

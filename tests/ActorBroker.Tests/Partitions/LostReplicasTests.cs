@@ -53,7 +53,11 @@ public sealed class LostReplicasTests
         else
         {
             await trio.StartNodeAsync(1);
-            trio[1].Partitions.Tell(new SweepFolders(new ClusterImage(1, Guid.Empty, ClusterImage.Empty.Nodes, ClusterImage.Empty.Topics.Add("t", trio.Topic), ClusterImage.Empty.TopicsById)));
+            trio[1].Partitions.Tell(
+                new SweepFolders(
+                    new ClusterImage(
+                        1, Guid.Empty, ClusterImage.Empty.Nodes, ClusterImage.Empty.Topics.Add("t", trio.Topic),
+                        ClusterImage.Empty.TopicsById)));
             trio.Publish();
         }
 
@@ -81,7 +85,8 @@ public sealed class LostReplicasTests
         await trio.StoreAsync(1, "a");
         await Eventually.TrueAsync(() =>
         {
-            trio[1].Partitions.Tell(new TransferPartitionLeadership(trio.Topic.Id, 0, new NodeId(3)), ActorRefs.NoSender);    // again: it may lag at first
+            // Again: it may lag at first.
+            trio[1].Partitions.Tell(new TransferPartitionLeadership(trio.Topic.Id, 0, new NodeId(3)), ActorRefs.NoSender);
             return trio[3].Directory.FindLeader(ReplicaTrio.Name) is not null;
         });
     }

@@ -23,13 +23,15 @@ public sealed class PartitionFailureTests
             Assert.Equal("ok", node.Health().Status);
 
             files.Broken = "t-1";
-            Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
+            Assert.Equal(
+                ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
             await DegradedAsync(node);
             Assert.Equal("t-1", Assert.Single(node.Health().Fenced).Partition);
 
             // The disk has recovered, but the effect of the failed write is unknown until a restart checks the log.
             files.Broken = null;
-            Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("late"))).ErrorCode);
+            Assert.Equal(
+                ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("late"))).ErrorCode);
             Assert.Equal(["one"], await client.ConsumeAsync("t", 1));
             Assert.Equal(ErrorCode.None, await ListOffsetsErrorAsync(client, "t", 1));
             Assert.Equal(1, await client.ProduceAsync("t", 0, "more"));
@@ -49,14 +51,16 @@ public sealed class PartitionFailureTests
     public async Task Waiting_consumer_gets_an_error_when_its_partition_becomes_unreadable()
     {
         var files = new FailingFiles();
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Files = files, Set = ["broker.log.flush-policy=before-ack"] });
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { Files = files, Set = ["broker.log.flush-policy=before-ack"] });
         await using var consumer = await KafkaClient.ConnectAsync(node);
         await using var producer = await KafkaClient.ConnectAsync(node);
         await producer.CreateTopicAsync("t");
         await consumer.SendAsync(KafkaRequests.Fetch("t", 0, 0, maxWaitMs: 30_000), 11);
 
         files.Unflushable = "t-0";
-        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await producer.ProduceBatchAsync("t", 0, KafkaRequests.Batch("lost"))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.KafkaStorageError, (ErrorCode)(await producer.ProduceBatchAsync("t", 0, KafkaRequests.Batch("lost"))).ErrorCode);
 
         var response = (await consumer.ReadAsync<FetchResponse>()).Responses[0].Partitions[0];
         Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)response.ErrorCode);
@@ -75,7 +79,8 @@ public sealed class PartitionFailureTests
         await consumer.SendAsync(KafkaRequests.Fetch("t", 0, 1, maxWaitMs: 300), 11);
 
         files.Broken = "t-0";
-        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await producer.ProduceBatchAsync("t", 0, KafkaRequests.Batch("lost"))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.KafkaStorageError, (ErrorCode)(await producer.ProduceBatchAsync("t", 0, KafkaRequests.Batch("lost"))).ErrorCode);
 
         var response = (await consumer.ReadAsync<FetchResponse>()).Responses[0].Partitions[0];
         Assert.Equal((0, 1L), (response.ErrorCode, response.HighWatermark));
@@ -86,13 +91,15 @@ public sealed class PartitionFailureTests
     public async Task Failed_flush_rejects_readers_too()
     {
         var files = new FailingFiles();
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Files = files, Set = ["broker.log.flush-policy=before-ack"] });
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { Files = files, Set = ["broker.log.flush-policy=before-ack"] });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t", partitions: 2);
         await client.ProduceAsync("t", 1, "one");
 
         files.Unflushable = "t-1";
-        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
 
         Assert.Equal(ErrorCode.KafkaStorageError, await FetchErrorAsync(client, "t", 1));
         Assert.Equal(ErrorCode.KafkaStorageError, await ListOffsetsErrorAsync(client, "t", 1));
@@ -105,7 +112,8 @@ public sealed class PartitionFailureTests
     public async Task Read_error_fails_the_partition_and_the_node_keeps_running(string partition, string ending)
     {
         var files = new FailingFiles();
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Files = files, Set = ["broker.log.index-interval-bytes=1"] });
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { Files = files, Set = ["broker.log.index-interval-bytes=1"] });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t", partitions: 2);
         for (var i = 0; i < 200; i++)
@@ -118,7 +126,8 @@ public sealed class PartitionFailureTests
         files.Unreadable = null;
 
         Assert.Equal(ErrorCode.KafkaStorageError, await FetchErrorAsync(client, "t", 1));
-        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
         Assert.Equal(0, await client.ProduceAsync("t", 0, "zero"));
         Assert.Equal(["zero"], await client.ConsumeAsync("t", 0));
         await DegradedAsync(node);
@@ -137,7 +146,8 @@ public sealed class PartitionFailureTests
 
         const int MagicAt = 16;
         await using (var log = new FileStream(
-            Assert.Single(Directory.GetFiles(Path.Combine(folder.Path, "partitions", "t-1"), "*.log")), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            Assert.Single(Directory.GetFiles(Path.Combine(folder.Path, "partitions", "t-1"), "*.log")), FileMode.Open, FileAccess.Write,
+            FileShare.ReadWrite))
         {
             log.Position = MagicAt;
             log.WriteByte(9);
@@ -146,7 +156,8 @@ public sealed class PartitionFailureTests
         Assert.Equal(ErrorCode.KafkaStorageError, await FetchErrorAsync(client, "t", 1));
         Assert.Equal(0, await client.ProduceAsync("t", 0, "zero"));
         await DegradedAsync(node);
-        Assert.Contains("00000000000000000000.log: damaged at byte 0", Assert.Single(node.Health().Fenced).Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "00000000000000000000.log: damaged at byte 0", Assert.Single(node.Health().Fenced).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -212,7 +223,8 @@ public sealed class PartitionFailureTests
             await using var client = await KafkaClient.ConnectAsync(node);
             await client.CreateTopicAsync("t");
 
-            files.Broken = $"{Path.DirectorySeparatorChar}metadata{Path.DirectorySeparatorChar}0000";    // the log; hard states are in a separate file
+            // The log; hard states are in a separate file.
+            files.Broken = $"{Path.DirectorySeparatorChar}metadata{Path.DirectorySeparatorChar}0000";
             var first = await CreateAsync(client, "new");
             Assert.Equal(ErrorCode.NotController, (ErrorCode)first.ErrorCode);    // it may have been stored, so the client must check
             var later = await Eventually.GetAsync(
@@ -297,12 +309,17 @@ public sealed class PartitionFailureTests
     private static async Task<CreateTopicsResponse.CreatableTopicResult> CreateAsync(
         KafkaClient client, string topic, int timeoutMs = 10_000) =>
         (await client.AskAsync<CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = timeoutMs, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }] }, 5)).Topics[0];
+            new CreateTopicsRequest { TimeoutMs = timeoutMs, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }] },
+            5)).Topics[0];
 
     private static async Task<ErrorCode> FetchErrorAsync(KafkaClient client, string topic, int partition, long from = 0) =>
-        (ErrorCode)(await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, from), 11)).Responses[0].Partitions[0].ErrorCode;
+        (ErrorCode)(await client.AskAsync<FetchResponse>(
+            KafkaRequests.Fetch(topic, partition, from), 11)).Responses[0].Partitions[0].ErrorCode;
 
     private static async Task<ErrorCode> ListOffsetsErrorAsync(KafkaClient client, string topic, int partition) =>
         (ErrorCode)(await client.AskAsync<ListOffsetsResponse>(
-            new ListOffsetsRequest { Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition, Timestamp = -1 }] }] }, 5)).Topics[0].Partitions[0].ErrorCode;
+            new ListOffsetsRequest
+            {
+                Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition, Timestamp = -1 }] }],
+            }, 5)).Topics[0].Partitions[0].ErrorCode;
 }

@@ -10,15 +10,19 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>The partitions of one node, in isolation. The test plays the controller, and reads the events for it from <see cref="NextAsync"/>.</summary>
+/// <summary>The partitions of one node, in isolation. The test plays the controller, and reads the events for it from
+/// <see cref="NextAsync"/>.</summary>
 internal sealed class PartitionsNode : IAsyncDisposable
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly ChannelReader<object> _events;
 
-    private PartitionsNode(int id, ActorSystem system, ChannelReader<object> events, IActorRef partitions, IActorRef watch, FailingFiles files, NodeStorage storage, PartitionDirectory directory)
+    private PartitionsNode(
+        int id, ActorSystem system, ChannelReader<object> events, IActorRef partitions, IActorRef watch, FailingFiles files,
+        NodeStorage storage, PartitionDirectory directory)
     {
-        (Id, System, _events, Partitions, Watch, Files, Storage, Directory) = (new NodeId(id), system, events, partitions, watch, files, storage, directory);
+        (Id, System, _events, Partitions, Watch, Files, Storage, Directory) =
+            (new NodeId(id), system, events, partitions, watch, files, storage, directory);
     }
 
     public NodeId Id { get; }
@@ -34,7 +38,8 @@ internal sealed class PartitionsNode : IAsyncDisposable
     /// <summary>Called with every event on the node's threads, in addition to <see cref="NextAsync"/>.</summary>
     public Action<object>? Seen { get; set; }
 
-    /// <param name="peers">The routes to replicas on other nodes.</param> <param name="boot">The machine's boot id, see <see cref="Log.Files.ILogFiles.Boot"/>.</param> <param name="time">Null: the real clock.</param>
+    /// <param name="peers">The routes to replicas on other nodes.</param> <param name="boot">The machine's boot id, see
+    /// <see cref="Log.Files.ILogFiles.Boot"/>.</param> <param name="time">Null: the real clock.</param>
     public static async Task<PartitionsNode> StartAsync(
         int id, string folder, Func<NodeId, NodeThrottle?> throttles, IReplicaPeers peers, int boot = 0, PacedTime? time = null,
         IObjectStore? bucket = null, params string[] settings)
@@ -61,7 +66,10 @@ internal sealed class PartitionsNode : IAsyncDisposable
         var created = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
         system.ActorOf(
             Props.Create(() => new Parent(
-                Props.Create(() => new PartitionHostActor(new NodeId(id), read.TopicDefaults, read.Partition, read.Cleaning, 1, storage, directory, throttles, peers, watch)), hear, created)),
+                Props.Create(
+                    () => new PartitionHostActor(
+                        new NodeId(id), read.TopicDefaults, read.Partition, read.Cleaning, 1, storage, directory, throttles, peers, watch)),
+                            hear, created)),
             "broker");
         node = new PartitionsNode(id, system, events.Reader, await created.Task.WaitAsync(TimeLimit), watch, files, storage, directory);
         return node;

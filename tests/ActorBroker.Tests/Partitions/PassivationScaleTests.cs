@@ -55,7 +55,9 @@ public sealed class PassivationScaleTests(ITestOutputHelper output)
     private static async Task AssertLowMemoryAsync(BrokerNode node, long before)
     {
         var partitions = (ActorRefWithCell)await node.System.ActorSelection("/user/broker/partitions").ResolveOne(TimeLimit);
-        await Eventually.GetAsync(() => partitions.Children.Count(child => child.Path.Name.Contains("many", StringComparison.Ordinal)), actors => actors == 0, TimeLimit);
+        await Eventually.GetAsync(
+            () => partitions.Children.Count(child => child.Path.Name.Contains("many", StringComparison.Ordinal)), actors => actors == 0,
+            TimeLimit);
         Assert.InRange(PerPartition(before), 0, BytesPerPartitionMax);
     }
 
@@ -68,7 +70,14 @@ public sealed class PassivationScaleTests(ITestOutputHelper output)
             {
                 Acks = -1,
                 TimeoutMs = 30_000,
-                TopicData = [new() { Name = topic, PartitionData = [.. Enumerable.Range(0, partitions).Select(number => new ProduceRequest.PartitionProduceData { Index = number, Records = KafkaRequests.Batch("a") })] }],
+                TopicData =
+                    [new()
+                    {
+                        Name = topic,
+                        PartitionData =
+                            [.. Enumerable.Range(0, partitions).Select(
+                                number => new ProduceRequest.PartitionProduceData { Index = number, Records = KafkaRequests.Batch("a") })],
+                    }],
             },
             9);
         Assert.All(response.Responses[0].PartitionResponses, partition => Assert.Equal(ErrorCode.None, (ErrorCode)partition.ErrorCode));
@@ -80,7 +89,9 @@ public sealed class PassivationScaleTests(ITestOutputHelper output)
         using var self = Process.GetCurrentProcess();
         return [.. Directory.EnumerateFiles($"/proc/{self.Id}/fd")
             .Select(file => new FileInfo(file).LinkTarget)
-            .Where(target => target is not null && target.StartsWith(Path.Combine(node.DataFolder, "partitions", "many"), StringComparison.Ordinal))
+            .Where(
+                target => target is not null
+                    && target.StartsWith(Path.Combine(node.DataFolder, "partitions", "many"), StringComparison.Ordinal))
             .Select(target => Path.GetFileName(Path.GetDirectoryName(target))!)
             .Distinct()];
     }

@@ -40,9 +40,12 @@ public sealed class PassivationTests
         sole.Node.Tell(grown);
         sole.Node.Tell(Created("new"));
 
-        Assert.Equal(2, (await sole.Node.NextAsync<LeaderElected>(elected => elected.Partition == new TopicPartition("lost", 0))).Epoch.Value);
-        Assert.Equal(1, (await sole.Node.NextAsync<LeaderElected>(elected => elected.Partition == new TopicPartition("lost", 1))).Epoch.Value);
-        Assert.Equal(1, (await sole.Node.NextAsync<LeaderElected>(elected => elected.Partition == new TopicPartition("new", 0))).Epoch.Value);
+        Assert.Equal(
+            2, (await sole.Node.NextAsync<LeaderElected>(elected => elected.Partition == new TopicPartition("lost", 0))).Epoch.Value);
+        Assert.Equal(
+            1, (await sole.Node.NextAsync<LeaderElected>(elected => elected.Partition == new TopicPartition("lost", 1))).Epoch.Value);
+        Assert.Equal(
+            1, (await sole.Node.NextAsync<LeaderElected>(elected => elected.Partition == new TopicPartition("new", 0))).Epoch.Value);
 
         static TopicImage Created(string name) => MetadataState.ImageOf(new TopicCreated(Guid.NewGuid(), name, false, [[1]], []));
     }
@@ -127,7 +130,8 @@ public sealed class PassivationTests
         await sole.StoreAsync("a");
         await PassivateAsync(sole.Node);
 
-        var refused = Assert.IsType<FetchRefused>(await AskAsync(sole.Node, new FindOffset(default, OffsetQuestion.Latest, 0, new LeaderEpoch(7))));
+        var refused = Assert.IsType<FetchRefused>(
+            await AskAsync(sole.Node, new FindOffset(default, OffsetQuestion.Latest, 0, new LeaderEpoch(7))));
 
         Assert.Equal(FetchError.UnknownLeaderEpoch, refused.Error);
     }
@@ -205,7 +209,9 @@ public sealed class PassivationTests
 
         Assert.Equal(0, Assert.IsType<Appended>(await sole.AppendAsync(batch)).BaseOffset.Value);
         await PassivateAsync(sole.Node);
-        Assert.Equal(AppendError.OutOfOrderSequence, Assert.IsType<AppendRefused>(await sole.AppendAsync(KafkaRequests.IdempotentBatch(7, 5, "f"))).Error);
+        Assert.Equal(
+            AppendError.OutOfOrderSequence,
+            Assert.IsType<AppendRefused>(await sole.AppendAsync(KafkaRequests.IdempotentBatch(7, 5, "f"))).Error);
         await PassivateAsync(sole.Node);
         Assert.Equal(1, Assert.IsType<Appended>(await sole.AppendAsync(KafkaRequests.IdempotentBatch(7, 1, "b"))).BaseOffset.Value);
     }
@@ -272,7 +278,9 @@ public sealed class PassivationTests
         await dropped;
         await sole.Node.NextAsync<LeaderElected>(elected => elected.TopicId == sole.Topic.Id);
 
-        Assert.Equal(AppendError.NotLeader, Assert.IsType<AppendRefused>(await route.Ask<IReply>(sole.Append(KafkaRequests.Batch("late")), TimeLimit)).Error);
+        Assert.Equal(
+            AppendError.NotLeader,
+            Assert.IsType<AppendRefused>(await route.Ask<IReply>(sole.Append(KafkaRequests.Batch("late")), TimeLimit)).Error);
         Assert.Equal(0, await sole.StoreAsync("new"));
         Assert.Equal(["new"], (await sole.ReadAllAsync()).Values);
     }
@@ -331,7 +339,8 @@ public sealed class PassivationTests
         return !Assert.IsType<PartitionRef>(node.Directory.Find(SolePartition.Name)!.Actor).IsPassivated;
     }
 
-    private static Task<IReply> AskAsync(PartitionsNode node, IPartitionMessage message) => node.Directory.Find(SolePartition.Name)!.Actor.Ask<IReply>(message, TimeLimit);
+    private static Task<IReply> AskAsync(PartitionsNode node, IPartitionMessage message) =>
+        node.Directory.Find(SolePartition.Name)!.Actor.Ask<IReply>(message, TimeLimit);
 
     private static async Task<OffsetFound> FindAsync(PartitionsNode node, OffsetQuestion request) =>
         Assert.IsType<OffsetFound>(await AskAsync(node, new FindOffset(default, request, 0, LeaderEpoch.None)));

@@ -117,7 +117,8 @@ public class QuiescedGroupTests
 
         await trio.KillAsync(1);
 
-        await Eventually.TrueAsync(() => trio[2].Directory.FindLeader(Second) is not null || trio[3].Directory.FindLeader(Second) is not null);
+        await Eventually.TrueAsync(
+            () => trio[2].Directory.FindLeader(Second) is not null || trio[3].Directory.FindLeader(Second) is not null);
     }
 
     /// <summary>Adds a second partition, which its initial leader does not learn of for more than an election timeout.</summary>

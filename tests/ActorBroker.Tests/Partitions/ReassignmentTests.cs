@@ -33,7 +33,9 @@ public sealed class ReassignmentTests
         Volatile.Write(ref isOver, true);
         await producer.WaitAsync(TimeLimit);
 
-        Assert.Equal(["first", .. Enumerable.Range(0, stored).Select(number => $"{number}")], await trio.ReadAsync(await trio.LeaderAsync(above: 1, 1)));
+        Assert.Equal(
+            ["first", .. Enumerable.Range(0, stored).Select(number => $"{number}")],
+            await trio.ReadAsync(await trio.LeaderAsync(above: 1, 1)));
         await Eventually.TrueAsync(() => !HasFolder(trio, 2) && !HasFolder(trio, 3));
     }
 
@@ -49,7 +51,8 @@ public sealed class ReassignmentTests
             await trio.StoreAsync(1, new string('x', 2_000));
         }
 
-        trio.ThrottleOf = _ => setting.StartsWith("leader", StringComparison.Ordinal) ? new NodeThrottle(Leader: 50_000) : new NodeThrottle(Follower: 50_000);
+        trio.ThrottleOf = _ =>
+            setting.StartsWith("leader", StringComparison.Ordinal) ? new NodeThrottle(Leader: 50_000) : new NodeThrottle(Follower: 50_000);
         var began = trio.Clock.GetTimestamp();
 
         await trio.ReassignAsync(1, from: 1, to: 2);
@@ -68,7 +71,8 @@ public sealed class ReassignmentTests
         await trio.ReassignAsync(1, from: 1, to: 2);
 
         var leader = await trio.LeaderAsync(above: 1, 2);
-        var earliest = Assert.IsType<OffsetFound>(await trio.AskAsync(leader, new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None)));
+        var earliest = Assert.IsType<OffsetFound>(
+            await trio.AskAsync(leader, new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None)));
         Assert.Equal(2, earliest.Offset.Value);
     }
 
@@ -157,7 +161,8 @@ public sealed class ReassignmentTests
         try
         {
             var batch = KafkaRequests.IdempotentBatch(7, sequence, $"{sequence}");
-            return await leader.Ask<IReply>(new Append(new RequestId(sequence, 0), BatchLease.CopyOf(batch), Acks.All), TimeSpan.FromSeconds(2));
+            return await leader.Ask<IReply>(
+                new Append(new RequestId(sequence, 0), BatchLease.CopyOf(batch), Acks.All), TimeSpan.FromSeconds(2));
         }
         catch (AskTimeoutException)
         {

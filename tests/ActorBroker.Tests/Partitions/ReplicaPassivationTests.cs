@@ -141,5 +141,6 @@ public sealed class ReplicaPassivationTests
     }
 
     private static Task PassivatedAsync(ReplicaTrio trio, long end, params int[] nodes) => Eventually.TrueAsync(() => nodes.All(
-        node => trio[node].Directory.Find(ReplicaTrio.Name)?.Actor is PartitionRef { IsPassivated: true } route && route.Metrics.End >= end));
+        node => trio[node].Directory.Find(ReplicaTrio.Name)?.Actor is PartitionRef { IsPassivated: true } route
+            && route.Metrics.End >= end));
 }

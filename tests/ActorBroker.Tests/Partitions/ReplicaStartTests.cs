@@ -19,7 +19,10 @@ public sealed class ReplicaStartTests
     {
         var withdrawal = new PartitionMove(7, new NodeId(3), Self).Withdrawing(Self);
 
-        var start = StartOf(new ReplicaAssignment(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), new(3)], HasFirstReplicas = hasFirstReplicas });
+        var start = StartOf(
+            new ReplicaAssignment(
+                new LeaderEpoch(5), withdrawal)
+            { Replicas = [new(1), new(2), new(3)], HasFirstReplicas = hasFirstReplicas });
 
         Assert.Equal((null, null), (start.State, start.Remark));
     }
@@ -32,7 +35,8 @@ public sealed class ReplicaStartTests
         var withdrawal = new PartitionMove(7, new NodeId(3), Self).Withdrawing(stays ? new NodeId(3) : Self);
         var former = ReplicaState.Of(Guid.Empty, 0, HardState.New(new Raft.Membership([new(1), new(2), new(Self.Value)])));
 
-        var start = StartOf(new ReplicaAssignment(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), stays ? Self : new(3)] }, former);
+        var start = StartOf(
+            new ReplicaAssignment(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), stays ? Self : new(3)] }, former);
 
         Assert.Equal(stays, start.Remark is not null);
     }
@@ -48,5 +52,6 @@ public sealed class ReplicaStartTests
         Assert.Contains("is gone", start.Remark, StringComparison.Ordinal);
     }
 
-    private static ReplicaStart StartOf(ReplicaAssignment assign, ReplicaState? stored = null) => ReplicaStart.Of(assign, Self, stored, hasLog: false, DateTimeOffset.UnixEpoch.AddYears(60));
+    private static ReplicaStart StartOf(ReplicaAssignment assign, ReplicaState? stored = null) =>
+        ReplicaStart.Of(assign, Self, stored, hasLog: false, DateTimeOffset.UnixEpoch.AddYears(60));
 }

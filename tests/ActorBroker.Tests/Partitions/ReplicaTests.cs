@@ -29,7 +29,9 @@ public class ReplicaTests
         await Eventually.TrueAsync(() => trio[2].Directory.Find(ReplicaTrio.Name) is not null);
 
         Assert.Equal(AppendError.NotLeader, Assert.IsType<AppendRefused>(await trio.AppendAsync(2, KafkaRequests.Batch("a"))).Error);
-        Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await trio.AskAsync(2, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
+        Assert.Equal(
+            FetchError.NotLeader,
+            Assert.IsType<FetchRefused>(await trio.AskAsync(2, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
         Assert.Null(trio[2].Directory.FindLeader(ReplicaTrio.Name));
     }
 
@@ -82,13 +84,16 @@ public class ReplicaTests
         Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await asked).Error);
     }
 
-    /// <summary>Kafka's Java client sends its second batch to the new leader while the first still awaits a response from the old one.</summary>
+    /// <summary>Kafka's Java client sends its second batch to the new leader while the first still awaits a response from the old
+    /// one.</summary>
     [Fact]
     public async Task Second_batch_does_not_overtake_the_first_and_an_expired_producer_continues()
     {
         await using var trio = await ReplicaTrio.StartAsync();
 
-        Assert.Equal(AppendError.NotLeader, Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(7, 1, "second"))).Error);
+        Assert.Equal(
+            AppendError.NotLeader,
+            Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(7, 1, "second"))).Error);
         Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(7, 0, "first")));
         Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(7, 1, "second")));
         Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(8, 500, "later")));
@@ -249,13 +254,16 @@ public class ReplicaTests
             await trio.StoreAsync(1, new string((char)('b' + i), 200_000));
         }
 
-        Assert.Equal(new Offset(12), Assert.IsType<RecordsDeleted>(await trio.AskAsync(1, new DeleteRecords(default, new Offset(12)))).LogStart);
+        Assert.Equal(
+            new Offset(12), Assert.IsType<RecordsDeleted>(await trio.AskAsync(1, new DeleteRecords(default, new Offset(12)))).LogStart);
         await trio.RestartAsync(3);
 
         await trio.AreSameAsync(1, 2, 3);
         await trio.KillAsync(1);
         var leader = await trio.LeaderAsync(above: 1, 2, 3);
-        Assert.Equal(12, Assert.IsType<OffsetFound>(await trio.AskAsync(leader, new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None))).Offset.Value);
+        Assert.Equal(
+            12, Assert.IsType<OffsetFound>(
+                await trio.AskAsync(leader, new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None))).Offset.Value);
     }
 
     [Fact]
@@ -266,7 +274,8 @@ public class ReplicaTests
         await trio.AreSameAsync(1, 2, 3);
         await trio.KillAsync(3);
         await trio.StoreAsync(1, "b", "c");
-        Assert.Equal(new Offset(2), Assert.IsType<RecordsDeleted>(await trio.AskAsync(1, new DeleteRecords(default, new Offset(2)))).LogStart);
+        Assert.Equal(
+            new Offset(2), Assert.IsType<RecordsDeleted>(await trio.AskAsync(1, new DeleteRecords(default, new Offset(2)))).LogStart);
 
         await trio.RestartAsync(3);
 
@@ -433,7 +442,9 @@ public class ReplicaTests
 
         await Eventually.TrueAsync(() => trio[1].Directory.FindLeader(ReplicaTrio.Name) is null);
 
-        Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await trio.AskAsync(1, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
+        Assert.Equal(
+            FetchError.NotLeader,
+            Assert.IsType<FetchRefused>(await trio.AskAsync(1, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
         Assert.Equal(NodeId.None, trio[1].Directory.LeaderOf(ClusterOf(trio), trio.Topic, trio.Partition, new NodeId(1)).Leader);
         var leader = await trio.LeaderAsync(above: 1, 2, 3);
         trio.CutOff(1, isCut: false);
@@ -465,7 +476,9 @@ public class ReplicaTests
         var route = trio[node].Directory.Find(ReplicaTrio.Name)!;
         Assert.Equal((new NodeId(leader), trio.EpochOf(leader)), (route.Followed, route.Epoch.Value));
         Assert.Contains("no space left", route.Fenced, StringComparison.Ordinal);
-        Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await trio.AskAsync(node, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
+        Assert.Equal(
+            FetchError.NotLeader,
+            Assert.IsType<FetchRefused>(await trio.AskAsync(node, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);
         Assert.Equal(AppendError.NotLeader, Assert.IsType<AppendRefused>(await trio.AppendAsync(node, KafkaRequests.Batch("late"))).Error);
     }
 }

@@ -15,7 +15,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Three nodes that host one partition, with metadata that the test controls. Replica messages pass directly between actors.</summary>
+/// <summary>Three nodes that host one partition, with metadata that the test controls. Replica messages pass directly between
+/// actors.</summary>
 internal sealed class ReplicaTrio : IAsyncDisposable
 {
     public static readonly TopicPartition Name = new("t", 0);
@@ -31,7 +32,8 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     private int _envelopes;
 
     public TopicImage Topic { get; private set; } = new(
-        Guid.NewGuid(), "t", false, [new PartitionImage(0, [new NodeId(1), new NodeId(2), new NodeId(3)], new NodeId(1), new LeaderEpoch(1))],
+        Guid.NewGuid(), "t", false,
+        [new PartitionImage(0, [new NodeId(1), new NodeId(2), new NodeId(3)], new NodeId(1), new LeaderEpoch(1))],
         ImmutableDictionary<string, string>.Empty);
 
     public PartitionsNode this[int node] => _nodes[node];
@@ -80,7 +82,9 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     public async Task StartNodeAsync(int id)
     {
-        var node = await PartitionsNode.StartAsync(id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id), _boots.GetValueOrDefault(id), _time,
+        var node = await PartitionsNode.StartAsync(
+            id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id),
+            _boots.GetValueOrDefault(id), _time,
             Bucket, _settings);
         _nodes[id] = node;
         node.Seen = seen =>
@@ -112,10 +116,15 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         Publish();
     }
 
-    /// <summary>Publishes one reassignment step as the metadata would, and waits until the group completes it.</summary> <param name="from">−1: a replica is added.</param> <param name="to">−1: a replica is removed.</param>
+    /// <summary>Publishes one reassignment step as the metadata would, and waits until the group completes it.</summary>
+    /// <param name="from">−1: a replica is added.</param> <param name="to">−1: a replica is removed.</param>
     public async Task ReassignAsync(long number, int from, int to)
     {
-        Publish(Partition with { Move = new PartitionMove(number, from < 0 ? NodeId.None : new NodeId(from), to < 0 ? NodeId.None : new NodeId(to)) });
+        Publish(
+            Partition with
+            {
+                Move = new PartitionMove(number, from < 0 ? NodeId.None : new NodeId(from), to < 0 ? NodeId.None : new NodeId(to)),
+            });
         await FinishReassignmentAsync();
     }
 
@@ -216,7 +225,9 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         var leader = 0;
         await Eventually.TrueAsync(() =>
         {
-            leader = among.FirstOrDefault(node => _nodes.TryGetValue(node, out var there) && there.Directory.FindLeader(Name) is { } route && route.Epoch.Value > above);
+            leader = among.FirstOrDefault(
+                node => _nodes.TryGetValue(node, out var there) && there.Directory.FindLeader(Name) is { } route
+                    && route.Epoch.Value > above);
             return leader > 0;
         });
         return leader;
@@ -225,12 +236,14 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     public int EpochOf(int node) => this[node].Directory.Find(Name)!.Epoch.Value;
 
     public Task<IReply> AppendAsync(int node, byte[] batch, Acks acks = Acks.All) =>
-        this[node].Directory.Find(Name)!.Actor.Ask<IReply>(new Append(new RequestId(Interlocked.Increment(ref _calls), 0), BatchLease.CopyOf(batch), acks), TimeLimit);
+        this[node].Directory.Find(Name)!.Actor.Ask<IReply>(
+            new Append(new RequestId(Interlocked.Increment(ref _calls), 0), BatchLease.CopyOf(batch), acks), TimeLimit);
 
     public async Task<long> StoreAsync(int node, params string[] values) =>
         Assert.IsType<Appended>(await AppendAsync(node, KafkaRequests.Batch(values))).BaseOffset.Value;
 
-    public Task<IReply> AskAsync(int node, IPartitionMessage request) => this[node].Directory.Find(Name)!.Actor.Ask<IReply>(request, TimeLimit);
+    public Task<IReply> AskAsync(int node, IPartitionMessage request) =>
+        this[node].Directory.Find(Name)!.Actor.Ask<IReply>(request, TimeLimit);
 
     /// <summary>What consumers can read at the leader.</summary>
     public async Task<List<string>> ReadAsync(int node, long from = 0)
@@ -247,7 +260,8 @@ internal sealed class ReplicaTrio : IAsyncDisposable
             using var lease = fetched.Batches;
             foreach (var batch in new BatchSequence(lease.Bytes.Span, int.MaxValue))
             {
-                Assert.False(batch is { IsControl: true, RecordCount: > 0 });    // clients without transaction support would treat its record as user data
+                // Clients without transaction support would treat its record as user data.
+                Assert.False(batch is { IsControl: true, RecordCount: > 0 });
                 using var records = new RecordReader(batch);
                 while (records.MoveNext())
                 {
@@ -304,7 +318,8 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         {
             var logs = nodes.Select(node => BatchesOf(LogOf(node))).ToArray();
             var from = logs.Max(log => log.Count == 0 ? 0 : log[0].Offset);
-            return [.. logs.Select(log => string.Join(' ', log.Where(batch => batch.Offset >= from).Select(batch => $"{batch.Offset}:{batch.Bytes}")))];
+            return [.. logs.Select(
+                log => string.Join(' ', log.Where(batch => batch.Offset >= from).Select(batch => $"{batch.Offset}:{batch.Bytes}")))];
         }
         catch (FileNotFoundException)
         {
@@ -318,7 +333,8 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         var batches = new BatchSequence(log, int.MaxValue);
         for (var at = 0; batches.MoveNext(); at = batches.BytesRead)
         {
-            found.Add((batches.Current.BaseOffset.Value, Convert.ToHexString(SHA256.HashData(log.AsSpan(at, batches.Current.SizeInBytes)))[..8]));
+            found.Add(
+                (batches.Current.BaseOffset.Value, Convert.ToHexString(SHA256.HashData(log.AsSpan(at, batches.Current.SizeInBytes)))[..8]));
         }
 
         return found;
@@ -352,6 +368,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
             }
         }
 
-        public void Send(PeerHeartbeat heartbeat) => trio.Reach(from, heartbeat.Node)?.Watch.Tell(new PeerHeartbeat(from, heartbeat.Session.Mirrored()));
+        public void Send(PeerHeartbeat heartbeat) =>
+            trio.Reach(from, heartbeat.Node)?.Watch.Tell(new PeerHeartbeat(from, heartbeat.Session.Mirrored()));
     }
 }

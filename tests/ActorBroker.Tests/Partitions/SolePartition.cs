@@ -21,7 +21,8 @@ internal sealed class SolePartition : IAsyncDisposable
     private SolePartition(string[] settings) => _settings = settings;
 
     public TopicImage Topic { get; private set; } = new(
-        Guid.NewGuid(), "t", false, [new PartitionImage(0, [new NodeId(1)], new NodeId(1), LeaderEpoch.None)], ImmutableDictionary<string, string>.Empty);
+        Guid.NewGuid(), "t", false, [new PartitionImage(0, [new NodeId(1)], new NodeId(1), LeaderEpoch.None)],
+        ImmutableDictionary<string, string>.Empty);
 
     public PartitionImage Partition => Topic.Partitions[0];
 
@@ -38,7 +39,8 @@ internal sealed class SolePartition : IAsyncDisposable
     }
 
     /// <summary>Starts a node on the previous instance's data directory.</summary>
-    public async Task StartNodeAsync() => Node = await PartitionsNode.StartAsync(1, _folder.Path, _ => null, new NoPeers(), settings: _settings);
+    public async Task StartNodeAsync() =>
+        Node = await PartitionsNode.StartAsync(1, _folder.Path, _ => null, new NoPeers(), settings: _settings);
 
     /// <summary>Publishes changed metadata to the node.</summary>
     public void Publish(PartitionImage partition)
@@ -85,7 +87,8 @@ internal sealed class SolePartition : IAsyncDisposable
         var from = earliest.Offset;
         while (true)
         {
-            var fetched = Assert.IsType<Fetched>(await Leader.Ask<IReply>(new Fetch(default, from, 1 << 20, 0, LeaderEpoch.None), TimeLimit));
+            var fetched = Assert.IsType<Fetched>(
+                await Leader.Ask<IReply>(new Fetch(default, from, 1 << 20, 0, LeaderEpoch.None), TimeLimit));
             if (fetched.Batches is null)
             {
                 return (values, epochs, fetched);

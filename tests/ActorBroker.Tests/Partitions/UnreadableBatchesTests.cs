@@ -26,7 +26,9 @@ public sealed class UnreadableBatchesTests : TestKit
         batches.Report(new TopicPartition("orders", 3), new UnreadableBatch(new Offset(17), 42, BatchError.BadCompression));
         batches.Report(new TopicPartition("orders", 3), new UnreadableBatch(new Offset(18), -1, BatchError.BadRecords));
 
-        Assert.StartsWith("orders-3: the records of the batch at offset 17 cannot be read (BadCompression); it is as producer 42 wrote it", Line(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "orders-3: the records of the batch at offset 17 cannot be read (BadCompression); it is as producer 42 wrote it", Line(),
+            StringComparison.Ordinal);
         Assert.Contains("as a producer without id wrote it", Line(), StringComparison.Ordinal);
     }
 
@@ -34,7 +36,11 @@ public sealed class UnreadableBatchesTests : TestKit
     public void Repeated_requests_log_only_a_few_lines()
     {
         var batches = new UnreadableBatches(Logging.GetLogger(Sys, "test"), TimeProvider.System);
-        for (var i = 0; i < 100; i++) batches.Report(new TopicPartition("orders", 3), new UnreadableBatch(new Offset(17), 42, BatchError.BadCompression));
+        for (var i = 0; i < 100; i++)
+        {
+            batches.Report(new TopicPartition("orders", 3), new UnreadableBatch(new Offset(17), 42, BatchError.BadCompression));
+        }
+
         Sys.Log.Warning("the end");
 
         for (var line = 0; line < 5; line++) Assert.StartsWith("orders-3: ", Line(), StringComparison.Ordinal);

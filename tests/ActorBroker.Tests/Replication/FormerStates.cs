@@ -4,7 +4,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Tests.Replication;
 
-/// <summary>Writes what an earlier version kept beside each log: <c>events.state</c>, see <see cref="ActorBroker.Replication.FormerStateFile"/>.</summary>
+/// <summary>Writes what an earlier version kept beside each log: <c>events.state</c>, see
+/// <see cref="ActorBroker.Replication.FormerStateFile"/>.</summary>
 internal static class FormerStates
 {
     public static byte[] File(long deletedTo, params (long Number, string Manifest, byte[] Payload)[] events)

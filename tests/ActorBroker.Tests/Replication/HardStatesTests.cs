@@ -81,7 +81,9 @@ public sealed class HardStatesTests
                 for (var partition = 0; partition < 3; partition++)
                 {
                     var found = reopened.Find(IdOf(partition)) is [.., var last] ? last.SequenceNr : 0;
-                    Assert.True(written[partition] <= found && found <= tried[partition], $"{kind}, step {step}: {partition} has {found}, wrote {written[partition]}, tried {tried[partition]}");
+                    Assert.True(
+                        written[partition] <= found && found <= tried[partition],
+                        $"{kind}, step {step}: {partition} has {found}, wrote {written[partition]}, tried {tried[partition]}");
                 }
             }
         }
@@ -210,7 +212,8 @@ public sealed class HardStatesTests
         using var states = Open(_disk, partitions: 2);
         for (var partition = 0; partition < 2; partition++)
         {
-            _disk.Replace(System.IO.Path.Combine(FolderOf(partition), FormerStateFile.Name), FormerStates.File(2, (3, "term-started-1", [3])));
+            _disk.Replace(
+                System.IO.Path.Combine(FolderOf(partition), FormerStateFile.Name), FormerStates.File(2, (3, "term-started-1", [3])));
         }
 
         Assert.Equal(["3", "3"], Texts(states, 2));
@@ -239,14 +242,18 @@ public sealed class HardStatesTests
 
     private static string IdOf(int partition) => NodeStorage.PersistenceIdOf(new TopicPartition("t", partition), Topic);
 
-    private static StateEvent Event(int partition, long number, bool isWhole = true, int bytes = 3) => Event(IdOf(partition), number, isWhole, bytes);
+    private static StateEvent Event(int partition, long number, bool isWhole = true, int bytes = 3) =>
+        Event(IdOf(partition), number, isWhole, bytes);
 
-    private static StateEvent Event(string id, long number, bool isWhole = true, int bytes = 3) => new(id, number, isWhole, 4711, "term-started-1", new byte[bytes]);
+    private static StateEvent Event(string id, long number, bool isWhole = true, int bytes = 3) =>
+        new(id, number, isWhole, 4711, "term-started-1", new byte[bytes]);
 
     private static List<LogCorruptException> Refusals(HardStates states, int partitions) =>
-        [.. Enumerable.Range(0, partitions).Select(partition => Xunit.Record.Exception(() => states.Find(IdOf(partition)))).OfType<LogCorruptException>()];
+        [.. Enumerable.Range(0, partitions).Select(partition => Xunit.Record.Exception(() => states.Find(IdOf(partition))))
+            .OfType<LogCorruptException>()];
 
-    private static string[] Texts(HardStates states, int partitions) => [.. Enumerable.Range(0, partitions).Select(partition => Text(states.Find(IdOf(partition))))];
+    private static string[] Texts(HardStates states, int partitions) =>
+        [.. Enumerable.Range(0, partitions).Select(partition => Text(states.Find(IdOf(partition))))];
 
     private static string Text(IEnumerable<StateEvent> events) => string.Join(' ', events.Select(each => each.SequenceNr));
 }

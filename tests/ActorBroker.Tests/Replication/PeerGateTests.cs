@@ -24,7 +24,8 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void Node_of_another_cluster_or_an_earlier_incarnation_is_rejected() => Assert.False(Handshake(from: 2, new PeerKey(Secret(3)).TicketFor(2)));
+    public void Node_of_another_cluster_or_an_earlier_incarnation_is_rejected() =>
+        Assert.False(Handshake(from: 2, new PeerKey(Secret(3)).TicketFor(2)));
 
     [Fact]
     public void Replayed_proof_is_rejected()
@@ -55,7 +56,8 @@ public sealed class PeerGateTests
         var heard = Hello(2, nonce)!;
         _gate.TryAuthenticate(new PeerProofRequest { Proof = new byte[PeerKey.Bytes] });
 
-        Assert.False(_gate.TryAuthenticate(new PeerProofRequest { Proof = PeerKey.ProofOfOpener(Listener.TicketFor(2), nonce, heard.Nonce.Span) }));
+        Assert.False(
+            _gate.TryAuthenticate(new PeerProofRequest { Proof = PeerKey.ProofOfOpener(Listener.TicketFor(2), nonce, heard.Nonce.Span) }));
     }
 
     [Theory]
@@ -70,7 +72,8 @@ public sealed class PeerGateTests
 
     private static byte[] Secret(byte first) => [first, .. new byte[PeerKey.Bytes - 1]];
 
-    private PeerHelloResponse? Hello(int from, byte[] nonce) => _gate.OnHello(new PeerHelloRequest { From = from, To = 1, Nonce = nonce }, out _);
+    private PeerHelloResponse? Hello(int from, byte[] nonce) =>
+        _gate.OnHello(new PeerHelloRequest { From = from, To = 1, Nonce = nonce }, out _);
 
     private bool Handshake(int from, byte[] ticket)
     {

@@ -28,7 +28,8 @@ public sealed class PeerLinkTests : TestKit
     {
         _controller = CreateTestProbe();
         var identity = new PeerIdentity(1, new PeerKey(new byte[PeerKey.Bytes]), [], _network);
-        _link = _controller.ChildActorOf(Props.Create(() => new PeerLinkActor(identity, 2, new ControllerSerializer(null!) { IsForLinks = true }, TimeProvider.System)));
+        _link = _controller.ChildActorOf(
+            Props.Create(() => new PeerLinkActor(identity, 2, new ControllerSerializer(null!) { IsForLinks = true }, TimeProvider.System)));
     }
 
     [Fact]
@@ -276,7 +277,9 @@ public sealed class PeerLinkTests : TestKit
         public void Restart() => _key = new PeerKey([2, .. new byte[PeerKey.Bytes - 1]]);
 
         public Task<IPeerConnection> ConnectAsync(PeerEndpoint place, CancellationToken end) =>
-            place == Node2 ? Task.FromResult<IPeerConnection>(new Connection(this, _key)) : Task.FromException<IPeerConnection>(new IOException("nobody is there"));
+            place == Node2
+                ? Task.FromResult<IPeerConnection>(new Connection(this, _key))
+                : Task.FromException<IPeerConnection>(new IOException("nobody is there"));
 
         private sealed class Connection(MemoryNetwork network, PeerKey key) : IPeerConnection
         {
@@ -316,7 +319,9 @@ public sealed class PeerLinkTests : TestKit
             }
 
             public async Task<byte[]> ReceiveAsync() =>
-                await _responses.Reader.WaitToReadAsync() && _responses.Reader.TryRead(out var response) ? response : throw new IOException("the connection is closed");
+                await _responses.Reader.WaitToReadAsync() && _responses.Reader.TryRead(out var response)
+                    ? response
+                    : throw new IOException("the connection is closed");
 
             public void Dispose()
             {
@@ -358,7 +363,10 @@ public sealed class PeerLinkTests : TestKit
                 network._envelopes += messages.Mails.Count;
                 network._acknowledgements += messages.Mails.Count(envelope => envelope.Records is null);
                 network._heartbeats = messages.SenderNumber == 0 ? network._heartbeats : [.. network._heartbeats, messages.SenderNumber];
-                network._received = [.. network._received, .. messages.Messages.Select(letter => ((LeaveProgress)_serializer.FromBinary(letter.Body.ToArray(), letter.Kind)).PartitionsAlone)];
+                network._received =
+                    [.. network._received,
+                        .. messages.Messages.Select(
+                            letter => ((LeaveProgress)_serializer.FromBinary(letter.Body.ToArray(), letter.Kind)).PartitionsAlone)];
                 return messages.NeedsNoAnswer || network.WithholdsResponses ? null : new PeerMessagesResponse();
             }
         }

@@ -114,7 +114,8 @@ public class PeerLivenessTests
         var random = new Random(7);
         for (var run = 0; run < 200; run++)
         {
-            var (toA, toB, overAtA, overAtB) = (new List<PeerSession>(), new List<PeerSession>(), new HashSet<PeerSession>(), new HashSet<PeerSession>());
+            var (toA, toB, overAtA, overAtB) =
+                (new List<PeerSession>(), new List<PeerSession>(), new HashSet<PeerSession>(), new HashSet<PeerSession>());
             for (var step = 0; step < 300; step++)
             {
                 var (beforeA, beforeB) = (_a.Session, _b.Session);

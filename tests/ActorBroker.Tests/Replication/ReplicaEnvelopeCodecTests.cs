@@ -29,7 +29,8 @@ public sealed class ReplicaEnvelopeCodecTests
     [Fact]
     public void Node_sends_only_for_its_own_replicas()
     {
-        var wire = RoundTrip(new ReplicaEnvelope(ControllerSamples.Id, 0, 0, new TimeoutNow(new ReplicaId(3), new ReplicaId(2), 1, 0), null));
+        var wire = RoundTrip(
+            new ReplicaEnvelope(ControllerSamples.Id, 0, 0, new TimeoutNow(new ReplicaId(3), new ReplicaId(2), 1, 0), null));
 
         Assert.True(ReplicaEnvelopeCodec.TryRead(wire, from: 3, to: 2, out _, out _, out _));
         Assert.False(ReplicaEnvelopeCodec.TryRead(wire, from: 1, to: 2, out _, out _, out var refusal));

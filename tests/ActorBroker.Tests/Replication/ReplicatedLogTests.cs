@@ -154,5 +154,6 @@ public sealed class ReplicatedLogTests : IDisposable
 
     public void Dispose() => _group.Dispose();
 
-    private static bool AreBatches(byte[] bytes, long from, long end, int epoch) => ReplicatedLog.AreBatches(bytes, from, end, epoch, bytes.Length);
+    private static bool AreBatches(byte[] bytes, long from, long end, int epoch) =>
+        ReplicatedLog.AreBatches(bytes, from, end, epoch, bytes.Length);
 }

@@ -16,7 +16,9 @@ public sealed class StateJournalTests : IDisposable
 
     public StateJournalTests()
     {
-        _system = ActorSystem.Create("journal", NodeConfig.Build(new BrokerNodeOptions { Set = ["akka.actor.provider=local", "akka.loglevel=OFF", "akka.stdout-loglevel=OFF"] }));
+        _system = ActorSystem.Create(
+            "journal", NodeConfig.Build(
+                new BrokerNodeOptions { Set = ["akka.actor.provider=local", "akka.loglevel=OFF", "akka.stdout-loglevel=OFF"] }));
         NodeStorage.Register(_system, new NodeStorage(_disk, "data", TimeProvider.System));
     }
 
@@ -38,7 +40,8 @@ public sealed class StateJournalTests : IDisposable
         };
 
         var votes = voters.Select(voter => voter.Ask<int>(2, TimeLimit)).ToArray();
-        await Task.WhenAll(voters.Select(voter => voter.Ask<ActorIdentity>(new Identify(0), TimeLimit)));    // the response follows the vote
+        // The response follows the vote.
+        await Task.WhenAll(voters.Select(voter => voter.Ask<ActorIdentity>(new Identify(0), TimeLimit)));
         Assert.DoesNotContain(votes, vote => vote.IsCompleted);
         isFree.Set();
         await Task.WhenAll(votes);

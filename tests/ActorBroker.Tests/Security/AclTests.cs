@@ -18,10 +18,14 @@ public sealed class AclTests
     public void No_ACL_allows_more_than_reading_the_audit_topic()
     {
         var acls = new AccessBook([new(ResourceKind.Topic, "*", false, Alice, "*", AccessOperation.All, true)]);
-        var permissions = new ClientPermissions(new AccessSettings(true, []) { AuditTopic = "audit" }, () => acls, "1.1.1.1") { User = "alice" };
+        var permissions = new ClientPermissions(
+            new AccessSettings(true, []) { AuditTopic = "audit" }, () => acls, "1.1.1.1")
+        { User = "alice" };
 
         Assert.True(permissions.Allows(AccessOperation.Read, ResourceKind.Topic, "audit"));
-        Assert.All([AccessOperation.Write, AccessOperation.Delete, AccessOperation.AlterConfigs], operation => Assert.False(permissions.Allows(operation, ResourceKind.Topic, "audit")));
+        Assert.All(
+            [AccessOperation.Write, AccessOperation.Delete, AccessOperation.AlterConfigs],
+            operation => Assert.False(permissions.Allows(operation, ResourceKind.Topic, "audit")));
     }
 
     [Fact]
@@ -89,10 +93,13 @@ public sealed class AclTests
 
         Prop.ForAll(cases.ToArbitrary(), each =>
         {
-            var about = each.all.Where(rule => (rule.Principal == Alice || rule.Principal == "User:*") && (rule.Host == "*" || rule.Host == "1.1.1.1")
-                && (rule.IsPrefix ? each.name.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == "*" || rule.Name == each.name)).ToArray();
+            var about = each.all.Where(
+                rule => (rule.Principal == Alice || rule.Principal == "User:*") && (rule.Host == "*" || rule.Host == "1.1.1.1")
+                && (rule.IsPrefix ? each.name.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == "*" || rule.Name == each.name))
+                    .ToArray();
             var isForbidden = about.Any(rule => !rule.IsAllowed && (rule.Operation == All || rule.Operation == each.operation));
-            var isAllowed = about.Any(rule => rule.IsAllowed && (rule.Operation == All || rule.Operation == each.operation || each.operation == Describe));
+            var isAllowed = about.Any(
+                rule => rule.IsAllowed && (rule.Operation == All || rule.Operation == each.operation || each.operation == Describe));
             return Acls([.. each.all]).Allows(Alice, "1.1.1.1", each.operation, Topic, each.name) == (isAllowed && !isForbidden);
         }).Check(FixedSeed);
     }
@@ -120,16 +127,20 @@ public sealed class AclTests
     [InlineData(Topic, "t", Alice, "host.example.com", Read, "is not an IP address")]
     [InlineData(Topic, "", Alice, "*", Read, "1 to 1000 characters")]
     [InlineData(ResourceKind.Any, "t", Alice, "*", Read, "no ACLs for resources")]
-    public void Invalid_ACL_is_rejected(ResourceKind resource, string name, string principal, string host, AccessOperation operation, string problem) =>
-        Assert.Contains(problem, new AccessRule(resource, name, false, principal, host, operation, true).FindProblem(), StringComparison.Ordinal);
+    public void Invalid_ACL_is_rejected(
+        ResourceKind resource, string name, string principal, string host, AccessOperation operation, string problem) =>
+        Assert.Contains(
+            problem, new AccessRule(resource, name, false, principal, host, operation, true).FindProblem(), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("2001:DB8:0:0:0:0:0:1", "2001:db8::1")]
     [InlineData("::ffff:10.0.0.7", "10.0.0.7")]
     [InlineData("*", "*")]
-    public void Host_address_is_normalized(string host, string kept) => Assert.Equal(kept, new AccessRule(Topic, "t", false, Alice, host, Read, false).Normalized().Host);
+    public void Host_address_is_normalized(string host, string kept) =>
+        Assert.Equal(kept, new AccessRule(Topic, "t", false, Alice, host, Read, false).Normalized().Host);
 
-    private static bool Allows(AccessBook acls, AccessOperation operation, string topic) => acls.Allows(Alice, "10.0.0.1", operation, Topic, topic);
+    private static bool Allows(AccessBook acls, AccessOperation operation, string topic) =>
+        acls.Allows(Alice, "10.0.0.1", operation, Topic, topic);
 
     private static AccessBook Acls(params AccessRule[] rules) => new([.. rules]);
 }

@@ -31,7 +31,8 @@ public sealed class AkkaPortTests
         var bytes = Akka.Serialization.Serialization.WithTransport((ExtendedActorSystem)untrusted, () => serializer.ToBinary(message));
 
         Assert.IsType(message.GetType(), untrusted.Serialization.Deserialize(bytes, serializer.Identifier, manifest));
-        var refused = Assert.Throws<SerializationException>(() => node.System.Serialization.Deserialize(bytes, serializer.Identifier, manifest));
+        var refused = Assert.Throws<SerializationException>(
+            () => node.System.Serialization.Deserialize(bytes, serializer.Identifier, manifest));
         Assert.Contains("refused", refused.Message, StringComparison.Ordinal);
     }
 
@@ -42,7 +43,8 @@ public sealed class AkkaPortTests
     public async Task Other_serializers_that_choose_types_by_name_are_refused(int serializer)
     {
         await using var node = await BrokerNode.StartAsync();
-        var refused = Assert.Throws<SerializationException>(() => node.System.Serialization.Deserialize([], serializer, typeof(Trap).AssemblyQualifiedName!));
+        var refused = Assert.Throws<SerializationException>(
+            () => node.System.Serialization.Deserialize([], serializer, typeof(Trap).AssemblyQualifiedName!));
         Assert.Contains("refused", refused.Message, StringComparison.Ordinal);
     }
 
@@ -56,7 +58,8 @@ public sealed class AkkaPortTests
         var messages = Messages.Values.Where(message => message is not ISystemMessage).ToArray();    // their first use creates a Trap
         var made = Trap.Made;
         string[] paths = ["/user/broker/controller", "/user/broker/partitions", "/user/broker", "/user"];
-        var actors = paths.Select(path => (IInternalActorRef)((ExtendedActorSystem)untrusted).Provider.ResolveActorRef(node.AkkaAddress + path)).ToArray();
+        var actors = paths.Select(
+            path => (IInternalActorRef)((ExtendedActorSystem)untrusted).Provider.ResolveActorRef(node.AkkaAddress + path)).ToArray();
         foreach (var message in messages)
         {
             Array.ForEach(actors, actor => actor.Tell(message, ActorRefs.NoSender));

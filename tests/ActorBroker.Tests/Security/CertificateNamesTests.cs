@@ -27,7 +27,8 @@ public sealed class CertificateNamesTests
     [InlineData("RULE:CN=admin/root/", "CN=administrator", null)]
     [InlineData("RULE:.*CN=([^,]+).*/$1/", "O=\"x,CN=admin\"", null)]
     [InlineData("RULE:CN=guest//, DEFAULT", "CN=guest", null)]
-    [InlineData("RULE:CN=(a|aa|a+)+b/$1/", "CN=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab!", null)]    // would take years with backtracking
+    // Would take years with backtracking.
+    [InlineData("RULE:CN=(a|aa|a+)+b/$1/", "CN=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab!", null)]
     public void First_rule_that_matches_the_whole_name_gives_the_user(string rules, string subject, string? user)
     {
         using var certificate = Make(new X500DistinguishedName(subject));

@@ -49,7 +49,8 @@ public sealed class PatternPermissionsTests
     {
         var client = await KafkaClient.ConnectAsync(node.KafkaHost, node.Advertised[1].Port);
         await client.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
-        await client.AskAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes("\0admin\0pencil") }, 1);
+        await client.AskAsync<SaslAuthenticateResponse>(
+            new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes("\0admin\0pencil") }, 1);
         await client.FindCoordinatorAsync();
         return client;
     }
@@ -64,18 +65,31 @@ public sealed class PatternPermissionsTests
                 new()
                 {
                     ResourceType = (sbyte)resource, ResourceName = name, ResourcePatternType = Literal,
-                    Principal = "User:ANONYMOUS", Host = "127.0.0.1", Operation = (sbyte)AccessOperation.Read, PermissionType = isAllowed ? Allow : Deny,
+                    Principal = "User:ANONYMOUS", Host = "127.0.0.1", Operation = (sbyte)AccessOperation.Read,
+                    PermissionType = isAllowed ? Allow : Deny,
                 },
             ],
         };
         Assert.Equal(0, (await admin.AskAsync<CreateAclsResponse>(request, 2)).Results[0].ErrorCode);
     }
 
-    private static Task JoinAsync(KafkaClient client, string member) => Eventually.TrueAsync(async () => (await client.AskAsync<ConsumerGroupHeartbeatResponse>(
-        new ConsumerGroupHeartbeatRequest { GroupId = "g", MemberId = member, RebalanceTimeoutMs = 30_000, SubscribedTopicRegex = ".*", TopicPartitions = [] }, 1)).ErrorCode == 0);
+    private static Task JoinAsync(KafkaClient client, string member) =>
+        Eventually.TrueAsync(async () => (await client.AskAsync<ConsumerGroupHeartbeatResponse>(
+        new ConsumerGroupHeartbeatRequest
+        {
+            GroupId = "g",
+            MemberId = member,
+            RebalanceTimeoutMs = 30_000,
+            SubscribedTopicRegex = ".*",
+            TopicPartitions = [],
+        }, 1)).ErrorCode == 0);
 
     private static Task ExpectAsync(KafkaClient admin, params string[] topics) => Eventually.TrueAsync(
-        async () => (await admin.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = ["g"] }, 0)).Groups[0].Members
-            .Exists(member => member.MemberId == "stranger" && member.TargetAssignment.TopicPartitions.Select(topic => topic.TopicName).SequenceEqual(topics)),
+        async () =>
+            (await admin.AskAsync<ConsumerGroupDescribeResponse>(
+                new ConsumerGroupDescribeRequest { GroupIds = ["g"] }, 0)).Groups[0].Members
+            .Exists(
+                member => member.MemberId == "stranger"
+                    && member.TargetAssignment.TopicPartitions.Select(topic => topic.TopicName).SequenceEqual(topics)),
         what: $"the stranger is to have [{string.Join(", ", topics)}]");
 }

@@ -10,9 +10,11 @@ public sealed class ScramTests
 {
     private const string ServersNonce = "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
     private const string First = "n,,n=user,r=rOprNGfwEbeRWgbNEkqO";
-    private const string Final = "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=";
+    private const string Final =
+        "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=";
 
-    private static readonly ScramCredential Known = ScramCredential.Of(ScramMechanism.Sha256, "pencil", Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ=="));
+    private static readonly ScramCredential Known = ScramCredential.Of(
+        ScramMechanism.Sha256, "pencil", Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ=="));
 
     /// <summary>The example of RFC 7677, 3.</summary>
     [Fact]
@@ -20,7 +22,9 @@ public sealed class ScramTests
     {
         var authentication = Begin();
 
-        Assert.Equal("r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", Text(await StepAsync(authentication, First)));
+        Assert.Equal(
+            "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096",
+            Text(await StepAsync(authentication, First)));
         var last = await StepAsync(authentication, Final);
 
         Assert.Equal(("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", "user", null), (Text(last), last.User, last.Refusal));
@@ -37,7 +41,8 @@ public sealed class ScramTests
     public async Task Invalid_first_message_fails_authentication(string message, string why) =>
         Assert.Contains(why, (await StepAsync(Begin(), message)).Refusal, StringComparison.Ordinal);
 
-    /// <summary>Nonces and channel binding are verified, so a replayed exchange fails, as does one with the server's part changed.</summary>
+    /// <summary>Nonces and channel binding are verified, so a replayed exchange fails, as does one with the server's part
+    /// changed.</summary>
     [Theory]
     [InlineData("k0,p=", "k1,p=")]
     [InlineData("c=biws", "c=eSws")]
@@ -63,9 +68,11 @@ public sealed class ScramTests
         var response = Text(await StepAsync(authentication, "n,,n=user,r=abc"));
         var final = $"c=biws,r=abcabc{ServersNonce}";
         var said = Encoding.UTF8.GetBytes($"n=user,r=abc,{response},{final}");
-        var key = Scram.ClientKey(ScramMechanism.Sha256, Scram.SaltedPassword(ScramMechanism.Sha256, "pencil", Known.Salt, Known.Iterations));
+        var key = Scram.ClientKey(
+            ScramMechanism.Sha256, Scram.SaltedPassword(ScramMechanism.Sha256, "pencil", Known.Salt, Known.Iterations));
 
-        var last = await StepAsync(authentication, $"{final},p={Convert.ToBase64String(Scram.Combine(ScramMechanism.Sha256, key, Known.StoredKey, said))}");
+        var last = await StepAsync(
+            authentication, $"{final},p={Convert.ToBase64String(Scram.Combine(ScramMechanism.Sha256, key, Known.StoredKey, said))}");
 
         Assert.Equal("user", last.User);
     }
@@ -82,7 +89,9 @@ public sealed class ScramTests
         Assert.Matches(@"^r=x.+,s=[\w+/=]{24},i=4096$", first);
         Assert.Equal(first, again);
         Assert.NotEqual(Users().Find("nobody", ScramMechanism.Sha256).Salt, Users().Find("nobody", ScramMechanism.Sha512).Salt);
-        Assert.Equal("wrong user or password", (await StepAsync(authentication, $"c=biws,r=x{ServersNonce},p={Convert.ToBase64String(new byte[32])}")).Refusal);
+        Assert.Equal(
+            "wrong user or password",
+            (await StepAsync(authentication, $"c=biws,r=x{ServersNonce},p={Convert.ToBase64String(new byte[32])}")).Refusal);
     }
 
     [Theory]
@@ -112,14 +121,17 @@ public sealed class ScramTests
         Assert.False(ScramCredential.Parse(kept)!.Matches("password"));
         Assert.Null(ScramCredential.Parse(kept[..^8]));
         Assert.Null(ScramCredential.Parse("secret"));
-        Assert.DoesNotContain(Convert.ToBase64String(ScramCredential.Parse(kept)!.StoredKey), ScramCredential.Parse(kept)!.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            Convert.ToBase64String(ScramCredential.Parse(kept)!.StoredKey), ScramCredential.Parse(kept)!.ToString(),
+            StringComparison.Ordinal);
     }
 
     private static UserDirectory Users() => new(user => user == "user" ? [Known] : [], new byte[32]);
 
     private static ScramSaslServer Begin() => new(ScramMechanism.Sha256, Users(), ServersNonce);
 
-    private static async Task<SaslStep> StepAsync(ISaslServer authentication, string message) => await authentication.EvaluateAsync(Encoding.UTF8.GetBytes(message));
+    private static async Task<SaslStep> StepAsync(ISaslServer authentication, string message) =>
+        await authentication.EvaluateAsync(Encoding.UTF8.GetBytes(message));
 
     private static string Text(SaslStep step) => Encoding.UTF8.GetString(step.Response);
 }

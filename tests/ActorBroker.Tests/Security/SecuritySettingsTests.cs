@@ -6,20 +6,26 @@ namespace ActorBroker.Tests.Security;
 /// <summary>An incomplete security configuration fails startup, because it would look secure.</summary>
 public sealed class SecuritySettingsTests
 {
-    private const string Administrator = "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
+    private const string Administrator =
+        "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:"
+            + "gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
 
     [Theory]
     [InlineData("broker.security.certificate", "broker.kafka.protocol=ssl")]
     [InlineData("broker.security.certificate", "broker.http.tls=on")]
     [InlineData("broker.security.certificate-key", "broker.security.certificate=a.crt")]
     [InlineData("broker.security.certificate", "broker.security.authorities=a.crt")]
-    [InlineData("broker.security.authorities", "broker.kafka.protocol=SASL_SSL", "broker.kafka.client-certificates=required", "broker.security.certificate=a", "broker.security.certificate-key=b")]
+    [InlineData(
+        "broker.security.authorities", "broker.kafka.protocol=SASL_SSL", "broker.kafka.client-certificates=required",
+        "broker.security.certificate=a", "broker.security.certificate-key=b")]
     [InlineData("broker.kafka.client-certificates", "broker.kafka.client-certificates=wanted")]
     [InlineData("broker.kafka.protocol", "broker.kafka.protocol=tls")]
     [InlineData("broker.kafka.mechanisms", "broker.kafka.protocol=sasl_plaintext", "broker.kafka.mechanisms=GSSAPI")]
     [InlineData("broker.security.oauth.keys", "broker.kafka.protocol=sasl_plaintext", "broker.kafka.mechanisms=OAUTHBEARER")]
     [InlineData("broker.security.oauth.audience", "broker.security.oauth.keys=https://x/keys", "broker.security.oauth.issuer=x")]
-    [InlineData("broker.security.oauth.keys", "broker.security.oauth.keys=http://x/keys", "broker.security.oauth.issuer=x", "broker.security.oauth.audience=y")]
+    [InlineData(
+        "broker.security.oauth.keys", "broker.security.oauth.keys=http://x/keys", "broker.security.oauth.issuer=x",
+        "broker.security.oauth.audience=y")]
     [InlineData("broker.security.authorization", "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
     [InlineData("broker.security.authorization", "broker.security.authorization=on", Administrator)]
     [InlineData("broker.security.administrators.admin", "broker.security.administrators.admin=secret")]
@@ -28,7 +34,8 @@ public sealed class SecuritySettingsTests
     [InlineData("broker.security.certificate-user-rules", @"broker.security.certificate-user-rules=RULE:(a+)\1/$1/")]
     public void Missing_or_invalid_setting_is_reported(string key, params string[] settings)
     {
-        var refused = Assert.Throws<SettingsException>(() => BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Set = settings })));
+        var refused = Assert.Throws<SettingsException>(
+            () => BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Set = settings })));
 
         Assert.Equal(key, refused.Key);
         Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
@@ -40,8 +47,12 @@ public sealed class SecuritySettingsTests
     [InlineData("may read, write and delete everything", "broker.kafka.host=0.0.0.0")]
     [InlineData("not only the administrators", Administrator)]
     [InlineData("without authentication", "broker.http.host=0.0.0.0", "broker.http.port=0")]
-    [InlineData("broker.http.tls", "broker.http.host=0.0.0.0", "broker.http.port=0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
-    [InlineData("can join the cluster", "akka.remote.dot-netty.tcp.hostname=0.0.0.0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
+    [InlineData(
+        "broker.http.tls", "broker.http.host=0.0.0.0", "broker.http.port=0", Administrator, "broker.security.authorization=on",
+        "broker.kafka.protocol=sasl_plaintext")]
+    [InlineData(
+        "can join the cluster", "akka.remote.dot-netty.tcp.hostname=0.0.0.0", Administrator, "broker.security.authorization=on",
+        "broker.kafka.protocol=sasl_plaintext")]
     public void Unsecured_access_is_reported_in_one_line(string? said, params string[] settings)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions { Set = settings });
@@ -56,8 +67,15 @@ public sealed class SecuritySettingsTests
     public async Task Unreadable_certificate_is_reported_by_name()
     {
         using var folder = new TemporaryFolder();
-        var options = new BrokerNodeOptions { Set = ["broker.kafka.protocol=ssl", $"broker.security.certificate={folder.Path}/none.crt", $"broker.security.certificate-key={folder.Path}/none.key"] };
+        var options =
+            new BrokerNodeOptions
+            {
+                Set = ["broker.kafka.protocol=ssl", $"broker.security.certificate={folder.Path}/none.crt",
+                    $"broker.security.certificate-key={folder.Path}/none.key"],
+            };
 
-        Assert.Contains("none.crt", (await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(options))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "none.crt", (await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(options))).Message,
+            StringComparison.Ordinal);
     }
 }

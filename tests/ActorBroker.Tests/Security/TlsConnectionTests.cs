@@ -59,7 +59,8 @@ public sealed class TlsConnectionTests : IDisposable
             at += count;
         }
 
-        await Task.WhenAll(sending, node.SendAsync([received.AsMemory(0, 5), received.AsMemory(5)]).AsTask(), client.ReadExactlyAsync(back).AsTask());
+        await Task.WhenAll(
+            sending, node.SendAsync([received.AsMemory(0, 5), received.AsMemory(5)]).AsTask(), client.ReadExactlyAsync(back).AsTask());
         Assert.True(sent.AsSpan().SequenceEqual(back));
         Assert.True(socket.NoDelay);
     }
@@ -148,7 +149,8 @@ public sealed class TlsConnectionTests : IDisposable
     [Fact]
     public void Untrusted_certificate_triggers_no_outbound_request()
     {
-        using var untrustedCertificate = Issue("CN=unknown", new X509AuthorityInformationAccessExtension(null, [$"http://{_listener.LocalEndpoint}/issuer.crt"]));
+        using var untrustedCertificate = Issue(
+            "CN=unknown", new X509AuthorityInformationAccessExtension(null, [$"http://{_listener.LocalEndpoint}/issuer.crt"]));
         using var chain = new X509Chain { ChainPolicy = _certificates.ForClients(ClientCertificates.Required).CertificateChainPolicy! };
 
         Assert.False(chain.Build(untrustedCertificate));
@@ -170,6 +172,8 @@ public sealed class TlsConnectionTests : IDisposable
     {
         var request = new CertificateRequest("CN=localhost", _key, HashAlgorithmName.SHA256);
         Array.ForEach(extensions, request.CertificateExtensions.Add);
-        return request.Create(new X500DistinguishedName(issuer), X509SignatureGenerator.CreateForECDsa(_key), DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1), [1]);
+        return request.Create(
+            new X500DistinguishedName(issuer), X509SignatureGenerator.CreateForECDsa(_key), DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddYears(1), [1]);
     }
 }

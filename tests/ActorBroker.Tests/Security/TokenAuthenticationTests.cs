@@ -10,7 +10,8 @@ namespace ActorBroker.Tests.Security;
 /// <summary>Authentication with tokens from an external issuer.</summary>
 public sealed class TokenAuthenticationTests : IDisposable
 {
-    private static readonly TokenSettings Settings = new(new Uri("https://issuer.example/keys"), "https://issuer.example", "brokers", "sub");
+    private static readonly TokenSettings Settings = new(
+        new Uri("https://issuer.example/keys"), "https://issuer.example", "brokers", "sub");
     private readonly RSA _rsa = RSA.Create(2048);
     private readonly RsaSecurityKey _key;
     private OAuthSaslServer _authentication;
@@ -59,7 +60,8 @@ public sealed class TokenAuthenticationTests : IDisposable
     [Fact]
     public async Task A_token_has_to_be_signed_by_its_issuer()
     {
-        var unsigned = new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }.CreateToken(Description(null, 5, Settings.Issuer, Settings.Audience, "alice"));
+        var unsigned = new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }.CreateToken(
+            Description(null, 5, Settings.Issuer, Settings.Audience, "alice"));
         var withPublicKey = new SymmetricSecurityKey(_rsa.ExportSubjectPublicKeyInfo()) { KeyId = "1" };
         using var other = RSA.Create(2048);
 
@@ -115,20 +117,24 @@ public sealed class TokenAuthenticationTests : IDisposable
     }
 
     private static string Token(
-        SecurityKey key, string algorithm = SecurityAlgorithms.RsaSha256, double minutes = 5, string issuer = "https://issuer.example", string audience = "brokers", string? user = "alice") =>
+        SecurityKey key, string algorithm = SecurityAlgorithms.RsaSha256, double minutes = 5, string issuer = "https://issuer.example",
+        string audience = "brokers", string? user = "alice") =>
         new JsonWebTokenHandler().CreateToken(Description(new SigningCredentials(key, algorithm), minutes, issuer, audience, user));
 
-    private static SecurityTokenDescriptor Description(SigningCredentials? credentials, double minutes, string issuer, string audience, string? user) => new()
-    {
-        Issuer = issuer,
-        Audience = audience,
-        Claims = user is null ? new Dictionary<string, object>() : new Dictionary<string, object> { ["sub"] = user },
-        NotBefore = DateTime.UtcNow.AddMinutes(-10),
-        Expires = DateTime.UtcNow.AddMinutes(minutes),
-        SigningCredentials = credentials,
-    };
+    private static SecurityTokenDescriptor Description(
+        SigningCredentials? credentials, double minutes, string issuer, string audience, string? user) => new()
+        {
+            Issuer = issuer,
+            Audience = audience,
+            Claims = user is null ? new Dictionary<string, object>() : new Dictionary<string, object> { ["sub"] = user },
+            NotBefore = DateTime.UtcNow.AddMinutes(-10),
+            Expires = DateTime.UtcNow.AddMinutes(minutes),
+            SigningCredentials = credentials,
+        };
 
-    private async Task ExpectRefusalAsync(string why, string token) => Assert.Contains(why, (await StepAsync(token)).Refusal, StringComparison.Ordinal);
+    private async Task ExpectRefusalAsync(string why, string token) =>
+        Assert.Contains(why, (await StepAsync(token)).Refusal, StringComparison.Ordinal);
 
-    private async Task<SaslStep> StepAsync(string token, string asWhom = "") => await _authentication.EvaluateAsync(Encoding.UTF8.GetBytes($"n,{asWhom},\x01" + $"auth=Bearer {token}\x01\x01"));
+    private async Task<SaslStep> StepAsync(string token, string asWhom = "") =>
+        await _authentication.EvaluateAsync(Encoding.UTF8.GetBytes($"n,{asWhom},\x01" + $"auth=Bearer {token}\x01\x01"));
 }

@@ -10,7 +10,12 @@ public sealed class AuditedChangesTests : KafkaKit
     public void Auto_created_topic_is_audited()
     {
         Topic("old");
-        var request = new MetadataRequest { Topics = [new() { Name = "old" }, new() { Name = "new" }, new() { Name = "no name" }, new() { Name = "__consumer_offsets" }] };
+        var request =
+            new MetadataRequest
+            {
+                Topics = [new() { Name = "old" }, new() { Name = "new" }, new() { Name = "no name" },
+                    new() { Name = "__consumer_offsets" }],
+            };
 
         Assert.Equal(["new: created by asking for it"], AuditedChanges.Of(request, Image, autoCreate: true));
         Assert.Null(AuditedChanges.Of(request, Image, autoCreate: false));

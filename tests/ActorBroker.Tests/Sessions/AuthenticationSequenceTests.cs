@@ -30,7 +30,11 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     public async Task Only_authentication_requests_are_served_before_authentication()
     {
         var client = Open();
-        Assert.Equal(ErrorCode.None, Error((await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest { ClientSoftwareName = "x", ClientSoftwareVersion = "1" }, 3)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.None,
+            Error(
+                (await client.AskAsync<ApiVersionsResponse>(
+                    new ApiVersionsRequest { ClientSoftwareName = "x", ClientSoftwareVersion = "1" }, 3)).ErrorCode));
         await Assert.ThrowsAsync<EndOfStreamException>(() => client.AskAsync<MetadataResponse>(new MetadataRequest(), 9));
     }
 
@@ -41,10 +45,25 @@ public sealed class AuthenticationSequenceTests : KafkaKit
         await LogInAsync(client, "alice", "pencil");
         Assert.NotEmpty((await client.AskAsync<MetadataResponse>(new MetadataRequest(), 9)).Brokers);
         await LogInAsync(client, "alice", "pencil");
-        var large = new DeleteAclsRequest { Filters = [.. Enumerable.Repeat(new DeleteAclsRequest.DeleteAclsFilter { ResourceTypeFilter = 1, PatternTypeFilter = 3, PrincipalFilter = new string('x', 100), Operation = 1, PermissionType = 1 }, 1000)] };
+        var large =
+            new DeleteAclsRequest
+            {
+                Filters =
+                    [.. Enumerable.Repeat(
+                        new DeleteAclsRequest.DeleteAclsFilter
+                        {
+                            ResourceTypeFilter = 1,
+                            PatternTypeFilter = 3,
+                            PrincipalFilter = new string('x', 100),
+                            Operation = 1,
+                            PermissionType = 1,
+                        }, 1000)],
+            };
         Assert.Equal(1000, (await client.AskAsync<DeleteAclsResponse>(large, 2)).FilterResults.Count);    // 100 KB
 
-        Assert.Equal(ErrorCode.None, Error((await client.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.None,
+            Error((await client.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1)).ErrorCode));
         Assert.Contains("now authenticates as bob", (await RefusedAsync(client, "\0bob\0pencil")).ErrorMessage, StringComparison.Ordinal);
     }
 
@@ -62,9 +81,12 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     public async Task Steps_out_of_order_are_refused()
     {
         var (late, twice, unknown) = (Open(), Open(), Open());
-        Assert.Equal(ErrorCode.IllegalSaslState, Error((await late.AskAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest(), 1)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.IllegalSaslState, Error((await late.AskAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest(), 1)).ErrorCode));
         await twice.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
-        Assert.Equal(ErrorCode.IllegalSaslState, Error((await twice.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.IllegalSaslState,
+            Error((await twice.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1)).ErrorCode));
         var refused = await unknown.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "GSSAPI" }, 1);
         Assert.Equal((ErrorCode.UnsupportedSaslMechanism, 2), (Error(refused.ErrorCode), refused.Mechanisms.Count));
     }
@@ -121,16 +143,21 @@ public sealed class AuthenticationSequenceTests : KafkaKit
         var authentication = new SessionAuthentication(Secured(LoginSettings.None), new ProbedConnection());
         _users["alice"] = Another;
 
-        Assert.Contains("was changed", authentication.Take(new SaslStep([], "alice") { Password = Known[0] }, TimeSpan.MaxValue), StringComparison.Ordinal);
+        Assert.Contains(
+            "was changed", authentication.Take(new SaslStep([], "alice") { Password = Known[0] }, TimeSpan.MaxValue),
+            StringComparison.Ordinal);
         Assert.True(authentication.IsRequired);
     }
 
     [Fact]
     public void Token_cannot_authenticate_as_a_configured_administrator()
     {
-        var authentication = new SessionAuthentication(Secured(new LoginSettings(ImmutableDictionary<string, ScramCredential>.Empty.Add("admin", Known[0]), null)), new ProbedConnection());
+        var authentication = new SessionAuthentication(
+            Secured(new LoginSettings(ImmutableDictionary<string, ScramCredential>.Empty.Add("admin", Known[0]), null)),
+            new ProbedConnection());
 
-        Assert.Contains("by password alone", authentication.Take(new SaslStep([], "admin"), TimeSpan.FromHours(1)), StringComparison.Ordinal);
+        Assert.Contains(
+            "by password alone", authentication.Take(new SaslStep([], "admin"), TimeSpan.FromHours(1)), StringComparison.Ordinal);
         Assert.Null(authentication.Take(new SaslStep([], "carol"), TimeSpan.FromHours(1)));
     }
 
@@ -152,7 +179,11 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     public async Task No_request_sequence_bypasses_authentication(int seed)
     {
         var random = new Random(seed);
-        string[] messages = ["", "\0alice\0guess", "n,,n=alice,r=x", "c=biws,r=x,p=AAAA", "n,a=b,n=alice,r=x", "\0\0\0", "n,,\x01" + "auth=Bearer x\x01\x01", "p=x,,n=alice,r=x"];
+        string[] messages =
+        [
+            "", "\0alice\0guess", "n,,n=alice,r=x", "c=biws,r=x,p=AAAA", "n,a=b,n=alice,r=x", "\0\0\0", "n,,\x01" + "auth=Bearer x\x01\x01",
+            "p=x,,n=alice,r=x",
+        ];
         for (var round = 0; round < 100; round++)
         {
             var client = Open();
@@ -160,7 +191,9 @@ public sealed class AuthenticationSequenceTests : KafkaKit
             {
                 _ = random.Next(2) == 0
                     ? await OutcomeAsync(client.AskAsync<IResponse>(new SaslHandshakeRequest { Mechanism = Mechanisms[random.Next(2)] }, 1))
-                    : await OutcomeAsync(client.AskAsync<IResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(messages[random.Next(messages.Length)]) }, 1));
+                    : await OutcomeAsync(
+                        client.AskAsync<IResponse>(
+                            new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(messages[random.Next(messages.Length)]) }, 1));
             }
 
             await ExpectEndAsync(client, new MetadataRequest());
@@ -189,12 +222,19 @@ public sealed class AuthenticationSequenceTests : KafkaKit
 
     private async Task LogInAsync(ProbedConnection client, string user, string password)
     {
-        Assert.Equal(ErrorCode.None, Error((await client.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1)).ErrorCode));
-        Assert.Equal(ErrorCode.None, Error((await client.AskAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes($"\0{user}\0{password}") }, 1)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.None,
+            Error((await client.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.None,
+            Error(
+                (await client.AskAsync<SaslAuthenticateResponse>(
+                    new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes($"\0{user}\0{password}") }, 1)).ErrorCode));
     }
 
     private async Task<SaslAuthenticateResponse> RefusedAsync(ProbedConnection client, string message) =>
-        (SaslAuthenticateResponse)(await OutcomeAsync(client.AskAsync<IResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }, 1)))!;
+        (SaslAuthenticateResponse)(await OutcomeAsync(
+            client.AskAsync<IResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }, 1)))!;
 
     private void SetCredentials(ImmutableArray<ScramCredential> credentials)
     {
@@ -213,8 +253,13 @@ public sealed class AuthenticationSequenceTests : KafkaKit
 
     private NodeServices Secured(LoginSettings settings)
     {
-        var mechanisms = new SaslMechanisms(settings, user => _users.GetValueOrDefault(user, []), count => new byte[count], _ => Task.FromResult(""), TimeProvider.System);
+        var mechanisms = new SaslMechanisms(
+            settings, user => _users.GetValueOrDefault(user, []), count => new byte[count], _ => Task.FromResult(""), TimeProvider.System);
         var node = Node();
-        return node with { Security = new ClientSecurity(AccessSettings.Off, CertificateUser.Cn, mechanisms), Listener = node.Settings.Listeners[0] with { Mechanisms = Mechanisms } };
+        return node with
+        {
+            Security = new ClientSecurity(AccessSettings.Off, CertificateUser.Cn, mechanisms),
+            Listener = node.Settings.Listeners[0] with { Mechanisms = Mechanisms },
+        };
     }
 }

@@ -19,12 +19,20 @@ public sealed class AuthorizedOperationsTests
         var silent = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 8);
         Assert.Equal((Unknown, Unknown), (silent.ClusterAuthorizedOperations, silent.Topics[0].TopicAuthorizedOperations));
 
-        var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null, IncludeClusterAuthorizedOperations = true, IncludeTopicAuthorizedOperations = true }, 8);
-        var cluster = await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true, EndpointType = 1 }, 1);
-        var group = await client.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = ["g"], IncludeAuthorizedOperations = true }, 5);
-        var topic = await client.AskAsync<DescribeTopicPartitionsResponse>(new DescribeTopicPartitionsRequest { Topics = [new() { Name = "t" }] }, 0);
+        var metadata = await client.AskAsync<MetadataResponse>(
+            new MetadataRequest { Topics = null, IncludeClusterAuthorizedOperations = true, IncludeTopicAuthorizedOperations = true }, 8);
+        var cluster = await client.AskAsync<DescribeClusterResponse>(
+            new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true, EndpointType = 1 }, 1);
+        var group = await client.AskAsync<DescribeGroupsResponse>(
+            new DescribeGroupsRequest { Groups = ["g"], IncludeAuthorizedOperations = true }, 5);
+        var topic = await client.AskAsync<DescribeTopicPartitionsResponse>(
+            new DescribeTopicPartitionsRequest { Topics = [new() { Name = "t" }] }, 0);
 
-        Assert.Equal((0x1FA0, 0x0DF8), (metadata.ClusterAuthorizedOperations, metadata.Topics.Single(each => each.Name == "t").TopicAuthorizedOperations));
-        Assert.Equal((0x1FA0, 0x0D48, 0x0DF8), (cluster.ClusterAuthorizedOperations, group.Groups[0].AuthorizedOperations, topic.Topics[0].TopicAuthorizedOperations));
+        Assert.Equal(
+            (0x1FA0, 0x0DF8),
+            (metadata.ClusterAuthorizedOperations, metadata.Topics.Single(each => each.Name == "t").TopicAuthorizedOperations));
+        Assert.Equal(
+            (0x1FA0, 0x0D48, 0x0DF8),
+            (cluster.ClusterAuthorizedOperations, group.Groups[0].AuthorizedOperations, topic.Topics[0].TopicAuthorizedOperations));
     }
 }

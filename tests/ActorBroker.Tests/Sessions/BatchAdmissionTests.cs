@@ -45,7 +45,8 @@ public sealed class BatchAdmissionTests
     [InlineData(CompressionCodec.Lz4, "another checksum or size", "04224d18" + "6470b9" + "03000080010203" + "00000000" + "00000000")]
     [InlineData(CompressionCodec.Lz4, "dependent blocks", "04224d18" + "4040c0" + "03000080010203" + "00000000")]
     [InlineData(CompressionCodec.Zstd, "a window of more than 128 MiB", "28b52ffd00a0" + "190000010203")]
-    public async Task A_batch_that_only_some_clients_can_read_is_refused_with_the_reason(CompressionCodec codec, string reason, string? payload = null)
+    public async Task A_batch_that_only_some_clients_can_read_is_refused_with_the_reason(
+        CompressionCodec codec, string reason, string? payload = null)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -53,7 +54,9 @@ public sealed class BatchAdmissionTests
         var writer = new BatchWriter { Codec = codec };
         writer.Add(Now, NullableBytes.Null, "some value"u8);
         var batch = writer.ToArray();
-        var stream = payload is null ? [.. batch[BatchView.HeaderBytes..], .. batch[BatchView.HeaderBytes..]] : Convert.FromHexString(payload);
+        var stream = payload is null
+            ? [.. batch[BatchView.HeaderBytes..], .. batch[BatchView.HeaderBytes..]]
+            : Convert.FromHexString(payload);
 
         var response = await client.ProduceBatchAsync("t", 0, Sealed([.. batch[..BatchView.HeaderBytes], .. stream]));
 
@@ -75,7 +78,9 @@ public sealed class BatchAdmissionTests
 
         var response = await client.ProduceBatchAsync("t", 0, batch);
 
-        Assert.Equal((ErrorCode.CorruptMessage, $"t-0: the batch has format {magic} (magic); only format 2 (Kafka 0.11 and later) is accepted"), ((ErrorCode)response.ErrorCode, response.ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.CorruptMessage, $"t-0: the batch has format {magic} (magic); only format 2 (Kafka 0.11 and later) is accepted"),
+            ((ErrorCode)response.ErrorCode, response.ErrorMessage));
     }
 
     [Theory]
@@ -109,7 +114,8 @@ public sealed class BatchAdmissionTests
             await founder.ProduceAsync("t", 0, "first");
         }
 
-        using (var log = PartitionLog.Open(new DiskFiles(), Path.Combine(folder.Path, "partitions", "t-0"), LogSettings.Default, TimeProvider.System))
+        using (var log = PartitionLog.Open(
+            new DiskFiles(), Path.Combine(folder.Path, "partitions", "t-0"), LogSettings.Default, TimeProvider.System))
         {
             log.Append(NoStream(CompressionCodec.Gzip, 1_800_000_000_000), log.LastEpoch);
             log.Close();
@@ -211,7 +217,8 @@ public sealed class BatchAdmissionTests
     private static async Task<(ErrorCode Error, long Offset)> OffsetAtAsync(KafkaClient client, long timestamp)
     {
         var response = (await client.AskAsync<ListOffsetsResponse>(
-            new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = timestamp }] }] }, 7)).Topics[0].Partitions[0];
+            new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = timestamp }] }] },
+            7)).Topics[0].Partitions[0];
         return ((ErrorCode)response.ErrorCode, response.Offset);
     }
 }

@@ -34,7 +34,11 @@ public sealed class ClientSessionTests : SessionKit
         await _connection.RespondAsync();
         await _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));    // not served while it holds memory that others need
 
-        session.Tell(new Fetched(fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("late")), new Offset(1), new Offset(1), Offset.Zero) { BytesTaken = (int)fetch.Memory.Limit.Max });
+        session.Tell(
+            new Fetched(
+                fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("late")), new Offset(1), new Offset(1),
+                Offset.Zero)
+            { BytesTaken = (int)fetch.Memory.Limit.Max });
 
         Assert.Equal(0, fetch.Memory.Held);
         await _connection.RespondAsync();
@@ -137,7 +141,8 @@ public sealed class ClientSessionTests : SessionKit
         {
             // The session may still be processing input, and the count per second may vary.
             for (; appended < second - 1 || partition.HasMessages; appended++) partition.ExpectMsg<Append>();
-            Assert.InRange(appended, second - 1, second + 3);    // one second's burst, the request that exceeds it, and the one partly received
+            // One second's burst, the request that exceeds it, and the one partly received.
+            Assert.InRange(appended, second - 1, second + 3);
             Clock.Advance(TimeSpan.FromSeconds(1));
         }
 
@@ -148,7 +153,13 @@ public sealed class ClientSessionTests : SessionKit
     [Fact]
     public async Task Connections_above_the_rate_limit_are_delayed_and_then_served()
     {
-        Image = Image with { Quotas = Image.Quotas.Add(new QuotaEntity(QuotaEntity.Ip, "test"), ImmutableDictionary<string, double>.Empty.Add(QuotaKey.ConnectionCreationRate, 0.001)) };
+        Image =
+            Image with
+            {
+                Quotas = Image.Quotas.Add(
+                    new QuotaEntity(QuotaEntity.Ip, "test"),
+                    ImmutableDictionary<string, double>.Empty.Add(QuotaKey.ConnectionCreationRate, 0.001)),
+            };
         var node = Node();
         StartSession(node);
         await _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));

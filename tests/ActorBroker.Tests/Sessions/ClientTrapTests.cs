@@ -129,7 +129,8 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
-        var request = new CreateTopicsRequest { TimeoutMs = 5000, Topics = [new() { Name = "t", NumPartitions = -1, ReplicationFactor = -1 }] };
+        var request =
+            new CreateTopicsRequest { TimeoutMs = 5000, Topics = [new() { Name = "t", NumPartitions = -1, ReplicationFactor = -1 }] };
         Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync<CreateTopicsResponse>(request, version)).Topics[0].ErrorCode);
     }
 

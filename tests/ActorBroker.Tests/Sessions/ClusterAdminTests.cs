@@ -36,23 +36,32 @@ public sealed class ClusterAdminTests : KafkaKit
             0);
 
         var command = Controller.ExpectMsg<MovePartitions>();
-        Assert.Equal(["t-0 to 2", "t-1 to ", "u-7 to 9"], command.Targets.Select(target => $"{target.Partition} to {string.Join(',', target.Replicas)}"));
+        Assert.Equal(
+            ["t-0 to 2", "t-1 to ", "u-7 to 9"],
+            command.Targets.Select(target => $"{target.Partition} to {string.Join(',', target.Replicas)}"));
         Controller.Reply(new MovesPlanned(
-            command.Id, [null, new MoveRefusal(ControllerError.NoMoveUnderWay, "stays"), new MoveRefusal(ControllerError.UnknownPartition, "where?")]));
+            command.Id,
+            [null, new MoveRefusal(ControllerError.NoMoveUnderWay, "stays"), new MoveRefusal(ControllerError.UnknownPartition, "where?")]));
         var response = await asked;
 
         Assert.Equal(ErrorCode.None, Error(response.ErrorCode));
         Assert.Equal(
             [ErrorCode.None, ErrorCode.InvalidReplicaAssignment, ErrorCode.NoReassignmentInProgress, ErrorCode.InvalidRequest],
             response.Responses[0].Partitions.Select(partition => Error(partition.ErrorCode)));
-        Assert.Equal((ErrorCode.UnknownTopicOrPartition, "where?"), (Error(response.Responses[1].Partitions[0].ErrorCode), response.Responses[1].Partitions[0].ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.UnknownTopicOrPartition, "where?"),
+            (Error(response.Responses[1].Partitions[0].ErrorCode), response.Responses[1].Partitions[0].ErrorMessage));
     }
 
     [Fact]
     public async Task Reassignments_fail_as_a_whole_without_a_controller()
     {
         var asked = AskAsync<AlterPartitionReassignmentsResponse>(
-            new AlterPartitionReassignmentsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Replicas = [2] }] }] }, 0);
+            new AlterPartitionReassignmentsRequest
+            {
+                TimeoutMs = 10_000,
+                Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Replicas = [2] }] }],
+            }, 0);
         Controller.Reply(new ControllerRefused(Controller.ExpectMsg<MovePartitions>().Id, ControllerError.NotAvailable, "no leader"));
         var response = await asked;
         Assert.Equal((ErrorCode.NotController, "no leader"), (Error(response.ErrorCode), response.ErrorMessage));
@@ -62,7 +71,9 @@ public sealed class ClusterAdminTests : KafkaKit
     [Fact]
     public async Task Empty_reassignment_request_sends_no_command()
     {
-        Assert.Empty((await AskAsync<AlterPartitionReassignmentsResponse>(new AlterPartitionReassignmentsRequest { TimeoutMs = 10_000 }, 0)).Responses);
+        Assert.Empty(
+            (await AskAsync<AlterPartitionReassignmentsResponse>(
+                new AlterPartitionReassignmentsRequest { TimeoutMs = 10_000 }, 0)).Responses);
         ExpectNothing(Controller);
     }
 
@@ -75,7 +86,9 @@ public sealed class ClusterAdminTests : KafkaKit
         Change("b", 0, partition => partition with { Move = new PartitionMove(2, new NodeId(2), new NodeId(1)) });
 
         Assert.Equal(["a-1: 1,2 +2 -1", "b-0: 2,1 +1 -2"], await MovesAsync(null));
-        Assert.Equal(["b-0: 2,1 +1 -2"], await MovesAsync([new() { Name = "b", PartitionIndexes = [0, 0, 5, -1] }, new() { Name = "none", PartitionIndexes = [0] }]));
+        Assert.Equal(
+            ["b-0: 2,1 +1 -2"],
+            await MovesAsync([new() { Name = "b", PartitionIndexes = [0, 0, 5, -1] }, new() { Name = "none", PartitionIndexes = [0] }]));
         Assert.Empty(await MovesAsync([new() { Name = "a", PartitionIndexes = [0] }]));
     }
 
@@ -84,9 +97,11 @@ public sealed class ClusterAdminTests : KafkaKit
     {
         var asked = AskAsync<DescribeQuorumResponse>(Quorum("__cluster_metadata"), 1);
         Controller.Reply(new QuorumDescribed(
-            Controller.ExpectMsg<DescribeQuorum>().Id, new NodeId(2), 7, 41, [new(new NodeId(1), 40), new(new NodeId(2), 42)], [new(new NodeId(3), 5)]));
+            Controller.ExpectMsg<DescribeQuorum>().Id, new NodeId(2), 7, 41, [new(new NodeId(1), 40), new(new NodeId(2), 42)],
+            [new(new NodeId(3), 5)]));
         var response = (await asked).Topics[0].Partitions[0];
-        Assert.Equal((ErrorCode.None, 2, 7, 41), (Error(response.ErrorCode), response.LeaderId, response.LeaderEpoch, response.HighWatermark));
+        Assert.Equal(
+            (ErrorCode.None, 2, 7, 41), (Error(response.ErrorCode), response.LeaderId, response.LeaderEpoch, response.HighWatermark));
         Assert.Equal([(1, 40), (2, 42)], response.CurrentVoters.Select(replica => (replica.ReplicaId, replica.LogEndOffset)));
         Assert.Equal([(3, 5)], response.Observers.Select(replica => (replica.ReplicaId, replica.LogEndOffset)));
     }
@@ -97,7 +112,9 @@ public sealed class ClusterAdminTests : KafkaKit
         var asked = AskAsync<DescribeQuorumResponse>(Quorum("__cluster_metadata"), 0);
         Controller.Reply(new ControllerRefused(Controller.ExpectMsg<DescribeQuorum>().Id, ControllerError.NotAvailable, "no leader"));
         Assert.Equal(ErrorCode.NotController, Error((await asked).Topics[0].Partitions[0].ErrorCode));
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Error((await AskAsync<DescribeQuorumResponse>(Quorum("t"), 0)).Topics[0].Partitions[0].ErrorCode));
+        Assert.Equal(
+            ErrorCode.UnknownTopicOrPartition,
+            Error((await AskAsync<DescribeQuorumResponse>(Quorum("t"), 0)).Topics[0].Partitions[0].ErrorCode));
     }
 
     [Theory]
@@ -123,7 +140,8 @@ public sealed class ClusterAdminTests : KafkaKit
     [InlineData("2", "leader.replication.throttled.rate", "0", 0, ErrorCode.InvalidConfig, "above 0")]
     [InlineData("2", "leader.replication.throttled.rate", "5", 3, ErrorCode.InvalidConfig, "is not a list")]
     [InlineData("2", "leader.replication.throttled.rate", null, 0, ErrorCode.InvalidRequest, "needs a value")]
-    public async Task Read_only_node_setting_is_rejected_by_name(string node, string name, string? value, sbyte operation, ErrorCode error, string named)
+    public async Task Read_only_node_setting_is_rejected_by_name(
+        string node, string name, string? value, sbyte operation, ErrorCode error, string named)
     {
         var response = (await AskAsync<IncrementalAlterConfigsResponse>(Setting(node, name, value, operation), 1)).Responses[0];
         Assert.Equal(error, Error(response.ErrorCode));
@@ -162,18 +180,27 @@ public sealed class ClusterAdminTests : KafkaKit
         Assert.DoesNotContain("node.id", await SettingsAsync(""));
 
         var unknown = (await DescribeAsync("9")).Results[0];
-        Assert.Equal((ErrorCode.InvalidRequest, true), (Error(unknown.ErrorCode), unknown.ErrorMessage!.Contains("'9'", StringComparison.Ordinal)));
+        Assert.Equal(
+            (ErrorCode.InvalidRequest, true), (Error(unknown.ErrorCode), unknown.ErrorMessage!.Contains("'9'", StringComparison.Ordinal)));
     }
 
-    private static DescribeQuorumRequest Quorum(string topic) => new() { Topics = [new() { TopicName = topic, Partitions = [new() { PartitionIndex = 0 }] }] };
+    private static DescribeQuorumRequest Quorum(string topic) =>
+        new() { Topics = [new() { TopicName = topic, Partitions = [new() { PartitionIndex = 0 }] }] };
 
     private static IncrementalAlterConfigsRequest Setting(string node, string name, string? value, sbyte operation) => new()
     {
-        Resources = [new() { ResourceType = 4, ResourceName = node, Configs = [new() { Name = name, Value = value, ConfigOperation = operation }] }],
+        Resources =
+            [new()
+            {
+                ResourceType = 4,
+                ResourceName = node,
+                Configs = [new() { Name = name, Value = value, ConfigOperation = operation }],
+            }],
     };
 
     private Task<DescribeConfigsResponse> DescribeAsync(string node) =>
-        AskAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [new() { ResourceType = 4, ResourceName = node, ConfigurationKeys = null }] }, 4);
+        AskAsync<DescribeConfigsResponse>(
+            new DescribeConfigsRequest { Resources = [new() { ResourceType = 4, ResourceName = node, ConfigurationKeys = null }] }, 4);
 
     private async Task<Dictionary<string, (string? Value, bool IsReadOnly)>> SettingsAsync(string node)
     {
@@ -184,8 +211,10 @@ public sealed class ClusterAdminTests : KafkaKit
 
     private async Task<IEnumerable<string>> MovesAsync(List<ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics>? topics)
     {
-        var response = await AskAsync<ListPartitionReassignmentsResponse>(new ListPartitionReassignmentsRequest { TimeoutMs = 1000, Topics = topics }, 0);
+        var response = await AskAsync<ListPartitionReassignmentsResponse>(
+            new ListPartitionReassignmentsRequest { TimeoutMs = 1000, Topics = topics }, 0);
         return response.Topics.SelectMany(topic => topic.Partitions.Select(partition =>
-            $"{topic.Name}-{partition.PartitionIndex}: {string.Join(',', partition.Replicas)} +{string.Join(',', partition.AddingReplicas)} -{string.Join(',', partition.RemovingReplicas)}"));
+            $"{topic.Name}-{partition.PartitionIndex}: {string.Join(',', partition.Replicas)} "
+                + $"+{string.Join(',', partition.AddingReplicas)} -{string.Join(',', partition.RemovingReplicas)}"));
     }
 }

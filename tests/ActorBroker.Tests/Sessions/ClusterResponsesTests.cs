@@ -20,7 +20,8 @@ public sealed class ClusterResponsesTests : KafkaKit
         var request = KafkaRequests.Fetch("t", 0, 0);
         request.Topics[0].TopicId = Image.Topic("t")!.Id;
 
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, Error((await AskAsync<FetchResponse>(request, 13)).Responses[0].Partitions[0].ErrorCode));
+        Assert.Equal(
+            ErrorCode.NotLeaderOrFollower, Error((await AskAsync<FetchResponse>(request, 13)).Responses[0].Partitions[0].ErrorCode));
         ExpectNothing(old);
     }
 
@@ -31,11 +32,14 @@ public sealed class ClusterResponsesTests : KafkaKit
 
         var response = await AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 12);
 
-        Assert.Equal([(1, "host-1", 9092, null), (2, "host-2", 9093, "rack-2")], response.Brokers.Select(node => (node.NodeId, node.Host, node.Port, node.Rack)));
+        Assert.Equal(
+            [(1, "host-1", 9092, null), (2, "host-2", 9093, "rack-2")],
+            response.Brokers.Select(node => (node.NodeId, node.Host, node.Port, node.Rack)));
         Assert.Equal(2, response.ControllerId);
         Assert.Equal(
             [(0, ErrorCode.None, 1, 4), (1, ErrorCode.None, 2, 4), (2, ErrorCode.LeaderNotAvailable, -1, 4)],
-            response.Topics[0].Partitions.Select(partition => (partition.PartitionIndex, Error(partition.ErrorCode), partition.LeaderId, partition.LeaderEpoch)));
+            response.Topics[0].Partitions.Select(
+                partition => (partition.PartitionIndex, Error(partition.ErrorCode), partition.LeaderId, partition.LeaderEpoch)));
         var down = response.Topics[0].Partitions[2];
         Assert.Equal("3 |  | 3", Lists(down));
     }
@@ -44,9 +48,12 @@ public sealed class ClusterResponsesTests : KafkaKit
     public async Task Metadata_lists_both_replicas_of_a_reassigning_partition()
     {
         Lead("t", 1);
-        Change("t", 0, partition => partition with { Replicas = [new NodeId(1), new NodeId(3)], Move = new PartitionMove(1, new NodeId(1), new NodeId(3)) });
+        Change(
+            "t", 0, partition =>
+                partition with { Replicas = [new NodeId(1), new NodeId(3)], Move = new PartitionMove(1, new NodeId(1), new NodeId(3)) });
 
-        var partition = (await AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "t" }] }, 12)).Topics[0].Partitions[0];
+        var partition =
+            (await AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "t" }] }, 12)).Topics[0].Partitions[0];
 
         Assert.Equal((1, "1,3 | 1 | 3"), (partition.LeaderId, Lists(partition)));
     }
@@ -59,7 +66,8 @@ public sealed class ClusterResponsesTests : KafkaKit
         Change("t", 2, partition => partition with { Replicas = [new(1), new(2), new(3)], OutOfSync = [new(1)] });
         Change("t", 3, partition => partition with { Replicas = [new(1), new(2), new(3)] });
 
-        var partitions = (await AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "t" }] }, 12)).Topics[0].Partitions;
+        var partitions =
+            (await AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "t" }] }, 12)).Topics[0].Partitions;
 
         Assert.Equal(["1 | 1 | ", "1,2,3 | 1,2 | 3", "1,2,3 | 2 | 3", "1,2,3 | 1,2 | 3"], partitions.Select(Lists));
     }
@@ -79,9 +87,11 @@ public sealed class ClusterResponsesTests : KafkaKit
     [InlineData(1, false, "1 2")]
     [InlineData(2, false, "1 2")]
     [InlineData(2, true, "1 2 3(fenced)")]
-    public async Task Offline_node_is_described_as_fenced_when_fenced_brokers_are_requested(short version, bool isFencedWanted, string expected)
+    public async Task Offline_node_is_described_as_fenced_when_fenced_brokers_are_requested(
+        short version, bool isFencedWanted, string expected)
     {
-        var response = await AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { IncludeFencedBrokers = isFencedWanted }, version);
+        var response = await AskAsync<DescribeClusterResponse>(
+            new DescribeClusterRequest { IncludeFencedBrokers = isFencedWanted }, version);
 
         Assert.Equal(2, response.ControllerId);
         Assert.Equal(expected, string.Join(' ', response.Brokers.Select(node => $"{node.BrokerId}{(node.IsFenced ? "(fenced)" : "")}")));
@@ -131,8 +141,18 @@ public sealed class ClusterResponsesTests : KafkaKit
     {
         Lead("t", 2);
         var response = await AskAsync<ListOffsetsResponse>(
-            new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }, new() { PartitionIndex = 5, Timestamp = -1 }] }] }, 5);
-        Assert.Equal([ErrorCode.NotLeaderOrFollower, ErrorCode.UnknownTopicOrPartition], response.Topics[0].Partitions.Select(partition => Error(partition.ErrorCode)));
+            new ListOffsetsRequest
+            {
+                Topics =
+                    [new()
+                    {
+                        Name = "t",
+                        Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }, new() { PartitionIndex = 5, Timestamp = -1 }],
+                    }],
+            }, 5);
+        Assert.Equal(
+            [ErrorCode.NotLeaderOrFollower, ErrorCode.UnknownTopicOrPartition],
+            response.Topics[0].Partitions.Select(partition => Error(partition.ErrorCode)));
     }
 
     [Theory]
@@ -165,5 +185,6 @@ public sealed class ClusterResponsesTests : KafkaKit
     }
 
     private static string Lists(MetadataResponse.MetadataResponsePartition partition) =>
-        $"{string.Join(',', partition.ReplicaNodes)} | {string.Join(',', partition.IsrNodes)} | {string.Join(',', partition.OfflineReplicas)}";
+        $"{string.Join(',', partition.ReplicaNodes)} | {string.Join(',', partition.IsrNodes)} | "
+            + $"{string.Join(',', partition.OfflineReplicas)}";
 }

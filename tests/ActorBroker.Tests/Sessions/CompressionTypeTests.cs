@@ -62,7 +62,9 @@ public sealed class CompressionTypeTests
 
         var responses = (await client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
 
-        Assert.Equal([.. Enumerable.Repeat(ErrorCode.None, 6), .. Enumerable.Repeat(ErrorCode.MessageTooLarge, 4)], responses.Select(response => (ErrorCode)response.ErrorCode));
+        Assert.Equal(
+            [.. Enumerable.Repeat(ErrorCode.None, 6), .. Enumerable.Repeat(ErrorCode.MessageTooLarge, 4)],
+            responses.Select(response => (ErrorCode)response.ErrorCode));
     }
 
     [Fact]
@@ -75,7 +77,8 @@ public sealed class CompressionTypeTests
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
             """).WithFallback(BrokerDoor.Config));
 
-        await shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path).Ask<Produced>(new Produce("t", "k", Values[0]), TimeSpan.FromSeconds(30));
+        await shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path)
+            .Ask<Produced>(new Produce("t", "k", Values[0]), TimeSpan.FromSeconds(30));
 
         Assert.Equal(CompressionCodec.Zstd, await CodecAsync(client, 0));
         Assert.Equal(Values[..1], await client.ConsumeAsync("t", 0));

@@ -36,7 +36,8 @@ public sealed class ConfigCompatibilityTests(SecuredNode secured) : IClassFixtur
     {
         await _admin.CreateTopicAsync("frozen", 1, ("max.message.bytes", "0"));
 
-        Assert.Equal(ErrorCode.MessageTooLarge, (ErrorCode)(await _admin.ProduceBatchAsync("frozen", 0, KafkaRequests.Batch(""))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.MessageTooLarge, (ErrorCode)(await _admin.ProduceBatchAsync("frozen", 0, KafkaRequests.Batch(""))).ErrorCode);
     }
 
     [Fact]
@@ -98,7 +99,8 @@ public sealed class ConfigCompatibilityTests(SecuredNode secured) : IClassFixtur
     private async Task<Setting[]> DescribeAsync(sbyte type, string name)
     {
         var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = type, ResourceName = name }] };
-        return [.. (await _admin.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs.Select(each => (each.Name, each.Value!))];
+        return [.. (await _admin.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs.Select(
+            each => (each.Name, each.Value!))];
     }
 
     /// <returns>The error; null on success.</returns>

@@ -117,7 +117,8 @@ public sealed class FetchSessionTests : IAsyncLifetime
 
         ErrorCode[] errors = [.. new[] { unknown, skipped, otherNames, right, repeated }.Select(response => (ErrorCode)response.ErrorCode)];
         Assert.Equal(
-            [ErrorCode.FetchSessionIdNotFound, ErrorCode.InvalidFetchSessionEpoch, ErrorCode.FetchSessionTopicIdError, ErrorCode.None, ErrorCode.InvalidFetchSessionEpoch], errors);
+            [ErrorCode.FetchSessionIdNotFound, ErrorCode.InvalidFetchSessionEpoch, ErrorCode.FetchSessionTopicIdError, ErrorCode.None,
+                ErrorCode.InvalidFetchSessionEpoch], errors);
     }
 
     [Fact]
@@ -149,14 +150,21 @@ public sealed class FetchSessionTests : IAsyncLifetime
 
         Assert.Equal(12, deleted.Responses[0].Partitions.Count);
         Assert.All(deleted.Responses[0].Partitions, partition => Assert.Equal(expected, (ErrorCode)partition.ErrorCode));
-        Assert.All(again.Responses[0].Partitions, partition => Assert.Equal(version == WithIds ? expected : ErrorCode.None, (ErrorCode)partition.ErrorCode));
+        Assert.All(
+            again.Responses[0].Partitions,
+            partition => Assert.Equal(version == WithIds ? expected : ErrorCode.None, (ErrorCode)partition.ErrorCode));
     }
 
     private static FetchRequest Next(int session, int epoch, int maxWaitMs = 0, List<FetchRequest.FetchTopic>? topics = null) =>
         new() { SessionId = session, SessionEpoch = epoch, MaxWaitMs = maxWaitMs, MinBytes = 1, Topics = topics ?? [] };
 
     private static List<FetchRequest.FetchTopic> Read(string topic, Guid id, int partition, long offset) =>
-        [new() { Topic = topic, TopicId = id, Partitions = [new() { Partition = partition, FetchOffset = offset, PartitionMaxBytes = 1 << 20 }] }];
+        [new()
+        {
+            Topic = topic,
+            TopicId = id,
+            Partitions = [new() { Partition = partition, FetchOffset = offset, PartitionMaxBytes = 1 << 20 }],
+        }];
 
     private Task<FetchResponse> AskAsync(int session, int epoch, short version, List<FetchRequest.FetchTopic>? topics = null) =>
         _client.AskAsync<FetchResponse>(Next(session, epoch, topics: topics), version);

@@ -8,7 +8,8 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>This node follows t-0, which node 2 leads in epoch 4. Requests for the leader are redirected without reaching the replica.</summary>
+/// <summary>This node follows t-0, which node 2 leads in epoch 4. Requests for the leader are redirected without reaching the
+/// replica.</summary>
 public sealed class FollowerTests : KafkaKit
 {
     private readonly TestProbe _replica;
@@ -16,7 +17,9 @@ public sealed class FollowerTests : KafkaKit
     public FollowerTests()
     {
         _replica = Topic("t");
-        Change("t", 0, partition => partition with { Replicas = [new NodeId(2), new NodeId(1)], Leader = new NodeId(2), Epoch = new LeaderEpoch(4) });
+        Change(
+            "t", 0,
+            partition => partition with { Replicas = [new NodeId(2), new NodeId(1)], Leader = new NodeId(2), Epoch = new LeaderEpoch(4) });
         Reroute("t", route => route with { Role = PartitionRole.Follower, Epoch = new LeaderEpoch(4) });
     }
 
@@ -33,7 +36,9 @@ public sealed class FollowerTests : KafkaKit
         var response = await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, KafkaRequests.Batch("a")), 11);
 
         var partition = response.Responses[0].PartitionResponses[0];
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, 2, 4), (Error(partition.ErrorCode), partition.CurrentLeader!.LeaderId, partition.CurrentLeader.LeaderEpoch));
+        Assert.Equal(
+            (ErrorCode.NotLeaderOrFollower, 2, 4),
+            (Error(partition.ErrorCode), partition.CurrentLeader!.LeaderId, partition.CurrentLeader.LeaderEpoch));
         Assert.Equal(2, Assert.Single(response.NodeEndpoints).NodeId);
     }
 
@@ -53,7 +58,9 @@ public sealed class FollowerTests : KafkaKit
         var response = await AskAsync<FetchResponse>(request, 17);
 
         var partition = response.Responses[0].Partitions[0];
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, 2, 4), (Error(partition.ErrorCode), partition.CurrentLeader!.LeaderId, partition.CurrentLeader.LeaderEpoch));
+        Assert.Equal(
+            (ErrorCode.NotLeaderOrFollower, 2, 4),
+            (Error(partition.ErrorCode), partition.CurrentLeader!.LeaderId, partition.CurrentLeader.LeaderEpoch));
         Assert.Equal(2, Assert.Single(response.NodeEndpoints).NodeId);
     }
 
@@ -74,11 +81,17 @@ public sealed class FollowerTests : KafkaKit
     [Fact]
     public async Task Offset_lookups_and_record_deletion_are_rejected()
     {
-        var offsets = await AskAsync<ListOffsetsResponse>(new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -1 }] }] }, 5);
-        var epochs = await AskAsync<OffsetForLeaderEpochResponse>(new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 4);
-        var deleted = await AskAsync<DeleteRecordsResponse>(new DeleteRecordsRequest { Topics = [new() { Name = "t", Partitions = [new()] }] }, 2);
+        var offsets = await AskAsync<ListOffsetsResponse>(
+            new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -1 }] }] }, 5);
+        var epochs = await AskAsync<OffsetForLeaderEpochResponse>(
+            new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 4);
+        var deleted = await AskAsync<DeleteRecordsResponse>(
+            new DeleteRecordsRequest { Topics = [new() { Name = "t", Partitions = [new()] }] }, 2);
 
-        short[] errors = [offsets.Topics[0].Partitions[0].ErrorCode, epochs.Topics[0].Partitions[0].ErrorCode, deleted.Topics[0].Partitions[0].ErrorCode];
+        short[] errors =
+        [
+            offsets.Topics[0].Partitions[0].ErrorCode, epochs.Topics[0].Partitions[0].ErrorCode, deleted.Topics[0].Partitions[0].ErrorCode,
+        ];
         Assert.All(errors, error => Assert.Equal(ErrorCode.NotLeaderOrFollower, Error(error)));
     }
 
@@ -102,7 +115,8 @@ public sealed class FollowerTests : KafkaKit
             _replica.Reply(new Fetched(fetch.Id, null, new Offset(7), new Offset(7), Offset.Zero));
         }
 
-        Assert.Equal(isServed ? ErrorCode.None : ErrorCode.NotLeaderOrFollower, Error((await response).Responses[0].Partitions[0].ErrorCode));
+        Assert.Equal(
+            isServed ? ErrorCode.None : ErrorCode.NotLeaderOrFollower, Error((await response).Responses[0].Partitions[0].ErrorCode));
     }
 
     [Fact]

@@ -27,11 +27,16 @@ public sealed class FullDiskTests
 
         var refused = await client.ProduceBatchAsync("t", 0, KafkaRequests.Batch("refused"));
         Assert.Equal((ErrorCode.KafkaStorageError, -1), ((ErrorCode)refused.ErrorCode, refused.BaseOffset));
-        Assert.Equal("t-0: the node's disk has less than 953.7 MiB left, and takes no more records until 1.2 GiB are free", refused.ErrorMessage);
+        Assert.Equal(
+            "t-0: the node's disk has less than 953.7 MiB left, and takes no more records until 1.2 GiB are free", refused.ErrorMessage);
         Assert.Equal(["before"], await client.ConsumeAsync("t", 0));
         await client.CreateTopicAsync("small");
         Assert.Equal(0, (await client.AskAsync<DeleteRecordsResponse>(
-            new DeleteRecordsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Offset = 1 }] }] }, 2)).Topics[0].Partitions[0].ErrorCode);
+            new DeleteRecordsRequest
+            {
+                TimeoutMs = 10_000,
+                Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Offset = 1 }] }],
+            }, 2)).Topics[0].Partitions[0].ErrorCode);
 
         _files.Room = (Total, 1_100_000_000);    // above the threshold, but not enough to resume
         var measures = _files.Measures;
@@ -50,7 +55,8 @@ public sealed class FullDiskTests
         await using var node = await StartAsync(folder);
         await Eventually.TrueAsync(() => node.Health().Disk is not null);
 
-        var failed = await node.System.ActorSelection(node.AkkaAddress + BrokerDoor.Path).Ask<ProduceFailed>(new Produce("t", "k", "v"), TimeSpan.FromSeconds(30));
+        var failed = await node.System.ActorSelection(node.AkkaAddress + BrokerDoor.Path)
+            .Ask<ProduceFailed>(new Produce("t", "k", "v"), TimeSpan.FromSeconds(30));
 
         Assert.True(failed.IsRetriable);
         Assert.Contains("the node's disk has less than", failed.Reason, StringComparison.Ordinal);

@@ -10,18 +10,25 @@ public sealed class GatewaySerializerTests
     [Fact]
     public void Messages_round_trip()
     {
-        var produce = new Produce("t", "k", null, 1) { Partition = 2, TimestampMs = 3, Headers = [new("h", null), new("i", "x"u8.ToArray())] };
+        var produce = new Produce(
+            "t", "k", null, 1)
+        { Partition = 2, TimestampMs = 3, Headers = [new("h", null), new("i", "x"u8.ToArray())] };
         var read = Again(produce);
-        Assert.Equal((produce.Topic, "k", null, 1L, 2, 3L), (read.Topic, Text(read.Key), Text(read.Value), read.Correlation, read.Partition, read.TimestampMs));
+        Assert.Equal(
+            (produce.Topic, "k", null, 1L, 2, 3L),
+            (read.Topic, Text(read.Key), Text(read.Value), read.Correlation, read.Partition, read.TimestampMs));
         Assert.Equal([("h", null), ("i", "x")], read.Headers.Select(header => (header.Name, Text(header.Value))));
         Assert.Equal((null, null), (Again(new Produce("t", "k", "v")).Partition, Again(new Produce("t", "k", "v")).TimestampMs));
         var records = Again(new Records("t", 1, 2, 3, [new DoorRecord(1, 5, null, "v"u8.ToArray(), [])], 4));
-        Assert.Equal((1, 2L, 3L, 4L, "v"), (records.Partition, records.Next, records.End, records.Correlation, Assert.Single(records.Items).ValueText));
+        Assert.Equal(
+            (1, 2L, 3L, 4L, "v"),
+            (records.Partition, records.Next, records.End, records.Correlation, Assert.Single(records.Items).ValueText));
         Assert.All(
             new IDoorMessage[]
             {
                 new Produced("t", 1, 2, 3), new ProduceFailed("t", "why", true, 3), new ReadFailed("t", 1, "why", false, 3),
-                new Read("t", 1, Read.Earliest, 5) { WaitMax = TimeSpan.FromSeconds(6), Correlation = 7 }, new PassedOn(new Read("t", 1, 2)),
+                new Read("t", 1, Read.Earliest, 5) { WaitMax = TimeSpan.FromSeconds(6), Correlation = 7 },
+                new PassedOn(new Read("t", 1, 2)),
             },
             message => Assert.Equal(message, Again(message)));
     }
@@ -32,7 +39,9 @@ public sealed class GatewaySerializerTests
     [InlineData("R1", "010000007401000000020000000000000005000000701700000700000000000000")]
     public void Wire_format_is_unchanged(string manifest, string hex)
     {
-        IDoorMessage message = manifest == "D1" ? new Produced("t", 1, 2, 3) : new Read("t", 1, 2, 5) { WaitMax = TimeSpan.FromSeconds(6), Correlation = 7 };
+        IDoorMessage message = manifest == "D1"
+            ? new Produced("t", 1, 2, 3)
+            : new Read("t", 1, 2, 5) { WaitMax = TimeSpan.FromSeconds(6), Correlation = 7 };
         Assert.Equal((manifest, hex), (_serializer.Manifest(message), Convert.ToHexStringLower(_serializer.ToBinary(message))));
     }
 

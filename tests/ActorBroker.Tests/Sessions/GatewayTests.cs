@@ -23,12 +23,24 @@ public sealed class GatewayTests : IDisposable
         await using var kafka = await KafkaClient.ConnectAsync(node);
 
         Assert.Equal(new Produced("orders", 0, 0, 7), await AskAsync<Produced>(node, new Produce("orders", "alice", "three apples", 7)));
-        Assert.Equal(1, (await AskAsync<Produced>(node, new Produce("orders", (string?)null, null) { Partition = 0, TimestampMs = 5, Headers = [new("h", null), new("h", "x"u8.ToArray())] })).Offset);
+        Assert.Equal(
+            1,
+            (await AskAsync<Produced>(
+                node,
+                new Produce(
+                    "orders", (string?)null, null)
+                {
+                    Partition = 0,
+                    TimestampMs = 5,
+                    Headers = [new("h", null), new("h", "x"u8.ToArray())],
+                })).Offset);
 
         Assert.Equal("three apples", (await kafka.ConsumeAsync("orders", 0))[0]);
         var read = await AskAsync<Records>(node, new Read("orders", 0, Read.Earliest) { Correlation = 9 });
         Assert.Equal((0, 2L, 2L, 9L), (read.Partition, read.Next, read.End, read.Correlation));
-        Assert.Equal([(0L, "alice", "three apples"), (1L, null, null)], read.Items.Select(record => (record.Offset, record.KeyText, record.ValueText)));
+        Assert.Equal(
+            [(0L, "alice", "three apples"), (1L, null, null)],
+            read.Items.Select(record => (record.Offset, record.KeyText, record.ValueText)));
         Assert.Equal((5, 2), (read.Items[1].TimestampMs, read.Items[1].Headers.Count));
         Assert.Equal(1, Assert.Single((await AskAsync<Records>(node, new Read("orders", 0, 1))).Items).Offset);
         Assert.Empty((await AskAsync<Records>(node, new Read("orders", 0, 2))).Items);
@@ -109,10 +121,18 @@ public sealed class GatewayTests : IDisposable
         await using var kafka = await KafkaClient.ConnectAsync(node);
         await kafka.CreateTopicAsync("t");
 
-        Assert.Contains("a topic name has only", (await AskAsync<ProduceFailed>(node, new Produce("no topic!", "k", "v"))).Reason, StringComparison.Ordinal);
-        Assert.Contains("an internal topic", (await AskAsync<ProduceFailed>(node, new Produce("__consumer_offsets", "k", "v"))).Reason, StringComparison.Ordinal);
-        Assert.Contains("no partition 3", (await AskAsync<ProduceFailed>(node, new Produce("t", "k", "v") { Partition = 3 })).Reason, StringComparison.Ordinal);
-        Assert.Contains("max.message.bytes", (await AskAsync<ProduceFailed>(node, new Produce("t", "k", new string('x', 2_000_000)))).Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "a topic name has only", (await AskAsync<ProduceFailed>(node, new Produce("no topic!", "k", "v"))).Reason,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "an internal topic", (await AskAsync<ProduceFailed>(node, new Produce("__consumer_offsets", "k", "v"))).Reason,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "no partition 3", (await AskAsync<ProduceFailed>(node, new Produce("t", "k", "v") { Partition = 3 })).Reason,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "max.message.bytes", (await AskAsync<ProduceFailed>(node, new Produce("t", "k", new string('x', 2_000_000)))).Reason,
+            StringComparison.Ordinal);
         Assert.Throws<ArgumentOutOfRangeException>(() => new Produce("t", "k", "v") { Partition = -1 });
         Assert.Contains("no such topic", (await AskAsync<ReadFailed>(node, new Read("none", 0, 0))).Reason, StringComparison.Ordinal);
         Assert.Contains("from 0 to 0", (await AskAsync<ReadFailed>(node, new Read("t", 0, 5))).Reason, StringComparison.Ordinal);
@@ -124,7 +144,8 @@ public sealed class GatewayTests : IDisposable
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
         {
-            Config = "akka.remote.dot-netty.tcp.maximum-frame-size = 1200k, broker.log.batch-bytes-max = 1m, broker.door.read-bytes-max = 8m",
+            Config =
+                "akka.remote.dot-netty.tcp.maximum-frame-size = 1200k, broker.log.batch-bytes-max = 1m, broker.door.read-bytes-max = 8m",
         });
         await using var kafka = await KafkaClient.ConnectAsync(node);
         await kafka.CreateTopicAsync("t");
@@ -149,7 +170,8 @@ public sealed class GatewayTests : IDisposable
     public async Task Gateway_can_be_disabled()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.door.enabled=off"] });
-        await Assert.ThrowsAsync<ActorNotFoundException>(() => _shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path).ResolveOne(TimeSpan.FromSeconds(5)));
+        await Assert.ThrowsAsync<ActorNotFoundException>(
+            () => _shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path).ResolveOne(TimeSpan.FromSeconds(5)));
     }
 
     private async Task<T> AskAsync<T>(BrokerNode node, IDoorMessage message) =>

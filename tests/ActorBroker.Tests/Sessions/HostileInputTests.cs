@@ -6,12 +6,14 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Bytes that are not the protocol: the connection ends or the protocol's error comes, and the node serves the next client.</summary>
+/// <summary>Bytes that are not the protocol: the connection ends or the protocol's error comes, and the node serves the next
+/// client.</summary>
 public sealed class HostileInputTests : IAsyncLifetime
 {
     private BrokerNode _node = null!;
 
-    public async Task InitializeAsync() => _node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.kafka.request-bytes-max=1m", "akka.loglevel=OFF"] });
+    public async Task InitializeAsync() =>
+        _node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.kafka.request-bytes-max=1m", "akka.loglevel=OFF"] });
 
     public async Task DisposeAsync() => await _node.DisposeAsync();
 
@@ -51,7 +53,8 @@ public sealed class HostileInputTests : IAsyncLifetime
             if (i % 2 == 0)
             {
                 // A length that fits, a header that is real, a body that is not.
-                BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(0, Math.Min(4, bytes.Length)).Length == 4 ? bytes : new byte[4], bytes.Length - 4);
+                BinaryPrimitives.WriteInt32BigEndian(
+                    bytes.AsSpan(0, Math.Min(4, bytes.Length)).Length == 4 ? bytes : new byte[4], bytes.Length - 4);
                 if (bytes.Length > 12)
                 {
                     BinaryPrimitives.WriteInt16BigEndian(bytes.AsSpan(4), (short)random.Next(0, 48));
@@ -94,7 +97,11 @@ public sealed class HostileInputTests : IAsyncLifetime
         await client.CreateTopicAsync(new string('t', 249));
 
         var created = await client.AskAsync<CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [new() { Name = new string('t', 250), NumPartitions = 1, ReplicationFactor = 1 }] }, 5);
+            new CreateTopicsRequest
+            {
+                TimeoutMs = 10_000,
+                Topics = [new() { Name = new string('t', 250), NumPartitions = 1, ReplicationFactor = 1 }],
+            }, 5);
 
         Assert.Equal(ErrorCode.InvalidTopicException, (ErrorCode)created.Topics[0].ErrorCode);
     }
@@ -186,7 +193,8 @@ public sealed class HostileInputTests : IAsyncLifetime
     private async Task AssertServesAsync()
     {
         await using var client = await KafkaClient.ConnectAsync(_node);
-        var response = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" }, 3);
+        var response = await client.AskAsync<ApiVersionsResponse>(
+            new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" }, 3);
         Assert.Equal(0, response.ErrorCode);
     }
 }

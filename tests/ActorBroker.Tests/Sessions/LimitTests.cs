@@ -169,7 +169,8 @@ public sealed class LimitTests
         Assert.Equal(30, (await admin.ConsumeAsync("big", 0)).Count);
     }
 
-    /// <summary>Fetches all six partitions of <c>t</c> from their beginning.</summary> <returns>The partitions that returned records.</returns>
+    /// <summary>Fetches all six partitions of <c>t</c> from their beginning.</summary> <returns>The partitions that returned
+    /// records.</returns>
     private static async Task<List<int>> FetchAllAsync(KafkaClient client, int minBytes, int maxBytes = int.MaxValue)
     {
         var request = new FetchRequest
@@ -177,10 +178,18 @@ public sealed class LimitTests
             MaxWaitMs = 20_000,
             MinBytes = minBytes,
             MaxBytes = maxBytes,
-            Topics = [new() { Topic = "t", Partitions = [.. Enumerable.Range(0, 6).Select(number => new FetchRequest.FetchPartition { Partition = number, PartitionMaxBytes = 1 << 20 })] }],
+            Topics =
+                [new()
+                {
+                    Topic = "t",
+                    Partitions =
+                        [.. Enumerable.Range(0, 6)
+                            .Select(number => new FetchRequest.FetchPartition { Partition = number, PartitionMaxBytes = 1 << 20 })],
+                }],
         };
         var response = await client.AskAsync<FetchResponse>(request, 11);
-        return [.. response.Responses[0].Partitions.Where(partition => partition.Records is { Length: > 0 }).Select(partition => partition.PartitionIndex)];
+        return [.. response.Responses[0].Partitions.Where(partition => partition.Records is { Length: > 0 })
+            .Select(partition => partition.PartitionIndex)];
     }
 
     private static async Task ReadAllAsync(BrokerNode node)
@@ -188,7 +197,9 @@ public sealed class LimitTests
         await using var reader = await KafkaClient.ConnectAsync(node);
         var request = KafkaRequests.Fetch("many", 0, 0, maxWaitMs: 10_000);
         (request.MaxBytes, request.Topics[0].Partitions) =
-            (int.MaxValue, [.. Enumerable.Range(0, 12).Select(number => new FetchRequest.FetchPartition { Partition = number, PartitionMaxBytes = int.MaxValue })]);
+            (int.MaxValue,
+                [.. Enumerable.Range(0, 12)
+                    .Select(number => new FetchRequest.FetchPartition { Partition = number, PartitionMaxBytes = int.MaxValue })]);
         var left = Enumerable.Range(0, 12).ToHashSet();
         await Eventually.GetAsync(
             async () =>
@@ -212,7 +223,8 @@ public sealed class LimitTests
     }
 
     private static Task<BrokerNode> StartAsync(params string[] settings) =>
-        BrokerNode.StartAsync(new BrokerNodeOptions { Set = [.. settings.Select(setting => $"broker.kafka.{setting}"), "akka.loglevel=OFF"] });
+        BrokerNode.StartAsync(
+            new BrokerNodeOptions { Set = [.. settings.Select(setting => $"broker.kafka.{setting}"), "akka.loglevel=OFF"] });
 
     private static async Task<KafkaClient> FilledAsync(BrokerNode node)
     {

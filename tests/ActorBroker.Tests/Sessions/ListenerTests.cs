@@ -30,7 +30,9 @@ public sealed class ListenerTests
                 await using var client = await KafkaClient.ConnectAsync(address.ToString(), node.KafkaPort);
                 var told = Assert.Single((await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 12)).Brokers);
                 await using var again = await KafkaClient.ConnectAsync(told.Host, told.Port);
-                Assert.Equal(told.NodeId, Assert.Single((await again.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 12)).Brokers).NodeId);
+                Assert.Equal(
+                    told.NodeId,
+                    Assert.Single((await again.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 12)).Brokers).NodeId);
             }
         }
 
@@ -53,7 +55,9 @@ public sealed class ListenerTests
                 """,
         });
 
-        Assert.Equal(["broker-1:" + node.KafkaPort, "outside=broker-1.example.com:19094"], node.Advertised.Take(2).Select(address => address.ToString()));
+        Assert.Equal(
+            ["broker-1:" + node.KafkaPort, "outside=broker-1.example.com:19094"],
+            node.Advertised.Take(2).Select(address => address.ToString()));
         await using var inside = await KafkaClient.ConnectAsync(node);
         await inside.CreateTopicAsync("t");
         Assert.Equal(("broker-1", node.KafkaPort), await AdvertisedAsync(inside));
@@ -71,8 +75,11 @@ public sealed class ListenerTests
     }
 
     [Theory]
-    [InlineData("broker.kafka.advertised-host=0.0.0.0", "broker.kafka.advertised-host = 0.0.0.0 is not an address that a client can connect to")]
-    [InlineData("broker.kafka.listeners.outside={ advertised-host = \"::\" }", "broker.kafka.listeners.outside.advertised-host = :: is not an address")]
+    [InlineData(
+        "broker.kafka.advertised-host=0.0.0.0", "broker.kafka.advertised-host = 0.0.0.0 is not an address that a client can connect to")]
+    [InlineData(
+        "broker.kafka.listeners.outside={ advertised-host = \"::\" }",
+        "broker.kafka.listeners.outside.advertised-host = :: is not an address")]
     [InlineData("broker.kafka.advertised-host=localhost:9092", "broker.kafka.advertised-host = localhost:9092 is not an address")]
     [InlineData("broker.kafka.advertised-host=PLAINTEXT://b", "broker.kafka.advertised-host = PLAINTEXT://b is not an address")]
     [InlineData("broker.kafka.advertised-host=255.255.255.255", "broker.kafka.advertised-host = 255.255.255.255 is not an address")]
@@ -93,9 +100,11 @@ public sealed class ListenerTests
     private static async Task<(string Host, int Port)> AdvertisedAsync(KafkaClient client)
     {
         var metadata = Assert.Single((await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 12)).Brokers);
-        var cluster = Assert.Single((await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 1 }, 1)).Brokers);
+        var cluster = Assert.Single(
+            (await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 1 }, 1)).Brokers);
         var coordinator = await Eventually.GetAsync(
-            () => client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3), response => response.ErrorCode == 0, TimeSpan.FromSeconds(30));
+            () => client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3),
+            response => response.ErrorCode == 0, TimeSpan.FromSeconds(30));
         Assert.Equal((metadata.Host, metadata.Port), (cluster.Host, cluster.Port));
         Assert.Equal((metadata.Host, metadata.Port), (coordinator.Host, coordinator.Port));
         return (metadata.Host, metadata.Port);

@@ -5,7 +5,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>A topic that this node does not know may still exist: only the metadata leader can rule that out. librdkafka treats UNKNOWN_TOPIC_OR_PARTITION as final, and fails its records for the topic.</summary>
+/// <summary>A topic that this node does not know may still exist: only the metadata leader can rule that out. librdkafka treats
+/// UNKNOWN_TOPIC_OR_PARTITION as final, and fails its records for the topic.</summary>
 public sealed class LocallyUnknownTopicTests : KafkaKit
 {
     [Theory]
@@ -54,7 +55,8 @@ public sealed class LocallyUnknownTopicTests : KafkaKit
 
     private async Task<ErrorCode> AskAsync(bool mayCreate)
     {
-        var response = await AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "news" }], AllowAutoTopicCreation = mayCreate }, 9);
+        var response = await AskAsync<MetadataResponse>(
+            new MetadataRequest { Topics = [new() { Name = "news" }], AllowAutoTopicCreation = mayCreate }, 9);
         return Error(response.Topics[0].ErrorCode);
     }
 }

@@ -6,7 +6,8 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Newer request versions allow strings that no record or older version can hold. They are rejected before anything stores them.</summary>
+/// <summary>Newer request versions allow strings that no record or older version can hold. They are rejected before anything stores
+/// them.</summary>
 public sealed class LongStringTests : KafkaKit
 {
     private static readonly string TooLong = new('z', 40_000);
@@ -15,9 +16,19 @@ public sealed class LongStringTests : KafkaKit
     {
         { new InitProducerIdRequest { TransactionalId = TooLong }, 4 },
         { new AddOffsetsToTxnRequest { TransactionalId = "t", GroupId = TooLong }, 3 },
-        { new TxnOffsetCommitRequest { TransactionalId = "t", GroupId = TooLong, Topics = [new() { Name = "t", Partitions = [new()] }] }, 3 },
+        {
+            new TxnOffsetCommitRequest { TransactionalId = "t", GroupId = TooLong, Topics = [new() { Name = "t", Partitions = [new()] }] },
+            3
+        },
         { new OffsetCommitRequest { GroupId = TooLong, Topics = [new() { Name = "t", Partitions = [new()] }] }, 8 },
-        { new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new() { CommittedMetadata = TooLong }] }] }, 8 },
+        {
+            new OffsetCommitRequest
+            {
+                GroupId = "g",
+                Topics = [new() { Name = "t", Partitions = [new() { CommittedMetadata = TooLong }] }],
+            },
+            8
+        },
         { new JoinGroupRequest { GroupId = "g", GroupInstanceId = TooLong }, 9 },
         { new JoinGroupRequest { GroupId = "g", Protocols = [new() { Name = TooLong }] }, 9 },
         { new SyncGroupRequest { GroupId = "g", Assignments = [new() { MemberId = TooLong }] }, 5 },
@@ -49,7 +60,9 @@ public sealed class LongStringTests : KafkaKit
         var client = Connect();
         client.ClientId = new string('c', 30_001);
 
-        Assert.Equal(ErrorCode.InvalidRequest, Error((await client.AskAsync<JoinGroupResponse>(new JoinGroupRequest { GroupId = "g" }, 4)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.InvalidRequest,
+            Error((await client.AskAsync<JoinGroupResponse>(new JoinGroupRequest { GroupId = "g" }, 4)).ErrorCode));
     }
 
     /// <summary>librdkafka sends such names in versions that cannot hold them.</summary>
@@ -57,6 +70,8 @@ public sealed class LongStringTests : KafkaKit
     public void Error_response_fits_old_versions()
     {
         using var writer = new WireWriter();
-        MessageShape.Refuse(new TxnOffsetCommitRequest { Topics = [new() { Name = TooLong, Partitions = [new()] }] }, ErrorCode.InvalidRequest, "too long").Write(writer, 2);
+        MessageShape.Refuse(
+            new TxnOffsetCommitRequest { Topics = [new() { Name = TooLong, Partitions = [new()] }] }, ErrorCode.InvalidRequest, "too long")
+                .Write(writer, 2);
     }
 }

@@ -97,7 +97,8 @@ public sealed class OffsetTests
     private static async Task<(long Offset, long Timestamp)> OffsetAsync(KafkaClient client, long timestamp, short version)
     {
         var response = (await client.AskAsync<ListOffsetsResponse>(
-            new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = timestamp }] }] }, version)).Topics[0].Partitions[0];
+            new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = timestamp }] }] },
+            version)).Topics[0].Partitions[0];
         Assert.Equal(ErrorCode.None, (ErrorCode)response.ErrorCode);
         return (response.Offset, response.Timestamp);
     }
@@ -105,7 +106,8 @@ public sealed class OffsetTests
     private static async Task<(ErrorCode Error, long LowWatermark)> DeleteAsync(KafkaClient client, long before)
     {
         var response = (await client.AskAsync<DeleteRecordsResponse>(
-            new DeleteRecordsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "t", Partitions = [new() { Offset = before }] }] }, 2)).Topics[0].Partitions[0];
+            new DeleteRecordsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "t", Partitions = [new() { Offset = before }] }] },
+            2)).Topics[0].Partitions[0];
         return ((ErrorCode)response.ErrorCode, response.LowWatermark);
     }
 
@@ -115,7 +117,10 @@ public sealed class OffsetTests
     private static async Task<(ErrorCode Error, int Epoch, long End)> EpochEndAsync(KafkaClient client, int epoch, int current = -1)
     {
         var response = (await client.AskAsync<OffsetForLeaderEpochResponse>(
-            new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new() { CurrentLeaderEpoch = current, LeaderEpoch = epoch }] }] }, 4)).Topics[0].Partitions[0];
+            new OffsetForLeaderEpochRequest
+            {
+                Topics = [new() { Topic = "t", Partitions = [new() { CurrentLeaderEpoch = current, LeaderEpoch = epoch }] }],
+            }, 4)).Topics[0].Partitions[0];
         return ((ErrorCode)response.ErrorCode, response.LeaderEpoch, response.EndOffset);
     }
 }

@@ -15,7 +15,8 @@ public sealed class PeerSessionTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _node = await BrokerNode.StartAsync(new BrokerNodeOptions { Config = "akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [] }" });
+        _node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { Config = "akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [] }" });
         _log = Inbox.Create(_node.System);
         _node.System.EventStream.Subscribe(_log.Receiver, typeof(Warning));
     }
@@ -31,7 +32,8 @@ public sealed class PeerSessionTests : IAsyncLifetime
     {
         await using var client = await KafkaClient.ConnectAsync(_node);
 
-        var versions = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" }, 3);
+        var versions = await client.AskAsync<ApiVersionsResponse>(
+            new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" }, 3);
 
         Assert.DoesNotContain(versions.ApiKeys, api => api.ApiKey >= (short)ApiKey.PeerHello);
     }
@@ -52,7 +54,8 @@ public sealed class PeerSessionTests : IAsyncLifetime
     {
         await using var client = await KafkaClient.ConnectAsync(_node);
 
-        var hello = await client.AskAsync<PeerHelloResponse>(new PeerHelloRequest { From = _node.NodeId + 1, To = _node.NodeId, Nonce = new byte[PeerKey.Bytes] }, 0);
+        var hello = await client.AskAsync<PeerHelloResponse>(
+            new PeerHelloRequest { From = _node.NodeId + 1, To = _node.NodeId, Nonce = new byte[PeerKey.Bytes] }, 0);
         await client.SendAsync(new PeerProofRequest { Proof = hello.Proof }, 0);
 
         await client.ExpectClosedAsync();
@@ -71,5 +74,7 @@ public sealed class PeerSessionTests : IAsyncLifetime
     }
 
     private async Task AssertLoggedAsync(string why) =>
-        Assert.EndsWith($"connection closed: {why}", ((Warning)await _log.ReceiveAsync(TimeSpan.FromSeconds(30))).Message.ToString(), StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"connection closed: {why}", ((Warning)await _log.ReceiveAsync(TimeSpan.FromSeconds(30))).Message.ToString(),
+            StringComparison.Ordinal);
 }

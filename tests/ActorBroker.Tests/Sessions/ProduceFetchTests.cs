@@ -105,7 +105,8 @@ public sealed class ProduceFetchTests
         Assert.Equal(0, reply.Records!.Value.Length);
     }
 
-    /// <summary>As when a partition gets its leader between the two batches. If the second were accepted, the first would stay out of order, which clients treat as already written.</summary>
+    /// <summary>As when a partition gets its leader between the two batches. If the second were accepted, the first would stay out of
+    /// order, which clients treat as already written.</summary>
     [Fact]
     public async Task Second_batch_of_a_producer_waits_until_the_first_is_written()
     {
@@ -121,7 +122,10 @@ public sealed class ProduceFetchTests
 
         async Task<(ErrorCode, long)> SendAsync(long producer, int sequence)
         {
-            var response = (await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("new", 0, KafkaRequests.IdempotentBatch(producer, sequence, "v")), 9)).Responses[0].PartitionResponses[0];
+            var response =
+                (await client.AskAsync<ProduceResponse>(
+                    KafkaRequests.Produce("new", 0, KafkaRequests.IdempotentBatch(producer, sequence, "v")),
+                    9)).Responses[0].PartitionResponses[0];
             return ((ErrorCode)response.ErrorCode, response.BaseOffset);
         }
     }

@@ -22,7 +22,10 @@ public sealed class QuotaTests
         await using (var node = await BrokerNode.StartAsync(options))
         {
             await using var client = await KafkaClient.ConnectAsync(node);
-            Assert.Null(await AlterAsync(client, (QuotaEntity.ClientId, "etl"), (QuotaKey.ProducerByteRate, 1_000_000), (QuotaKey.ConsumerByteRate, 2_000_000.5)));
+            Assert.Null(
+                await AlterAsync(
+                    client, (QuotaEntity.ClientId, "etl"), (QuotaKey.ProducerByteRate, 1_000_000),
+                    (QuotaKey.ConsumerByteRate, 2_000_000.5)));
             Assert.Null(await AlterAsync(client, (QuotaEntity.ClientId, null), (QuotaKey.RequestPercentage, 200)));
             Assert.Null(await AlterAsync(client, (QuotaEntity.Ip, null), (QuotaKey.ConnectionCreationRate, 1000)));
             Assert.Null(await AlterAsync(client, (QuotaEntity.ClientId, "etl"), (QuotaKey.ConsumerByteRate, null)));
@@ -30,7 +33,9 @@ public sealed class QuotaTests
 
         await using var again = await BrokerNode.StartAsync(options);
         await using var back = await KafkaClient.ConnectAsync(again);
-        Assert.Equal(["client-id (default) request_percentage=200", "client-id etl producer_byte_rate=1000000", "ip (default) connection_creation_rate=1000"], await ListAsync(back, strict: false));
+        Assert.Equal(
+            ["client-id (default) request_percentage=200", "client-id etl producer_byte_rate=1000000",
+                "ip (default) connection_creation_rate=1000"], await ListAsync(back, strict: false));
         Assert.Equal(["client-id etl producer_byte_rate=1000000"], await ListAsync(back, true, (QuotaEntity.ClientId, Exact, "etl")));
         Assert.Equal(["client-id (default) request_percentage=200"], await ListAsync(back, true, (QuotaEntity.ClientId, Default, null)));
         Assert.Equal(2, (await ListAsync(back, strict: false, (QuotaEntity.ClientId, Any, null))).Length);
@@ -48,18 +53,33 @@ public sealed class QuotaTests
         {
             Entries =
             [
-                new() { Entity = [new() { EntityType = QuotaEntity.User, EntityName = "alice" }, new() { EntityType = QuotaEntity.Ip, EntityName = null }], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }] },
+                new()
+                {
+                    Entity = [new() { EntityType = QuotaEntity.User, EntityName = "alice" },
+                        new() { EntityType = QuotaEntity.Ip, EntityName = null }],
+                    Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }],
+                },
                 new() { Entity = [], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }] },
-                new() { Entity = [new() { EntityType = QuotaEntity.ClientId }], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }, new() { Key = QuotaKey.ProducerByteRate, Remove = true }] },
+                new()
+                {
+                    Entity = [new() { EntityType = QuotaEntity.ClientId }],
+                    Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }, new() { Key = QuotaKey.ProducerByteRate, Remove = true }],
+                },
                 new() { Entity = [new() { EntityType = QuotaEntity.ClientId }], Ops = [new() { Key = "speed", Value = 1 }] },
-                new() { Entity = [new() { EntityType = QuotaEntity.ClientId }], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }] },
+                new()
+                {
+                    Entity = [new() { EntityType = QuotaEntity.ClientId }],
+                    Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }],
+                },
             ],
             ValidateOnly = true,
         };
 
         var responses = (await client.AskAsync<AlterClientQuotasResponse>(request, 1)).Entries;
 
-        Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None], responses.Select(response => (ErrorCode)response.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None],
+            responses.Select(response => (ErrorCode)response.ErrorCode));
         Assert.Contains("a user, a client-id, both together, or an ip", responses[0].ErrorMessage, StringComparison.Ordinal);
         Assert.Equal(["user", QuotaEntity.Ip], responses[0].Entity.Select(entity => entity.EntityType));
         Assert.Null(responses[4].ErrorMessage);
@@ -69,7 +89,9 @@ public sealed class QuotaTests
             Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)(await DescribeAsync(client, strict: false, filter)).ErrorCode);
         }
 
-        Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)(await DescribeAsync(client, strict: false, ("ip", Any, null), ("ip", Default, null))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.InvalidRequest,
+            (ErrorCode)(await DescribeAsync(client, strict: false, ("ip", Any, null), ("ip", Default, null))).ErrorCode);
     }
 
     [Fact]
@@ -142,7 +164,14 @@ public sealed class QuotaTests
                     new()
                     {
                         Entity = [new() { EntityType = entity.Type, EntityName = entity.Name }],
-                        Ops = [.. changes.Select(change => new AlterClientQuotasRequest.OpData { Key = change.Key, Value = change.Limit ?? 0, Remove = change.Limit is null })],
+                        Ops =
+                            [.. changes.Select(
+                                change => new AlterClientQuotasRequest.OpData
+                                {
+                                    Key = change.Key,
+                                    Value = change.Limit ?? 0,
+                                    Remove = change.Limit is null,
+                                })],
                     },
                 ],
             },
@@ -150,19 +179,32 @@ public sealed class QuotaTests
         return response.Entries[0].ErrorMessage;
     }
 
-    private static Task<DescribeClientQuotasResponse> DescribeAsync(KafkaClient client, bool strict, params (string Type, sbyte Match, string? Name)[] filter) =>
+    private static Task<DescribeClientQuotasResponse> DescribeAsync(
+        KafkaClient client, bool strict, params (string Type, sbyte Match, string? Name)[] filter) =>
         client.AskAsync<DescribeClientQuotasResponse>(
             new DescribeClientQuotasRequest
             {
-                Components = [.. filter.Select(part => new DescribeClientQuotasRequest.ComponentData { EntityType = part.Type, MatchType = part.Match, Match = part.Name })],
+                Components =
+                    [.. filter.Select(
+                        part => new DescribeClientQuotasRequest.ComponentData
+                        {
+                            EntityType = part.Type,
+                            MatchType = part.Match,
+                            Match = part.Name,
+                        })],
                 Strict = strict,
             },
             1);
 
-    private static async Task<string[]> ListAsync(KafkaClient client, bool strict, params (string Type, sbyte Match, string? Name)[] filter) =>
+    private static async Task<string[]> ListAsync(
+        KafkaClient client, bool strict, params (string Type, sbyte Match, string? Name)[] filter) =>
     [
         .. (await DescribeAsync(client, strict, filter)).Entries!
-            .Select(entry => FormattableString.Invariant($"{entry.Entity[0].EntityType} {entry.Entity[0].EntityName ?? "(default)"} {entry.Values.Single().Key}={entry.Values[0].Value}"))
+            .Select(
+                entry => string.Create(
+                    System.Globalization.CultureInfo.InvariantCulture,
+                    $"{entry.Entity[0].EntityType} {entry.Entity[0].EntityName ?? "(default)"} "
+                        + $"{entry.Values.Single().Key}={entry.Values[0].Value}"))
             .Order(StringComparer.Ordinal),
     ];
 }

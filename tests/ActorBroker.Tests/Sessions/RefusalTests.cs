@@ -100,7 +100,8 @@ public sealed class RefusalTests : KafkaKit
         Controller.Reply(new ControllerRefused(Controller.ExpectMsg<CreateTopic>().Id, ControllerError.TopicExists, "t exists"));
         await exists;
         var wrong = AskAsync<CreateTopicsResponse>(new CreateTopicsRequest { Topics = [new() { Name = "t" }], TimeoutMs = 1000 }, 5);
-        Controller.Reply(new ControllerRefused(Controller.ExpectMsg<CreateTopic>().Id, ControllerError.InvalidConfig, "t: no.such.setting"));
+        Controller.Reply(
+            new ControllerRefused(Controller.ExpectMsg<CreateTopic>().Id, ControllerError.InvalidConfig, "t: no.such.setting"));
         await wrong;
         ExpectLine("CreateTopics v5 refused: t: no.such.setting");
     }
@@ -109,8 +110,10 @@ public sealed class RefusalTests : KafkaKit
     public async Task Describe_requests_return_empty_results()
     {
         Assert.Empty((await AskAsync<DescribeClientQuotasResponse>(new DescribeClientQuotasRequest(), 1)).Entries!);
-        Assert.Empty((await AskAsync<DescribeUserScramCredentialsResponse>(new DescribeUserScramCredentialsRequest { Users = null }, 0)).Results);
-        var user = await AskAsync<DescribeUserScramCredentialsResponse>(new DescribeUserScramCredentialsRequest { Users = [new() { Name = "u" }] }, 0);
+        Assert.Empty(
+            (await AskAsync<DescribeUserScramCredentialsResponse>(new DescribeUserScramCredentialsRequest { Users = null }, 0)).Results);
+        var user = await AskAsync<DescribeUserScramCredentialsResponse>(
+            new DescribeUserScramCredentialsRequest { Users = [new() { Name = "u" }] }, 0);
         Assert.Equal(("u", ErrorCode.ResourceNotFound), (user.Results[0].User, Error(user.Results[0].ErrorCode)));
         ExpectNothing(_log);
     }
@@ -121,34 +124,44 @@ public sealed class RefusalTests : KafkaKit
     {
         Topic("t");
         await ExpectLoggedAsync<DescribeAclsResponse>(new DescribeAclsRequest(), 2, "DescribeAcls v2 refused: resource type 0");
-        await ExpectLoggedAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [new() { ResourceType = 16 }] }, 4, "DescribeConfigs v4 refused: this broker does not accept client metrics");
-        await ExpectLoggedAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 1, "DescribeCluster v1 refused: only broker endpoints");
-        await ExpectLoggedAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 7 }, 2, "ElectLeaders v2 refused: there is no election of type 7");
+        await ExpectLoggedAsync<DescribeConfigsResponse>(
+            new DescribeConfigsRequest { Resources = [new() { ResourceType = 16 }] }, 4,
+            "DescribeConfigs v4 refused: this broker does not accept client metrics");
+        await ExpectLoggedAsync<DescribeClusterResponse>(
+            new DescribeClusterRequest { EndpointType = 2 }, 1, "DescribeCluster v1 refused: only broker endpoints");
+        await ExpectLoggedAsync<ElectLeadersResponse>(
+            new ElectLeadersRequest { ElectionType = 7 }, 2, "ElectLeaders v2 refused: there is no election of type 7");
     }
 
     [Fact]
     public async Task Invalid_part_of_a_request_is_logged()
     {
         Topic("t");
-        await ExpectLoggedAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["__consumer_offsets"] }, 5, "DeleteTopics v5 refused: __consumer_offsets is an internal topic");
+        await ExpectLoggedAsync<DeleteTopicsResponse>(
+            new DeleteTopicsRequest { TopicNames = ["__consumer_offsets"] }, 5,
+            "DeleteTopics v5 refused: __consumer_offsets is an internal topic");
         await ExpectLoggedAsync<DeleteRecordsResponse>(
-            new DeleteRecordsRequest { Topics = [new() { Name = "__consumer_offsets", Partitions = [new()] }] }, 2, "DeleteRecords v2 refused: __consumer_offsets is an internal topic");
+            new DeleteRecordsRequest { Topics = [new() { Name = "__consumer_offsets", Partitions = [new()] }] }, 2,
+            "DeleteRecords v2 refused: __consumer_offsets is an internal topic");
         Topic("compacted");
         Reroute("compacted", route => route with { Settings = route.Settings with { CleanupPolicy = CleanupPolicy.Compact } });
         await ExpectLoggedAsync<DeleteRecordsResponse>(
             new DeleteRecordsRequest { Topics = [new() { Name = "compacted", Partitions = [new()] }] }, 2,
             "DeleteRecords v2 refused: compacted keeps the last record of each key: its cleanup.policy has no delete");
         await ExpectLoggedAsync<ListOffsetsResponse>(
-            new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -99 }] }] }, 7, "ListOffsets v7 refused: t-0: unsupported timestamp -99");
+            new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -99 }] }] }, 7,
+            "ListOffsets v7 refused: t-0: unsupported timestamp -99");
         await ExpectLoggedAsync<AlterPartitionReassignmentsResponse>(
-            new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [] }] }] }, 0, "AlterPartitionReassignments v0 refused: t-0: a partition needs at least one replica");
+            new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [] }] }] }, 0,
+            "AlterPartitionReassignments v0 refused: t-0: a partition needs at least one replica");
         await ExpectLoggedAsync<HeartbeatResponse>(new HeartbeatRequest { GroupId = "" }, 4, "Heartbeat v4 refused: it names no group");
     }
 
     [Fact]
     public async Task Failed_offset_commit_is_logged()
     {
-        var commit = AskAsync<OffsetCommitResponse>(new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 8);
+        var commit = AskAsync<OffsetCommitResponse>(
+            new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 8);
         Groups.Reply(new OffsetsCommitted(Groups.ExpectMsg<CommitOffsets>().Id, [GroupError.MetadataTooLarge]));
         await commit;
         ExpectLine("OffsetCommit v8 refused: group g: MetadataTooLarge");
@@ -158,8 +171,12 @@ public sealed class RefusalTests : KafkaKit
     [InlineData(new byte[] { 0x16, 3, 1, 2, 0, 1 }, "it speaks TLS, and this port does not: set security.protocol=PLAINTEXT")]
     [InlineData(new byte[] { 0x47, 0x45, 0x54, 0x20, 0x2f }, "it speaks HTTP")]
     [InlineData(new byte[] { 0x7f, 0, 0, 0, 0 }, "a request of 2130706432 bytes; the limit is 104857600")]
-    [InlineData(new byte[] { 0, 0, 0, 12, 0, 1, 0, 3, 0, 0, 0, 9, 0, 2, 0x6d, 0x79 }, "test (my): connection closed: Fetch v3: versions 4 to 17 are served")]
-    [InlineData(new byte[] { 0, 0, 0, 12, 0, 99, 0, 3, 0, 0, 0, 9, 0, 2, 0x6d, 0x1b }, "test (m?): connection closed: request 99 (99) v3 is not served here")]
+    [InlineData(
+        new byte[] { 0, 0, 0, 12, 0, 1, 0, 3, 0, 0, 0, 9, 0, 2, 0x6d, 0x79 },
+        "test (my): connection closed: Fetch v3: versions 4 to 17 are served")]
+    [InlineData(
+        new byte[] { 0, 0, 0, 12, 0, 99, 0, 3, 0, 0, 0, 9, 0, 2, 0x6d, 0x1b },
+        "test (m?): connection closed: request 99 (99) v3 is not served here")]
     public void Forced_disconnect_is_logged_with_its_reason(byte[] sent, string line)
     {
         Connect().Send(sent);

@@ -18,9 +18,14 @@ public sealed class ReplicaAdminTests : KafkaKit
     public async Task No_election_runs_if_the_preferred_leader_leads_or_is_unavailable()
     {
         Lead("t", 1, 3);
-        var request = new ElectLeadersRequest { ElectionType = Preferred, TopicPartitions = [new() { Topic = "t", Partitions = [0, 1, 2] }, new() { Topic = "none", Partitions = [0] }] };
+        var request = new ElectLeadersRequest
+        {
+            ElectionType = Preferred,
+            TopicPartitions = [new() { Topic = "t", Partitions = [0, 1, 2] }, new() { Topic = "none", Partitions = [0] }],
+        };
         Assert.Equal(
-            ["t-0 ElectionNotNeeded", "t-1 PreferredLeaderNotAvailable", "t-2 UnknownTopicOrPartition", "none-0 UnknownTopicOrPartition"], Results(await AskAsync<ElectLeadersResponse>(request, 2)));
+            ["t-0 ElectionNotNeeded", "t-1 PreferredLeaderNotAvailable", "t-2 UnknownTopicOrPartition", "none-0 UnknownTopicOrPartition"],
+            Results(await AskAsync<ElectLeadersResponse>(request, 2)));
     }
 
     [Fact]
@@ -28,7 +33,9 @@ public sealed class ReplicaAdminTests : KafkaKit
     {
         Lead("a", 1, 2);
         Lead("b", 1, 3);
-        Assert.Equal(["b-1 PreferredLeaderNotAvailable"], Results(await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { TopicPartitions = null }, 0)));
+        Assert.Equal(
+            ["b-1 PreferredLeaderNotAvailable"],
+            Results(await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { TopicPartitions = null }, 0)));
     }
 
     [Fact]
@@ -54,11 +61,14 @@ public sealed class ReplicaAdminTests : KafkaKit
     {
         Lead("t", 1);
         Change("t", 0, partition => partition with { Replicas = [.. replicas.Split(',').Select(node => new NodeId(int.Parse(node)))] });
-        var asked = AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = Unclean, TopicPartitions = [new() { Topic = "t", Partitions = [0] }] }, 2);
+        var asked = AskAsync<ElectLeadersResponse>(
+            new ElectLeadersRequest { ElectionType = Unclean, TopicPartitions = [new() { Topic = "t", Partitions = [0] }] }, 2);
         if (response is { } error)
         {
             var command = Controller.ExpectMsg<ElectRemaining>();
-            Controller.Reply(new MovesPlanned(command.Id, [error == ErrorCode.None ? null : new MoveRefusal(ControllerError.NoReplicaLeft, "none is there")]));
+            Controller.Reply(
+                new MovesPlanned(
+                    command.Id, [error == ErrorCode.None ? null : new MoveRefusal(ControllerError.NoReplicaLeft, "none is there")]));
         }
 
         Assert.Equal([$"t-0 {response ?? ErrorCode.ElectionNotNeeded}"], Results(await asked));
@@ -99,7 +109,9 @@ public sealed class ReplicaAdminTests : KafkaKit
 
     [Fact]
     public async Task An_election_of_an_unknown_type_is_refused() =>
-        Assert.Equal(ErrorCode.InvalidRequest, Error((await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 2, TopicPartitions = null }, 2)).ErrorCode));
+        Assert.Equal(
+            ErrorCode.InvalidRequest, Error(
+                (await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 2, TopicPartitions = null }, 2)).ErrorCode));
 
     [Fact]
     public async Task Local_partition_sizes_and_disk_space_are_reported()
@@ -116,7 +128,8 @@ public sealed class ReplicaAdminTests : KafkaKit
         var folder = response.Results[0];
         Assert.Equal((ErrorCode.None, "data", 1000, 600), (Error(folder.ErrorCode), folder.LogDir, folder.TotalBytes, folder.UsableBytes));
         var size = Assert.Single(Assert.Single(folder.Topics).Partitions);
-        Assert.Equal(("t", 0, 123, 0, false), (folder.Topics[0].Name, size.PartitionIndex, size.PartitionSize, size.OffsetLag, size.IsFutureKey));
+        Assert.Equal(
+            ("t", 0, 123, 0, false), (folder.Topics[0].Name, size.PartitionIndex, size.PartitionSize, size.OffsetLag, size.IsFutureKey));
         var failed = Assert.Single(response.Results.Skip(1));
         Assert.Equal(ErrorCode.KafkaStorageError, Error(failed.ErrorCode));
         Assert.EndsWith("broken-0", failed.LogDir, StringComparison.Ordinal);
@@ -128,7 +141,11 @@ public sealed class ReplicaAdminTests : KafkaKit
     {
         var first = Topic("t", partitions: 2);
         var other = Topic("u");
-        var asked = AskAsync<DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = [new() { Topic = "t", Partitions = [0, 0, 7] }, new() { Topic = "none", Partitions = [0] }] }, 1);
+        var asked = AskAsync<DescribeLogDirsResponse>(
+            new DescribeLogDirsRequest
+            {
+                Topics = [new() { Topic = "t", Partitions = [0, 0, 7] }, new() { Topic = "none", Partitions = [0] }],
+            }, 1);
         Host.Reply(new DiskMeasured(Host.ExpectMsg<MeasureDisk>().Id, -1, -1, HasFailed: true));
         first.Reply(new LogMeasured(first.ExpectMsg<MeasureLog>().Id, 5));
         var folder = Assert.Single((await asked).Results);
@@ -144,7 +161,8 @@ public sealed class ReplicaAdminTests : KafkaKit
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t", partitions: 200);
         await client.ProduceAsync("t", 7, "something");
-        var folder = Assert.Single((await client.AskAsync<DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4)).Results);
+        var folder = Assert.Single(
+            (await client.AskAsync<DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4)).Results);
         Assert.InRange(folder.UsableBytes, 1, folder.TotalBytes);
         var sizes = Assert.Single(folder.Topics).Partitions;
         Assert.Equal(Enumerable.Range(0, 200), sizes.Select(size => size.PartitionIndex));

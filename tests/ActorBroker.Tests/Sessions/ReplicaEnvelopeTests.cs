@@ -82,7 +82,8 @@ public sealed class ReplicaEnvelopeTests
     public async Task A_heartbeat_stays_behind_the_records_of_its_partition()
     {
         await using var nodes = Start();
-        var heartbeat = new AppendRequest(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 3_000_000, 1, 3_000_000, -1, [], 0, 0, 0);
+        var heartbeat = new AppendRequest(
+            new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 3_000_000, 1, 3_000_000, -1, [], 0, 0, 0);
 
         nodes.Link.Tell(LinkedNodes.Append(0, new byte[3_000_000]), ActorRefs.NoSender);
         nodes.Link.Tell(new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, heartbeat, null), ActorRefs.NoSender);
@@ -96,7 +97,9 @@ public sealed class ReplicaEnvelopeTests
     public async Task Heartbeat_that_does_not_depend_on_the_records_overtakes_them()
     {
         await using var nodes = Start();
-        var heartbeat = new AppendRequest(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 0, 1, 0, -1, [], 0, 0, 0) { MayOvertake = true };
+        var heartbeat = new AppendRequest(
+            new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 0, 1, 0, -1, [], 0, 0, 0)
+        { MayOvertake = true };
 
         nodes.Link.Tell(LinkedNodes.Append(0, new byte[TopicSetting.BatchBytesMax]), ActorRefs.NoSender);
         nodes.Link.Tell(new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, heartbeat, null), ActorRefs.NoSender);

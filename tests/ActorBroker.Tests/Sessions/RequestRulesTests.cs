@@ -14,13 +14,15 @@ using static ActorBroker.Messages.AccessOperation;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Every request type with the permissions that it needs. Each is tried with no permission, with one missing, and with all.</summary>
+/// <summary>Every request type with the permissions that it needs. Each is tried with no permission, with one missing, and with
+/// all.</summary>
 public sealed class RequestRulesTests : KafkaKit
 {
     private const string Principal = "User:ANONYMOUS";
     private static readonly ErrorCode[] NotAllowed =
     [
-        ErrorCode.TopicAuthorizationFailed, ErrorCode.GroupAuthorizationFailed, ErrorCode.ClusterAuthorizationFailed, ErrorCode.TransactionalIdAuthorizationFailed,
+        ErrorCode.TopicAuthorizationFailed, ErrorCode.GroupAuthorizationFailed, ErrorCode.ClusterAuthorizationFailed,
+        ErrorCode.TransactionalIdAuthorizationFailed,
     ];
 
     private static readonly Row[] Rows =
@@ -29,24 +31,37 @@ public sealed class RequestRulesTests : KafkaKit
         new(new SaslHandshakeRequest(), 1),
         new(new SaslAuthenticateRequest(), 1),
         new(new DescribeClusterRequest { EndpointType = 1 }, 1),
-        new(new ProduceRequest { Acks = -1, TransactionalId = "x", TopicData = [new() { Name = "t", PartitionData = [new()] }] }, 9, (Write, ResourceKind.TransactionalId, "x"), (Write, ResourceKind.Topic, "t")),
+        new(new ProduceRequest { Acks = -1, TransactionalId = "x", TopicData = [new() { Name = "t", PartitionData = [new()] }] }, 9,
+            (Write, ResourceKind.TransactionalId, "x"), (Write, ResourceKind.Topic, "t")),
         new(new FetchRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 11),    // see below
         new(new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new()] }] }, 6, (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 4, (Describe, ResourceKind.Topic, "t")),
-        new(new DeleteRecordsRequest { Topics = [new() { Name = "t", Partitions = [new()] }] }, 2, (AccessOperation.Delete, ResourceKind.Topic, "t")),
-        new(new MetadataRequest { Topics = [new() { Name = "t" }], AllowAutoTopicCreation = false }, 9, (Describe, ResourceKind.Topic, "t")),
-        new(new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true }, 9, (Create, ResourceKind.Topic, "new")),
-        new(new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true }, 9, (Create, ResourceKind.Cluster, AccessRule.ClusterName)),
+        new(new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 4,
+            (Describe, ResourceKind.Topic, "t")),
+        new(new DeleteRecordsRequest { Topics = [new() { Name = "t", Partitions = [new()] }] }, 2,
+            (AccessOperation.Delete, ResourceKind.Topic, "t")),
+        new(new MetadataRequest { Topics = [new() { Name = "t" }], AllowAutoTopicCreation = false }, 9,
+            (Describe, ResourceKind.Topic, "t")),
+        new(new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true }, 9,
+            (Create, ResourceKind.Topic, "new")),
+        new(new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true }, 9,
+            (Create, ResourceKind.Cluster, AccessRule.ClusterName)),
         new(new DescribeTopicPartitionsRequest { Topics = [new() { Name = "t" }] }, 0, (Describe, ResourceKind.Topic, "t")),
         new(new CreateTopicsRequest { Topics = [new() { Name = "t" }] }, 5, (Create, ResourceKind.Topic, "t")),
         new(new CreateTopicsRequest { Topics = [new() { Name = "t" }] }, 5, (Create, ResourceKind.Cluster, AccessRule.ClusterName)),
         new(new DeleteTopicsRequest { TopicNames = ["t"] }, 4, (AccessOperation.Delete, ResourceKind.Topic, "t")),
         new(new DeleteTopicsRequest { Topics = [new() { Name = "t" }] }, 6, (AccessOperation.Delete, ResourceKind.Topic, "t")),
         new(new CreatePartitionsRequest { Topics = [new() { Name = "t" }] }, 2, (Alter, ResourceKind.Topic, "t")),
-        new(new DescribeConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t" }, new() { ResourceType = 4, ResourceName = "1" }] }, 4,
+        new(new DescribeConfigsRequest
+        {
+            Resources = [new() { ResourceType = 2, ResourceName = "t" }, new() { ResourceType = 4, ResourceName = "1" }],
+        }, 4,
             (DescribeConfigs, ResourceKind.Topic, "t"), (DescribeConfigs, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new AlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t" }] }, 2, (AlterConfigs, ResourceKind.Topic, "t")),
-        new(new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t" }, new() { ResourceType = 4, ResourceName = "1" }] }, 1,
+        new(new AlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t" }] }, 2,
+            (AlterConfigs, ResourceKind.Topic, "t")),
+        new(new IncrementalAlterConfigsRequest
+        {
+            Resources = [new() { ResourceType = 2, ResourceName = "t" }, new() { ResourceType = 4, ResourceName = "1" }],
+        }, 1,
             (AlterConfigs, ResourceKind.Topic, "t"), (AlterConfigs, ResourceKind.Cluster, AccessRule.ClusterName)),
         new(new DescribeProducersRequest { Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 0, (Read, ResourceKind.Topic, "t")),
         new(new FindCoordinatorRequest { Key = "g" }, 3, (Describe, ResourceKind.Group, "g")),
@@ -65,11 +80,16 @@ public sealed class RequestRulesTests : KafkaKit
             (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
         new(new DeleteShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t" }] }, 0,
             (AccessOperation.Delete, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
-        new(new ConsumerGroupHeartbeatRequest { GroupId = "g", SubscribedTopicNames = ["t"] }, 0, (Read, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 8, (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
-        new(new OffsetFetchRequest { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 7, (Describe, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 8, (Describe, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetDeleteRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 0, (AccessOperation.Delete, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
+        new(new ConsumerGroupHeartbeatRequest { GroupId = "g", SubscribedTopicNames = ["t"] }, 0, (Read, ResourceKind.Group, "g"),
+            (Describe, ResourceKind.Topic, "t")),
+        new(new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 8,
+            (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
+        new(new OffsetFetchRequest { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 7,
+            (Describe, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
+        new(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 8,
+            (Describe, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
+        new(new OffsetDeleteRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 0,
+            (AccessOperation.Delete, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
         new(new DescribeGroupsRequest { Groups = ["g"] }, 5, (Describe, ResourceKind.Group, "g")),
         new(new ConsumerGroupDescribeRequest { GroupIds = ["g"] }, 0, (Describe, ResourceKind.Group, "g")),
         new(new ListGroupsRequest(), 4),
@@ -77,14 +97,17 @@ public sealed class RequestRulesTests : KafkaKit
         new(new InitProducerIdRequest { TransactionalId = "x" }, 4, (Write, ResourceKind.TransactionalId, "x")),
         new(new InitProducerIdRequest { TransactionalId = null }, 4, (IdempotentWrite, ResourceKind.Cluster, AccessRule.ClusterName)),
         new(new InitProducerIdRequest { TransactionalId = null }, 4, (Write, ResourceKind.Topic, "some")),
-        new(new AddPartitionsToTxnRequest { V3AndBelowTransactionalId = "x", V3AndBelowTopics = [new() { Name = "t", Partitions = [0] }] }, 3, (Write, ResourceKind.TransactionalId, "x"), (Write, ResourceKind.Topic, "t")),
-        new(new AddOffsetsToTxnRequest { TransactionalId = "x", GroupId = "g" }, 3, (Write, ResourceKind.TransactionalId, "x"), (Read, ResourceKind.Group, "g")),
+        new(new AddPartitionsToTxnRequest { V3AndBelowTransactionalId = "x", V3AndBelowTopics = [new() { Name = "t", Partitions = [0] }] },
+            3, (Write, ResourceKind.TransactionalId, "x"), (Write, ResourceKind.Topic, "t")),
+        new(new AddOffsetsToTxnRequest { TransactionalId = "x", GroupId = "g" }, 3, (Write, ResourceKind.TransactionalId, "x"),
+            (Read, ResourceKind.Group, "g")),
         new(new EndTxnRequest { TransactionalId = "x" }, 3, (Write, ResourceKind.TransactionalId, "x")),
         new(new TxnOffsetCommitRequest { TransactionalId = "x", GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 3,
             (Write, ResourceKind.TransactionalId, "x"), (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
         new(new DescribeTransactionsRequest { TransactionalIds = ["x"] }, 0, (Describe, ResourceKind.TransactionalId, "x")),
         new(new ListTransactionsRequest(), 0),
-        OnCluster(new WriteTxnMarkersRequest { Markers = [new() { Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 1, ClusterAction),
+        OnCluster(
+            new WriteTxnMarkersRequest { Markers = [new() { Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 1, ClusterAction),
         OnCluster(new ListClientMetricsResourcesRequest(), 1, DescribeConfigs),
         OnCluster(new DescribeLogDirsRequest { Topics = null }, 4, Describe),
         OnCluster(new ElectLeadersRequest(), 2, Alter),
@@ -169,13 +192,25 @@ public sealed class RequestRulesTests : KafkaKit
     {
         Topic("mine");
         Topic("secret");
-        using var client = Connect([(Read, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "mine"), (Describe, ResourceKind.TransactionalId, "mine")], handler => handler.Key is ApiKey.Metadata ? handler : new StubHandler(handler.Key, handler.Min, handler.Max, _ => handler.Key == ApiKey.ListGroups
+        using var client = Connect(
+            [(Read, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "mine"), (Describe, ResourceKind.TransactionalId, "mine")],
+            handler => handler.Key is ApiKey.Metadata
+                ? handler
+                : new StubHandler(handler.Key, handler.Min, handler.Max, _ => handler.Key == ApiKey.ListGroups
             ? new ListGroupsResponse { Groups = [new() { GroupId = "mine" }, new() { GroupId = "secret" }] }
-            : new ListTransactionsResponse { TransactionStates = [new() { TransactionalId = "mine" }, new() { TransactionalId = "secret" }] }));
+            : new ListTransactionsResponse
+            {
+                TransactionStates = [new() { TransactionalId = "mine" }, new() { TransactionalId = "secret" }],
+            }));
 
-        Assert.Equal(["mine"], (await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Topics.Select(topic => topic.Name));
-        Assert.Equal(["mine"], (await client.AskAsync<ListGroupsResponse>(new ListGroupsRequest(), 4)).Groups.Select(group => group.GroupId));
-        Assert.Equal(["mine"], (await client.AskAsync<ListTransactionsResponse>(new ListTransactionsRequest(), 0)).TransactionStates.Select(each => each.TransactionalId));
+        Assert.Equal(
+            ["mine"],
+            (await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Topics.Select(topic => topic.Name));
+        Assert.Equal(
+            ["mine"], (await client.AskAsync<ListGroupsResponse>(new ListGroupsRequest(), 4)).Groups.Select(group => group.GroupId));
+        Assert.Equal(
+            ["mine"], (await client.AskAsync<ListTransactionsResponse>(new ListTransactionsRequest(), 0)).TransactionStates.Select(
+                each => each.TransactionalId));
     }
 
     /// <summary>Pages, top-level errors and committed offsets contain names too.</summary>
@@ -184,21 +219,37 @@ public sealed class RequestRulesTests : KafkaKit
     {
         Topic("mine");
         Topic("secret");
-        (AccessOperation, ResourceKind, string)[] permissions = [(Describe, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "g")];
-        using var client = Connect(permissions, handler => handler.Key != ApiKey.OffsetFetch ? handler : new StubHandler(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
-        {
-            Groups = [new() { GroupId = "g", Topics = [new() { Name = "mine", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }] }],
-        }));
+        (AccessOperation, ResourceKind, string)[] permissions =
+            [(Describe, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "g")];
+        using var client = Connect(
+            permissions, handler => handler.Key != ApiKey.OffsetFetch
+                ? handler
+                : new StubHandler(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
+                {
+                    Groups =
+                [new()
+                {
+                    GroupId = "g",
+                    Topics = [new() { Name = "mine", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }],
+                }],
+                }));
 
-        var page = await client.AskAsync<DescribeTopicPartitionsResponse>(new DescribeTopicPartitionsRequest { ResponsePartitionLimit = 1 }, 0);
+        var page = await client.AskAsync<DescribeTopicPartitionsResponse>(
+            new DescribeTopicPartitionsRequest { ResponsePartitionLimit = 1 }, 0);
         Assert.Equal((1, null), (page.Topics.Count, page.NextCursor));
-        var all = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = null }] }, 8);
+        var all = await client.AskAsync<OffsetFetchResponse>(
+            new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = null }] }, 8);
         Assert.Equal(["mine"], all.Groups[0].Topics.Select(topic => topic.Name));
-        var named = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [new() { Name = "secret", PartitionIndexes = [0] }] }] }, 8);
-        Assert.Equal([ErrorCode.None, ErrorCode.TopicAuthorizationFailed], named.Groups[0].Topics.Select(topic => Error(topic.Partitions[0].ErrorCode)));
+        var named = await client.AskAsync<OffsetFetchResponse>(
+            new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [new() { Name = "secret", PartitionIndexes = [0] }] }] }, 8);
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.TopicAuthorizationFailed],
+            named.Groups[0].Topics.Select(topic => Error(topic.Partitions[0].ErrorCode)));
 
         client.ClientId = new string('x', 30_001);
-        Assert.Equal(["mine"], (await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Topics.Select(topic => topic.Name));
+        Assert.Equal(
+            ["mine"],
+            (await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Topics.Select(topic => topic.Name));
     }
 
     /// <summary>The authorized parts of a request are served despite the unauthorized ones.</summary>
@@ -208,7 +259,12 @@ public sealed class RequestRulesTests : KafkaKit
         Topic("mine");
         using var client = Connect([(Describe, ResourceKind.Topic, "mine")], handler => handler);
 
-        var response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "secret" }, new() { Name = "mine" }, new() { Name = "none" }], AllowAutoTopicCreation = false }, 9);
+        var response = await client.AskAsync<MetadataResponse>(
+            new MetadataRequest
+            {
+                Topics = [new() { Name = "secret" }, new() { Name = "mine" }, new() { Name = "none" }],
+                AllowAutoTopicCreation = false,
+            }, 9);
 
         Assert.Equal(
             [("mine", ErrorCode.None), ("none", ErrorCode.TopicAuthorizationFailed), ("secret", ErrorCode.TopicAuthorizationFailed)],
@@ -222,7 +278,13 @@ public sealed class RequestRulesTests : KafkaKit
     {
         var partition = Topic("t");
         using var client = Connect([(Read, ResourceKind.Topic, "t")], handler => handler);
-        var first = client.AskAsync<FetchResponse>(new FetchRequest { SessionEpoch = 0, MaxBytes = 1000, Topics = [new() { Topic = "t", Partitions = [new() { PartitionMaxBytes = 1000 }] }] }, 11);
+        var first = client.AskAsync<FetchResponse>(
+            new FetchRequest
+            {
+                SessionEpoch = 0,
+                MaxBytes = 1000,
+                Topics = [new() { Topic = "t", Partitions = [new() { PartitionMaxBytes = 1000 }] }],
+            }, 11);
         var fetch = partition.ExpectMsg<Fetch>();
         partition.Reply(new FetchRefused(fetch.Id, FetchError.NotLeader, Offset.Zero, Offset.Zero));
         var session = (await first).SessionId;
@@ -255,7 +317,8 @@ public sealed class RequestRulesTests : KafkaKit
         Topic("secret");
         using var client = Connect([], handler => handler);
 
-        var response = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { Topics = [new() { Name = null, TopicId = Image.Topic("secret")!.Id }] }, 6);
+        var response = await client.AskAsync<DeleteTopicsResponse>(
+            new DeleteTopicsRequest { Topics = [new() { Name = null, TopicId = Image.Topic("secret")!.Id }] }, 6);
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error(response.Responses[0].ErrorCode));
         Assert.DoesNotContain("secret", $"{response.Responses[0].Name} {response.Responses[0].ErrorMessage}", StringComparison.Ordinal);
@@ -267,9 +330,15 @@ public sealed class RequestRulesTests : KafkaKit
     {
         Topic("mine");
         Topic("secret");
-        var topic = new DeleteTopicsRequest.DeleteTopicState { Name = "secret", TopicId = isOwnId ? Image.Topic("mine")!.Id : Guid.NewGuid() };
+        var topic = new DeleteTopicsRequest.DeleteTopicState
+        {
+            Name = "secret",
+            TopicId = isOwnId ? Image.Topic("mine")!.Id : Guid.NewGuid(),
+        };
 
-        Assert.False(await IsServedAsync(new Row(new DeleteTopicsRequest { Topics = [topic] }, 6), [(AccessOperation.Delete, ResourceKind.Topic, "mine")]));
+        Assert.False(
+            await IsServedAsync(
+                new Row(new DeleteTopicsRequest { Topics = [topic] }, 6), [(AccessOperation.Delete, ResourceKind.Topic, "mine")]));
     }
 
     [Theory, InlineData(10, false), InlineData(11, true)]
@@ -278,18 +347,24 @@ public sealed class RequestRulesTests : KafkaKit
         Topic("mine");
         var topic = new MetadataRequest.MetadataRequestTopic { Name = "new", TopicId = isOwnId ? Image.Topic("mine")!.Id : Guid.NewGuid() };
 
-        Assert.False(await IsServedAsync(new Row(new MetadataRequest { Topics = [topic], AllowAutoTopicCreation = true }, version), [(Describe, ResourceKind.Topic, "mine")]));
+        Assert.False(
+            await IsServedAsync(
+                new Row(new MetadataRequest { Topics = [topic], AllowAutoTopicCreation = true }, version),
+                [(Describe, ResourceKind.Topic, "mine")]));
     }
 
     [Fact]
     public async Task Naming_a_group_twice_in_OffsetFetch_reveals_no_more_topics()
     {
-        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new StubHandler(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
-        {
-            Groups = [new() { GroupId = "g" }, new() { GroupId = "g", Topics = [new() { Name = "secret", Partitions = [new()] }] }],
-        }));
+        using var client = Connect(
+            [(Describe, ResourceKind.Group, "g")],
+            handler => new StubHandler(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
+            {
+                Groups = [new() { GroupId = "g" }, new() { GroupId = "g", Topics = [new() { Name = "secret", Partitions = [new()] }] }],
+            }));
 
-        var response = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [] }, new() { GroupId = "g", Topics = null }] }, 8);
+        var response = await client.AskAsync<OffsetFetchResponse>(
+            new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [] }, new() { GroupId = "g", Topics = null }] }, 8);
 
         Assert.Empty(response.Groups.SelectMany(group => group.Topics));
     }
@@ -298,17 +373,27 @@ public sealed class RequestRulesTests : KafkaKit
     [Fact]
     public async Task Target_assignment_hides_topics_that_the_client_may_not_describe()
     {
-        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new StubHandler(handler.Key, handler.Min, handler.Max, _ => new ConsumerGroupDescribeResponse
-        {
-            Groups = [new() { GroupId = "g", Members = [new() { Assignment = new(), TargetAssignment = new() { TopicPartitions = [new() { TopicName = "secret" }] } }] }],
-        }));
+        using var client = Connect(
+            [(Describe, ResourceKind.Group, "g")],
+            handler => new StubHandler(handler.Key, handler.Min, handler.Max, _ => new ConsumerGroupDescribeResponse
+            {
+                Groups =
+                [new()
+                {
+                    GroupId = "g",
+                    Members =
+                        [new() { Assignment = new(), TargetAssignment = new() { TopicPartitions = [new() { TopicName = "secret" }] } }],
+                }],
+            }));
 
-        var group = (await client.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = ["g"] }, 0)).Groups[0];
+        var group =
+            (await client.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = ["g"] }, 0)).Groups[0];
 
         Assert.Equal((ErrorCode.TopicAuthorizationFailed, 0), (Error(group.ErrorCode), group.Members.Count));
     }
 
-    private static Row OnCluster(IRequest request, short version, AccessOperation operation) => new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
+    private static Row OnCluster(IRequest request, short version, AccessOperation operation) =>
+        new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
 
     /// <returns>Whether the request reached the handler with nothing rejected.</returns>
     private async Task<bool> IsServedAsync(Row row, (AccessOperation, ResourceKind, string)[] permissions)
@@ -323,19 +408,28 @@ public sealed class RequestRulesTests : KafkaKit
         return isServed && !MessageValues.Of(response, "ErrorCode").Any(code => NotAllowed.Contains((ErrorCode)(short)code));
     }
 
-    private ProbedConnection Connect((AccessOperation Operation, ResourceKind Resource, string Name)[] permissions, Func<RequestHandler, RequestHandler> before,
+    private ProbedConnection Connect(
+        (AccessOperation Operation, ResourceKind Resource, string Name)[] permissions, Func<RequestHandler, RequestHandler> before,
         IActorRef? shares = null)
     {
-        Image = Image with { Access = new AccessBook([.. permissions.Select(right => new AccessRule(right.Resource, right.Name, false, Principal, "*", right.Operation, true))]) };
+        Image = Image with
+        {
+            Access = new AccessBook(
+                [.. permissions.Select(right => new AccessRule(right.Resource, right.Name, false, Principal, "*", right.Operation, true))]),
+        };
         var connection = new ProbedConnection();
-        var node = Node() with { Security = new ClientSecurity(new AccessSettings(true, ImmutableHashSet.Create("User:root")), CertificateUser.Cn, null) };
+        var node = Node() with
+        {
+            Security = new ClientSecurity(new AccessSettings(true, ImmutableHashSet.Create("User:root")), CertificateUser.Cn, null),
+        };
         node = node with { Shares = shares ?? ActorRefs.Nobody };
         var table = RequestTable.Default().With(before);
         Sys.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, table, new SessionClock(node.Settings))));
         return connection;
     }
 
-    private sealed record Row(IRequest Request, short Version, params (AccessOperation Operation, ResourceKind Resource, string Name)[] Needs);
+    private sealed record Row(
+        IRequest Request, short Version, params (AccessOperation Operation, ResourceKind Resource, string Name)[] Needs);
 
     /// <summary>A stub for the handler of one API key.</summary>
     private sealed class StubHandler(ApiKey key, short min, short max, Func<IRequest, IResponse> response) : RequestHandler(key, min, max)

@@ -14,7 +14,9 @@ public sealed class RequestTableTests
 
         var used = Enum.GetValues<ApiKey>().Select(key => table.Find(key)?.GetType());
         var handlers = typeof(RequestHandler).Assembly.GetTypes()
-            .Where(type => type.Namespace == typeof(ApiVersionsHandler).Namespace && type.IsSubclassOf(typeof(RequestHandler)) && type is { IsAbstract: false, IsGenericType: false });
+            .Where(
+                type => type.Namespace == typeof(ApiVersionsHandler).Namespace && type.IsSubclassOf(typeof(RequestHandler))
+                    && type is { IsAbstract: false, IsGenericType: false });
         Assert.Empty(handlers.Except(used));
     }
 }

@@ -77,6 +77,7 @@ public sealed class SessionClockTests
         }
     }
 
-    private SessionVerdict Check(long now, bool isServing = false, long? taken = null, bool isUnfinished = false, bool holdsBuffer = false) =>
+    private SessionVerdict Check(
+        long now, bool isServing = false, long? taken = null, bool isUnfinished = false, bool holdsBuffer = false) =>
         _clock.Check(now, isServing, taken, isUnfinished, holdsBuffer);
 }

@@ -13,7 +13,8 @@ using Akka.TestKit.Xunit2;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>A session with probes for its client, controller, groups and partitions, and a manual clock. All run on the test's thread, so messages are processed synchronously.</summary>
+/// <summary>A session with probes for its client, controller, groups and partitions, and a manual clock. All run on the test's thread, so
+/// messages are processed synchronously.</summary>
 public abstract class SessionKit : TestKit
 {
     private readonly PartitionDirectory _directory = new();
@@ -63,7 +64,8 @@ public abstract class SessionKit : TestKit
             new NodeStorage(new DiskFiles(), "data", new SchedulerClock(Clock)));
     }
 
-    protected static ImmutableDictionary<NodeId, NodeImage> Cluster(params NodeImage[] nodes) => nodes.ToImmutableDictionary(node => node.Id);
+    protected static ImmutableDictionary<NodeId, NodeImage> Cluster(params NodeImage[] nodes) =>
+        nodes.ToImmutableDictionary(node => node.Id);
 
     /// <summary>Creates a topic whose partitions are probes, and returns the first.</summary>
     protected TestProbe Topic(string name, int partitions = 1)
@@ -120,7 +122,8 @@ public abstract class SessionKit : TestKit
 
     private void Route(TopicPartition partition, TestProbe probe, Guid id) =>
         Set(partition, new PartitionRoute(
-            probe, PartitionRole.Leader, new LeaderEpoch(1), id, BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults, null));
+            probe, PartitionRole.Leader, new LeaderEpoch(1), id,
+            BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults, null));
 
     private void Set(TopicPartition partition, PartitionRoute route) => _directory.Set(partition, route);
 

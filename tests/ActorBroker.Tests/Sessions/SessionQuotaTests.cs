@@ -187,7 +187,8 @@ public sealed class SessionQuotaTests : SessionKit
     }
 
     private void Limit(QuotaEntity client, params (string Key, double Limit)[] limits) =>
-        Image = Image with { Quotas = Image.Quotas.SetItem(client, limits.ToImmutableDictionary(limit => limit.Key, limit => limit.Limit)) };
+        Image =
+            Image with { Quotas = Image.Quotas.SetItem(client, limits.ToImmutableDictionary(limit => limit.Key, limit => limit.Limit)) };
 
     private SessionQuotas Connect(string clientId, string address = "10.0.0.7")
     {

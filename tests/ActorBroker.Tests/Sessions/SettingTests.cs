@@ -27,12 +27,17 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [Fact]
     public void Later_setting_declares_its_minimum_version() => Assert.Equal(
         [
-            "cleanup.policy", "compression.gzip.level", "compression.lz4.level", "compression.type", "compression.zstd.level", "delete.retention.ms",
-            "file.delete.delay.ms", "flush.messages", "flush.ms", "flush.policy", "follower.replication.throttled.replicas", "index.interval.bytes",
-            "leader.replication.throttled.replicas", "local.retention.bytes", "local.retention.ms", "max.compaction.lag.ms", "max.message.bytes",
+            "cleanup.policy", "compression.gzip.level", "compression.lz4.level", "compression.type", "compression.zstd.level",
+            "delete.retention.ms",
+            "file.delete.delay.ms", "flush.messages", "flush.ms", "flush.policy", "follower.replication.throttled.replicas",
+            "index.interval.bytes",
+            "leader.replication.throttled.replicas", "local.retention.bytes", "local.retention.ms", "max.compaction.lag.ms",
+            "max.message.bytes",
             "message.downconversion.enable", "message.format.version", "message.timestamp.after.max.ms", "message.timestamp.before.max.ms",
-            "message.timestamp.difference.max.ms", "message.timestamp.type", "min.cleanable.dirty.ratio", "min.compaction.lag.ms", "min.insync.replicas",
-            "preallocate", "remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable", "retention.bytes", "retention.ms",
+            "message.timestamp.difference.max.ms", "message.timestamp.type", "min.cleanable.dirty.ratio", "min.compaction.lag.ms",
+            "min.insync.replicas",
+            "preallocate", "remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable", "retention.bytes",
+            "retention.ms",
             "segment.bytes", "segment.index.bytes", "segment.jitter.ms", "segment.ms", "unclean.leader.election.enable",
         ],
         TopicSetting.All.Values.Where(setting => setting.Since == 0).Select(setting => setting.Name).Order(StringComparer.Ordinal));
@@ -47,7 +52,9 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         {
             await using var client = await KafkaClient.ConnectAsync(node);
             await client.CreateTopicAsync("t");
-            Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, $"{node.NodeId}", (LeaderRate, Set, "1000000"), (FollowerRate, Set, "2000000")));
+            Assert.Equal(
+                ErrorCode.None,
+                await AlterAsync(client, NodeResource, $"{node.NodeId}", (LeaderRate, Set, "1000000"), (FollowerRate, Set, "2000000")));
             Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, "t", (Leaders, Set, "0:1"), (Followers, Set, "0:2")));
             Assert.Equal(new NodeThrottle(1_000_000, 2_000_000), node.Metadata.Current.Nodes.Values.Single().Throttle);
         }
@@ -58,7 +65,11 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.Equal(("0:2", 1), await DescribeAsync(back, TopicResource, "t", Followers));
         for (var round = 0; round < 2; round++)
         {
-            Assert.Equal(ErrorCode.None, await AlterAsync(back, NodeResource, $"{again.NodeId}", (LeaderRate, Delete, null), (FollowerRate, Delete, null), (FolderRate, Delete, null)));
+            Assert.Equal(
+                ErrorCode.None,
+                await AlterAsync(
+                    back, NodeResource, $"{again.NodeId}", (LeaderRate, Delete, null), (FollowerRate, Delete, null),
+                    (FolderRate, Delete, null)));
             Assert.Equal(ErrorCode.None, await AlterAsync(back, TopicResource, "t", (Leaders, Delete, null), (Followers, Delete, null)));
         }
 
@@ -80,15 +91,20 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, "t", ("cleanup.policy", Append, "delete")));
 
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "retention.ms is not a list", ("retention.ms", Append, "1"));
-        await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "cleanup.policy=delete,purge", ("cleanup.policy", Append, "purge"));
+        await RefusedAsync(
+            client, TopicResource, ErrorCode.InvalidConfig, "cleanup.policy=delete,purge", ("cleanup.policy", Append, "purge"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "partition:node", (Leaders, Set, "0-1"));
-        await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "no.such.setting is not a topic setting", ("no.such.setting", Append, "1"));
+        await RefusedAsync(
+            client, TopicResource, ErrorCode.InvalidConfig, "no.such.setting is not a topic setting", ("no.such.setting", Append, "1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "Did you mean retention.ms?", ("retentoin.ms", Set, "1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "there is no operation 9", ("retention.ms", 9, "1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms needs a value", ("retention.ms", Set, null));
-        await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms appears in the request more than once", ("retention.ms", Set, "1"), ("retention.ms", Delete, null));
+        await RefusedAsync(
+            client, TopicResource, ErrorCode.InvalidRequest, "retention.ms appears in the request more than once",
+            ("retention.ms", Set, "1"), ("retention.ms", Delete, null));
         await RefusedAsync(client, 8, ErrorCode.InvalidRequest, "log levels", ("root", Set, "DEBUG"));
-        foreach (var changeable in (string[])["broker.drain", LeaderRate, "log.retention.ms", "log.segment.bytes", "message.max.bytes", "min.insync.replicas"])
+        foreach (var changeable in (string[])["broker.drain", LeaderRate, "log.retention.ms", "log.segment.bytes", "message.max.bytes",
+            "min.insync.replicas"])
         {
             await RefusedAsync(client, NodeResource, ErrorCode.InvalidConfig, changeable, ("log.retention.hours", Set, "1"));
         }
@@ -106,7 +122,8 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
 
         Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (LeaderRate, Set, "1000"), (FollowerRate, Set, "2000")));
         Assert.Equal(new NodeThrottle(1000, 2000), node.Metadata.Current.Nodes.Values.Single().Throttle);
-        Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (LeaderRate, Delete, null), ("broker.drain", Delete, null)));
+        Assert.Equal(
+            ErrorCode.None, await AlterAsync(client, NodeResource, "", (LeaderRate, Delete, null), ("broker.drain", Delete, null)));
         Assert.Equal(($"{long.MaxValue}", 5), await DescribeAsync(client, NodeResource, $"{node.NodeId}", LeaderRate));
         Assert.Equal(ErrorCode.InvalidConfig, await AlterAsync(client, NodeResource, "", ("broker.drain", Set, "true")));
     }
@@ -168,9 +185,16 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [Fact]
     public void Static_settings_are_described_in_Kafka_format()
     {
-        var defaults = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Set = ["broker.log.defaults.\"segment.ms\"=9223372036854775807", "broker.log.timestamp-after-max=200000d"] })).TopicDefaults;
+        var defaults = BrokerSettings.Read(
+            NodeConfig.Build(
+                new BrokerNodeOptions
+                {
+                    Set = ["broker.log.defaults.\"segment.ms\"=9223372036854775807", "broker.log.timestamp-after-max=200000d"],
+                })).TopicDefaults;
 
-        Assert.Equal(("9223372036854775807", "9223372036854775807"), (TopicSetting.All["segment.ms"].Show(defaults), TopicSetting.All["message.timestamp.after.max.ms"].Show(defaults)));
+        Assert.Equal(
+            ("9223372036854775807", "9223372036854775807"),
+            (TopicSetting.All["segment.ms"].Show(defaults), TopicSetting.All["message.timestamp.after.max.ms"].Show(defaults)));
     }
 
     /// <summary>Only closed segments can be compacted.</summary>
@@ -181,7 +205,8 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     public void Segment_rolls_at_the_maximum_compaction_lag(string policy, string lagMax, long expected)
     {
         var defaults = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults;
-        var topic = defaults.With(ImmutableDictionary<string, string>.Empty.Add("cleanup.policy", policy).Add("max.compaction.lag.ms", lagMax));
+        var topic = defaults.With(
+            ImmutableDictionary<string, string>.Empty.Add("cleanup.policy", policy).Add("max.compaction.lag.ms", lagMax));
 
         Assert.Equal(expected, topic.ToLogSettings().SegmentAge.TotalMilliseconds);
     }
@@ -193,7 +218,9 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t", 1, ("max.compaction.lag.ms", "1000"));
 
-        await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "min.compaction.lag.ms=1001 cannot be used with max.compaction.lag.ms=1000", ("min.compaction.lag.ms", Set, "1001"));
+        await RefusedAsync(
+            client, TopicResource, ErrorCode.InvalidConfig, "min.compaction.lag.ms=1001 cannot be used with max.compaction.lag.ms=1000",
+            ("min.compaction.lag.ms", Set, "1001"));
         Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, "t", ("min.compaction.lag.ms", Set, "1000")));
     }
 
@@ -204,7 +231,9 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData("local.retention.bytes", "-3", "it must be a whole number from -2")]
     [InlineData("message.format.version", "0.10.2", "it must be 0.11 or later")]
     [InlineData("message.format.version", "new", "it must be 0.11 or later")]
-    [InlineData("message.timestamp.difference.max.ms", "1000", "message.timestamp.before.max.ms and message.timestamp.after.max.ms have taken its place")]
+    [InlineData(
+        "message.timestamp.difference.max.ms", "1000",
+        "message.timestamp.before.max.ms and message.timestamp.after.max.ms have taken its place")]
     [InlineData("preallocate", "perhaps", "it must be true or false")]
     [InlineData("delete.retention.ms", "long", "it must be a whole number")]
     [InlineData("compression.gzip.level", "10", "it must be a whole number from 1 to 9, or -1")]
@@ -222,10 +251,14 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [Fact]
     public void Every_Kafka_topic_setting_exists() => Assert.Empty(new[]
     {
-        "cleanup.policy", "compression.gzip.level", "compression.lz4.level", "compression.type", "compression.zstd.level", "delete.retention.ms", "file.delete.delay.ms", "flush.messages", "flush.ms",
-        "follower.replication.throttled.replicas", "index.interval.bytes", "leader.replication.throttled.replicas", "local.retention.bytes", "local.retention.ms", "max.compaction.lag.ms",
-        "max.message.bytes", "message.timestamp.after.max.ms", "message.timestamp.before.max.ms", "message.timestamp.type", "min.cleanable.dirty.ratio", "min.compaction.lag.ms", "min.insync.replicas",
-        "preallocate", "remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable", "retention.bytes", "retention.ms", "segment.bytes", "segment.index.bytes",
+        "cleanup.policy", "compression.gzip.level", "compression.lz4.level", "compression.type", "compression.zstd.level",
+        "delete.retention.ms", "file.delete.delay.ms", "flush.messages", "flush.ms",
+        "follower.replication.throttled.replicas", "index.interval.bytes", "leader.replication.throttled.replicas", "local.retention.bytes",
+        "local.retention.ms", "max.compaction.lag.ms",
+        "max.message.bytes", "message.timestamp.after.max.ms", "message.timestamp.before.max.ms", "message.timestamp.type",
+        "min.cleanable.dirty.ratio", "min.compaction.lag.ms", "min.insync.replicas",
+        "preallocate", "remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable", "retention.bytes",
+        "retention.ms", "segment.bytes", "segment.index.bytes",
         "segment.jitter.ms", "segment.ms", "unclean.leader.election.enable",
     }.Except(TopicSetting.All.Keys));
 
@@ -240,7 +273,9 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.Equal(0, (await client.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode);
         request = Request(TopicResource, "t", ("retention.ms", Set, "1000"));
         request.Resources.Add(request.Resources[0]);
-        Assert.All((await client.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses, response => Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)response.ErrorCode));
+        Assert.All(
+            (await client.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses,
+            response => Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)response.ErrorCode));
         Assert.Equal(5, (await DescribeAsync(client, TopicResource, "t", "retention.ms")).Source);
     }
 
@@ -254,8 +289,12 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         {
             Resources = [new() { ResourceType = TopicResource, ResourceName = "t", Configs = [new() { Name = name, Value = value }] }],
         };
-        Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)(await client.AskAsync<AlterConfigsResponse>(Whole("segment.ms", null), 1)).Responses[0].ErrorCode);
-        Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync<AlterConfigsResponse>(Whole("segment.ms", "2000"), 1)).Responses[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.InvalidRequest,
+            (ErrorCode)(await client.AskAsync<AlterConfigsResponse>(Whole("segment.ms", null), 1)).Responses[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.None,
+            (ErrorCode)(await client.AskAsync<AlterConfigsResponse>(Whole("segment.ms", "2000"), 1)).Responses[0].ErrorCode);
         Assert.Equal(5, (await DescribeAsync(client, TopicResource, "t", "retention.ms")).Source);
         Assert.Equal(("2000", 1), await DescribeAsync(client, TopicResource, "t", "segment.ms"));
     }
@@ -263,7 +302,8 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [Fact]
     public async Task Node_describes_the_default_partition_count_and_replication_factor()
     {
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 1, Set = ["broker.topics.default-partitions=6"] });
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { NodeId = 1, Set = ["broker.topics.default-partitions=6"] });
         await using var client = await KafkaClient.ConnectAsync(node);
         Assert.Equal("6", (await DescribeAsync(client, NodeResource, "1", "num.partitions")).Value);
         Assert.Equal("1", (await DescribeAsync(client, NodeResource, "1", "default.replication.factor")).Value);
@@ -277,7 +317,11 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 1 });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t", 1, ("retention.ms", "1000"));
-        var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = type, ResourceName = name, ConfigurationKeys = [] }], IncludeSynonyms = true };
+        var request = new DescribeConfigsRequest
+        {
+            Resources = [new() { ResourceType = type, ResourceName = name, ConfigurationKeys = [] }],
+            IncludeSynonyms = true,
+        };
         var all = (await client.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs;
         request.Resources[0].ConfigurationKeys = null;
         Assert.Equal(all.Count, (await client.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs.Count);
@@ -287,7 +331,9 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
 
     private static async Task RefusedAsync(KafkaClient client, sbyte type, ErrorCode error, string part, params Change[] changes)
     {
-        var response = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(type, type == NodeResource ? "" : "t", changes), 1)).Responses[0];
+        var response =
+            (await client.AskAsync<IncrementalAlterConfigsResponse>(
+                Request(type, type == NodeResource ? "" : "t", changes), 1)).Responses[0];
         Assert.Equal(error, (ErrorCode)response.ErrorCode);
         Assert.Contains(part, response.ErrorMessage, StringComparison.Ordinal);
     }
@@ -303,14 +349,22 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
             {
                 ResourceType = type,
                 ResourceName = name,
-                Configs = [.. changes.Select(change => new IncrementalAlterConfigsRequest.AlterableConfig { Name = change.Name, ConfigOperation = change.Operation, Value = change.Value })],
+                Configs =
+                    [.. changes.Select(
+                        change => new IncrementalAlterConfigsRequest.AlterableConfig
+                        {
+                            Name = change.Name,
+                            ConfigOperation = change.Operation,
+                            Value = change.Value,
+                        })],
             },
         ],
     };
 
     private static async Task<(string? Value, int Source)> DescribeAsync(KafkaClient client, sbyte type, string name, string setting)
     {
-        var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = type, ResourceName = name, ConfigurationKeys = [setting] }] };
+        var request =
+            new DescribeConfigsRequest { Resources = [new() { ResourceType = type, ResourceName = name, ConfigurationKeys = [setting] }] };
         var config = Assert.Single((await client.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs);
         return (config.Value, config.ConfigSource);
     }

@@ -135,7 +135,8 @@ public sealed class SocketConnectionTests : IDisposable
     [InlineData(3)]
     public async Task Reset_during_a_send_is_returned_as_a_result(int segments)
     {
-        var sending = _connection.SendAsync([.. Enumerable.Range(0, segments).Select(_ => new ReadOnlyMemory<byte>(new byte[10_000_000]))]).AsTask();
+        var sending = _connection.SendAsync([.. Enumerable.Range(0, segments).Select(_ => new ReadOnlyMemory<byte>(new byte[10_000_000]))])
+            .AsTask();
         await ReadAsync(1_000_000);
         Reset();
 
@@ -149,7 +150,8 @@ public sealed class SocketConnectionTests : IDisposable
     public async Task Pending_operations_end_when_the_connection_is_disposed(int segments)
     {
         var wait = _connection.WaitAsync().AsTask();
-        var sending = _connection.SendAsync([.. Enumerable.Range(0, segments).Select(_ => new ReadOnlyMemory<byte>(new byte[10_000_000]))]).AsTask();
+        var sending = _connection.SendAsync([.. Enumerable.Range(0, segments).Select(_ => new ReadOnlyMemory<byte>(new byte[10_000_000]))])
+            .AsTask();
         _connection.Dispose();
 
         await wait.WaitAsync(TimeLimit);

@@ -41,7 +41,9 @@ public sealed class StandingFetchTests : KafkaKit
 
         ExpectNothing(_partitions);
         Assert.Equal(Partitions, fetches.Length);
-        Assert.All(response.Responses[0].Partitions, partition => Assert.Equal((5, 1, 0), (partition.HighWatermark, partition.LogStartOffset, partition.Records!.Value.Length)));
+        Assert.All(
+            response.Responses[0].Partitions,
+            partition => Assert.Equal((5, 1, 0), (partition.HighWatermark, partition.LogStartOffset, partition.Records!.Value.Length)));
     }
 
     [Fact]
@@ -52,7 +54,8 @@ public sealed class StandingFetchTests : KafkaKit
 
         var poll = Poll();
         var read = _partitions.ExpectMsg<CompleteFetch>();
-        _partitions.Reply(new Fetched(read.Id, BatchLease.CopyOf(KafkaRequests.Batch("news")), new Offset(6), new Offset(6), new Offset(1)));
+        _partitions.Reply(
+            new Fetched(read.Id, BatchLease.CopyOf(KafkaRequests.Batch("news")), new Offset(6), new Offset(6), new Offset(1)));
         var response = await poll;
 
         Assert.Equal(fetches[3].Id, read.Id);
@@ -109,7 +112,8 @@ public sealed class StandingFetchTests : KafkaKit
         }
     }
 
-    private Task<FetchResponse> Poll() => _consumer.AskAsync<FetchResponse>(KafkaRequests.FetchAll("t", _offsets, (int)Wait.TotalMilliseconds), 11);
+    private Task<FetchResponse> Poll() =>
+        _consumer.AskAsync<FetchResponse>(KafkaRequests.FetchAll("t", _offsets, (int)Wait.TotalMilliseconds), 11);
 
     /// <summary>The first poll, which finds no records.</summary>
     private async Task<Fetch[]> PollIdleAsync()

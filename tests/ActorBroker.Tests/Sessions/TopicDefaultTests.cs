@@ -67,10 +67,22 @@ public sealed class TopicDefaultTests
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
         var changed = await client.AskAsync<IncrementalAlterConfigsResponse>(
-            new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = TopicResource, ResourceName = "", Configs = [new() { Name = "retention.ms", Value = "1000" }] }] }, 1);
-        var replaced = await client.AskAsync<AlterConfigsResponse>(new AlterConfigsRequest { Resources = [new() { ResourceType = TopicResource, ResourceName = "" }] }, 2);
+            new IncrementalAlterConfigsRequest
+            {
+                Resources =
+                    [new()
+                    {
+                        ResourceType = TopicResource,
+                        ResourceName = "",
+                        Configs = [new() { Name = "retention.ms", Value = "1000" }],
+                    }],
+            }, 1);
+        var replaced = await client.AskAsync<AlterConfigsResponse>(
+            new AlterConfigsRequest { Resources = [new() { ResourceType = TopicResource, ResourceName = "" }] }, 2);
 
-        Assert.Equal((ErrorCode.InvalidRequest, ErrorCode.InvalidRequest), ((ErrorCode)changed.Responses[0].ErrorCode, (ErrorCode)replaced.Responses[0].ErrorCode));
+        Assert.Equal(
+            (ErrorCode.InvalidRequest, ErrorCode.InvalidRequest),
+            ((ErrorCode)changed.Responses[0].ErrorCode, (ErrorCode)replaced.Responses[0].ErrorCode));
         Assert.Contains("a topic needs a name", changed.Responses[0].ErrorMessage, StringComparison.Ordinal);
         Assert.Empty(await DescribeAsync(client, NodeResource, "", "log.retention.ms"));
     }
@@ -81,8 +93,11 @@ public sealed class TopicDefaultTests
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
 
-        Assert.Contains("log.retention.ms is cluster-wide", await RefusedAsync($"{node.NodeId}", ("log.retention.ms", Set, "1")), StringComparison.Ordinal);
-        Assert.Contains("retention.ms=soon cannot be used", await RefusedAsync("", ("log.retention.ms", Set, "soon")), StringComparison.Ordinal);
+        Assert.Contains(
+            "log.retention.ms is cluster-wide", await RefusedAsync($"{node.NodeId}", ("log.retention.ms", Set, "1")),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "retention.ms=soon cannot be used", await RefusedAsync("", ("log.retention.ms", Set, "soon")), StringComparison.Ordinal);
         Assert.Contains("retention.ms is not a list", await RefusedAsync("", ("log.retention.ms", Append, "1")), StringComparison.Ordinal);
         Assert.Contains("log.dirs cannot be changed", await RefusedAsync("", ("log.dirs", Set, "/tmp")), StringComparison.Ordinal);
         Assert.Empty(node.Metadata.Current.TopicDefaults);
@@ -103,8 +118,11 @@ public sealed class TopicDefaultTests
         await AlterAsync(client, NodeResource, "", ("message.max.bytes", Set, "1000"));
         Assert.Equal(0, (await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "billing" }, 2)).ErrorCode);
 
-        Assert.Equal(["cleanup.policy=compact (1)", "log.cleanup.policy=delete (5)"], await DescribeAsync(client, TopicResource, "__consumer_offsets", "cleanup.policy"));
-        Assert.EndsWith("(5)", (await DescribeAsync(client, TopicResource, "__consumer_offsets", "max.message.bytes"))[0], StringComparison.Ordinal);
+        Assert.Equal(
+            ["cleanup.policy=compact (1)", "log.cleanup.policy=delete (5)"],
+            await DescribeAsync(client, TopicResource, "__consumer_offsets", "cleanup.policy"));
+        Assert.EndsWith(
+            "(5)", (await DescribeAsync(client, TopicResource, "__consumer_offsets", "max.message.bytes"))[0], StringComparison.Ordinal);
     }
 
     private static async Task AlterAsync(KafkaClient client, sbyte type, string name, params (string, sbyte, string?)[] changes)
@@ -113,23 +131,35 @@ public sealed class TopicDefaultTests
         Assert.Equal((ErrorCode.None, null), ((ErrorCode)response.ErrorCode, response.ErrorMessage));
     }
 
-    private static IncrementalAlterConfigsRequest Request(sbyte type, string name, params (string Name, sbyte Operation, string? Value)[] changes) => new()
-    {
-        Resources =
+    private static IncrementalAlterConfigsRequest Request(
+        sbyte type, string name, params (string Name, sbyte Operation, string? Value)[] changes) => new()
+        {
+            Resources =
         [
             new()
             {
                 ResourceType = type,
                 ResourceName = name,
-                Configs = [.. changes.Select(change => new IncrementalAlterConfigsRequest.AlterableConfig { Name = change.Name, ConfigOperation = change.Operation, Value = change.Value })],
+                Configs =
+                    [.. changes.Select(
+                        change => new IncrementalAlterConfigsRequest.AlterableConfig
+                        {
+                            Name = change.Name,
+                            ConfigOperation = change.Operation,
+                            Value = change.Value,
+                        })],
             },
         ],
-    };
+        };
 
     /// <summary>All synonyms: <c>name=value (source)</c>.</summary>
     private static async Task<IReadOnlyList<string>> DescribeAsync(KafkaClient client, sbyte type, string name, string setting)
     {
-        var request = new DescribeConfigsRequest { IncludeSynonyms = true, Resources = [new() { ResourceType = type, ResourceName = name, ConfigurationKeys = [setting] }] };
+        var request = new DescribeConfigsRequest
+        {
+            IncludeSynonyms = true,
+            Resources = [new() { ResourceType = type, ResourceName = name, ConfigurationKeys = [setting] }],
+        };
         var configs = (await client.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs;
         return [.. configs.SelectMany(config => config.Synonyms).Select(synonym => $"{synonym.Name}={synonym.Value} ({synonym.Source})")];
     }

@@ -23,10 +23,13 @@ public sealed class TopicPageTests
             do
             {
                 var page = await client.AskAsync<DescribeTopicPartitionsResponse>(request, 0);
-                var partitions = page.Topics.SelectMany(topic => topic.Partitions.Select(partition => $"{topic.Name}-{partition.PartitionIndex}")).ToArray();
+                var partitions = page.Topics.SelectMany(
+                    topic => topic.Partitions.Select(partition => $"{topic.Name}-{partition.PartitionIndex}")).ToArray();
                 Assert.InRange(partitions.Length, 1, limit);
                 seen.AddRange(partitions);
-                request.Cursor = page.NextCursor is { } next ? new() { TopicName = next.TopicName, PartitionIndex = next.PartitionIndex } : null;
+                request.Cursor = page.NextCursor is { } next
+                    ? new() { TopicName = next.TopicName, PartitionIndex = next.PartitionIndex }
+                    : null;
             }
             while (request.Cursor is not null);
             Assert.Equal(["a-0", "a-1", "b-0", "b-1", "b-2", "b-3", "b-4", "c-0"], seen);
@@ -40,7 +43,11 @@ public sealed class TopicPageTests
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("orders");
 
-        var request = new DescribeTopicPartitionsRequest { Topics = [new() { Name = "orders" }, new() { Name = "no/topic" }, new() { Name = "missing" }, new() { Name = "orders" }] };
+        var request =
+            new DescribeTopicPartitionsRequest
+            {
+                Topics = [new() { Name = "orders" }, new() { Name = "no/topic" }, new() { Name = "missing" }, new() { Name = "orders" }],
+            };
         var page = await client.AskAsync<DescribeTopicPartitionsResponse>(request, 0);
 
         Assert.Equal(
@@ -63,9 +70,12 @@ public sealed class TopicPageTests
         await using var client = await KafkaClient.ConnectAsync(node);
         foreach (var name in new[] { "a", "b", "c" }) await client.CreateTopicAsync(name);
 
-        var page = await client.AskAsync<DescribeTopicPartitionsResponse>(new DescribeTopicPartitionsRequest { Cursor = new() { TopicName = topic, PartitionIndex = partition } }, 0);
+        var page = await client.AskAsync<DescribeTopicPartitionsResponse>(
+            new DescribeTopicPartitionsRequest { Cursor = new() { TopicName = topic, PartitionIndex = partition } }, 0);
 
-        Assert.Equal(expected, string.Join(' ', page.Topics.SelectMany(each => each.Partitions.Select(found => $"{each.Name}-{found.PartitionIndex}"))));
+        Assert.Equal(
+            expected,
+            string.Join(' ', page.Topics.SelectMany(each => each.Partitions.Select(found => $"{each.Name}-{found.PartitionIndex}"))));
     }
 
     [Theory]
@@ -82,7 +92,9 @@ public sealed class TopicPageTests
         request.FeatureUpdates.Add(new() { Feature = "streams.version", MaxVersionLevel = 1 });
         var refused = await client.AskAsync<UpdateFeaturesResponse>(request, version);
 
-        var (error, message) = version < 2 ? (refused.Results[1].ErrorCode, refused.Results[1].ErrorMessage) : (refused.ErrorCode, refused.ErrorMessage);
+        var (error, message) = version < 2
+            ? (refused.Results[1].ErrorCode, refused.Results[1].ErrorMessage)
+            : (refused.ErrorCode, refused.ErrorMessage);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, (ErrorCode)error);
         Assert.Contains("no feature streams.version", message, StringComparison.Ordinal);
     }

@@ -24,7 +24,8 @@ public sealed class TopicTests
     public async Task New_topic_accepts_records_immediately_and_takes_one_metadata_record(string idleTimeout)
     {
         const int Topics = 20;
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.partition.idle-timeout={idleTimeout}"] });
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { Set = [$"broker.partition.idle-timeout={idleTimeout}"] });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("first");
         var before = node.Metadata.Current.Version;
@@ -44,7 +45,8 @@ public sealed class TopicTests
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("there");
         var assigned = Topic("assigned", -1, -1);
-        assigned.Assignments = [new() { PartitionIndex = 0, BrokerIds = [node.NodeId] }, new() { PartitionIndex = 1, BrokerIds = [node.NodeId] }];
+        assigned.Assignments =
+            [new() { PartitionIndex = 0, BrokerIds = [node.NodeId] }, new() { PartitionIndex = 1, BrokerIds = [node.NodeId] }];
         var elsewhere = Topic("elsewhere", -1, -1);
         elsewhere.Assignments = [new() { PartitionIndex = 0, BrokerIds = [99] }];
         var hole = Topic("hole", -1, -1);
@@ -54,15 +56,20 @@ public sealed class TopicTests
 
         var response = await client.AskAsync<CreateTopicsResponse>(
             Create(
-                Topic("twice"), Topic("twice"), Topic("there"), Topic("bad name"), Topic(""), Topic("__consumer_offsets"), Topic("none", 0), Topic("copies", 1, 3),
-                Topic("setting", configs: ("retention.ms", "soon")), Topic("unknown", configs: ("no.such.setting", "1")), assigned, elsewhere, hole, both, Topic("fine")),
+                Topic("twice"), Topic("twice"), Topic("there"), Topic("bad name"), Topic(""), Topic("__consumer_offsets"), Topic("none", 0),
+                Topic("copies", 1, 3),
+                Topic("setting", configs: ("retention.ms", "soon")), Topic("unknown", configs: ("no.such.setting", "1")), assigned,
+                elsewhere, hole, both, Topic("fine")),
             7);
 
         Assert.Equal(
             [
-                ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.TopicAlreadyExists, ErrorCode.InvalidTopicException, ErrorCode.InvalidTopicException,
-                ErrorCode.InvalidTopicException, ErrorCode.InvalidPartitions, ErrorCode.InvalidReplicationFactor, ErrorCode.InvalidConfig, ErrorCode.InvalidConfig,
-                ErrorCode.None, ErrorCode.InvalidReplicaAssignment, ErrorCode.InvalidReplicaAssignment, ErrorCode.InvalidRequest, ErrorCode.None,
+                ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.TopicAlreadyExists, ErrorCode.InvalidTopicException,
+                ErrorCode.InvalidTopicException,
+                ErrorCode.InvalidTopicException, ErrorCode.InvalidPartitions, ErrorCode.InvalidReplicationFactor, ErrorCode.InvalidConfig,
+                ErrorCode.InvalidConfig,
+                ErrorCode.None, ErrorCode.InvalidReplicaAssignment, ErrorCode.InvalidReplicaAssignment, ErrorCode.InvalidRequest,
+                ErrorCode.None,
             ],
             response.Topics.Select(topic => (ErrorCode)topic.ErrorCode));
         Assert.Equal(2, response.Topics[10].NumPartitions);
@@ -86,7 +93,12 @@ public sealed class TopicTests
         var gone = await client.AskAsync<DeleteTopicsResponse>(
             version < 6
                 ? new DeleteTopicsRequest { TopicNames = ["t", "none"], TimeoutMs = 10_000 }
-                : new DeleteTopicsRequest { Topics = [byId ? new() { TopicId = id } : new() { Name = "t" }, byId ? new() { TopicId = Guid.NewGuid() } : new() { Name = "none" }], TimeoutMs = 10_000 },
+                : new DeleteTopicsRequest
+                {
+                    Topics = [byId ? new() { TopicId = id } : new() { Name = "t" },
+                        byId ? new() { TopicId = Guid.NewGuid() } : new() { Name = "none" }],
+                    TimeoutMs = 10_000,
+                },
             version);
         Assert.Equal(("t", ErrorCode.None), (gone.Responses[0].Name, (ErrorCode)gone.Responses[0].ErrorCode));
         Assert.Equal(byId ? ErrorCode.UnknownTopicId : ErrorCode.UnknownTopicOrPartition, (ErrorCode)gone.Responses[1].ErrorCode);
@@ -99,7 +111,8 @@ public sealed class TopicTests
         Assert.Equal(0, await client.ProduceAsync("t", 1, "new"));
     }
 
-    /// <summary>A consumer continues at its offset and would miss the new topic's first records. Consumers that fetch by name detect this by the epoch (KIP-320).</summary>
+    /// <summary>A consumer continues at its offset and would miss the new topic's first records. Consumers that fetch by name detect this
+    /// by the epoch (KIP-320).</summary>
     [Fact]
     public async Task Consumer_detects_that_its_topic_was_recreated()
     {
@@ -121,13 +134,18 @@ public sealed class TopicTests
         var fetch = KafkaRequests.Fetch("t", 0, 2);
         fetch.Topics[0].TopicId = old.TopicId;
         fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = epoch;
-        Assert.Equal(ErrorCode.FencedLeaderEpoch, (ErrorCode)(await client.AskAsync<FetchResponse>(fetch, 12)).Responses[0].Partitions[0].ErrorCode);
-        Assert.Equal(ErrorCode.UnknownTopicId, (ErrorCode)(await client.AskAsync<FetchResponse>(fetch, 13)).Responses[0].Partitions[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.FencedLeaderEpoch, (ErrorCode)(await client.AskAsync<FetchResponse>(fetch, 12)).Responses[0].Partitions[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnknownTopicId, (ErrorCode)(await client.AskAsync<FetchResponse>(fetch, 13)).Responses[0].Partitions[0].ErrorCode);
 
         async Task<(ErrorCode Error, int Epoch, long End)> EpochEndAsync()
         {
             var response = (await client.AskAsync<OffsetForLeaderEpochResponse>(
-                new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new() { CurrentLeaderEpoch = -1, LeaderEpoch = epoch }] }] }, 4)).Topics[0].Partitions[0];
+                new OffsetForLeaderEpochRequest
+                {
+                    Topics = [new() { Topic = "t", Partitions = [new() { CurrentLeaderEpoch = -1, LeaderEpoch = epoch }] }],
+                }, 4)).Topics[0].Partitions[0];
             return ((ErrorCode)response.ErrorCode, response.LeaderEpoch, response.EndOffset);
         }
     }
@@ -143,10 +161,14 @@ public sealed class TopicTests
         {
             await using var client = await KafkaClient.ConnectAsync(node);
             await client.CreateTopicAsync("t");
-            Assert.Equal(ErrorCode.InvalidTopicException, (ErrorCode)(await client.AskAsync<CreateTopicsResponse>(Create(Topic(name)), 7)).Topics[0].ErrorCode);
-            await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = true }, 12);
+            Assert.Equal(
+                ErrorCode.InvalidTopicException,
+                (ErrorCode)(await client.AskAsync<CreateTopicsResponse>(Create(Topic(name)), 7)).Topics[0].ErrorCode);
+            await client.AskAsync<MetadataResponse>(
+                new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = true }, 12);
             await Assert.ThrowsAnyAsync<Exception>(() => client.ProduceAsync(name, 0, "x"));
-            var deleted = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = [name], TimeoutMs = 10_000 }, 5);
+            var deleted = await client.AskAsync<DeleteTopicsResponse>(
+                new DeleteTopicsRequest { TopicNames = [name], TimeoutMs = 10_000 }, 5);
             Assert.NotEqual(ErrorCode.None, (ErrorCode)deleted.Responses[0].ErrorCode);
             Assert.Equal(["t"], await NamesAsync(client));
         }
@@ -168,7 +190,8 @@ public sealed class TopicTests
         {
             await client.CreateTopicAsync(name, partitions: 11);
             Assert.Equal(0, await client.ProduceAsync(name, 10, "x"));
-            var deleted = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = [name], TimeoutMs = 10_000 }, 5);
+            var deleted = await client.AskAsync<DeleteTopicsResponse>(
+                new DeleteTopicsRequest { TopicNames = [name], TimeoutMs = 10_000 }, 5);
             Assert.Equal(ErrorCode.None, (ErrorCode)deleted.Responses[0].ErrorCode);
         }
     }
@@ -178,11 +201,15 @@ public sealed class TopicTests
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
-        var response = await client.AskAsync<CreateTopicsResponse>(Create(Topic("a.b_c"), Topic("a_b.c"), Topic("a-b_c"), Topic("a.b.cd")), 7);
+        var response = await client.AskAsync<CreateTopicsResponse>(
+            Create(Topic("a.b_c"), Topic("a_b.c"), Topic("a-b_c"), Topic("a.b.cd")), 7);
 
-        Assert.Equal([ErrorCode.None, ErrorCode.InvalidTopicException, ErrorCode.None, ErrorCode.None], response.Topics.Select(topic => (ErrorCode)topic.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.InvalidTopicException, ErrorCode.None, ErrorCode.None],
+            response.Topics.Select(topic => (ErrorCode)topic.ErrorCode));
         Assert.Contains("a.b_c", response.Topics[1].ErrorMessage, StringComparison.Ordinal);
-        var asked = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "a_b_c" }], AllowAutoTopicCreation = true }, 12);
+        var asked = await client.AskAsync<MetadataResponse>(
+            new MetadataRequest { Topics = [new() { Name = "a_b_c" }], AllowAutoTopicCreation = true }, 12);
         Assert.Equal(ErrorCode.InvalidTopicException, (ErrorCode)asked.Topics[0].ErrorCode);
     }
 
@@ -219,7 +246,8 @@ public sealed class TopicTests
         Assert.Equal(0, await client.ProduceAsync("t", 3, "x"));
 
         request.Topics = [new() { Name = "t", Count = 4, Assignments = null }];
-        Assert.Equal(ErrorCode.InvalidPartitions, (ErrorCode)(await client.AskAsync<CreatePartitionsResponse>(request, 3)).Results[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.InvalidPartitions, (ErrorCode)(await client.AskAsync<CreatePartitionsResponse>(request, 3)).Results[0].ErrorCode);
     }
 
     [Fact]
@@ -258,21 +286,26 @@ public sealed class TopicTests
         var request = new MetadataRequest { Topics = [new() { Name = "t" }], AllowAutoTopicCreation = true };
         foreach (var version in (short[])[0, 4, 12])
         {
-            Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)(await client.AskAsync<MetadataResponse>(request, version)).Topics[0].ErrorCode);
+            Assert.Equal(
+                ErrorCode.UnknownTopicOrPartition,
+                (ErrorCode)(await client.AskAsync<MetadataResponse>(request, version)).Topics[0].ErrorCode);
         }
 
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)(await client.ProduceBatchAsync("t", 0, KafkaRequests.Batch("x"))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnknownTopicOrPartition, (ErrorCode)(await client.ProduceBatchAsync("t", 0, KafkaRequests.Batch("x"))).ErrorCode);
     }
 
-    private static CreateTopicsRequest Create(params CreateTopicsRequest.CreatableTopic[] topics) => new() { TimeoutMs = 10_000, Topics = [.. topics] };
+    private static CreateTopicsRequest Create(params CreateTopicsRequest.CreatableTopic[] topics) =>
+        new() { TimeoutMs = 10_000, Topics = [.. topics] };
 
-    private static CreateTopicsRequest.CreatableTopic Topic(string name, int partitions = 1, short copies = 1, params (string Name, string Value)[] configs) => new()
-    {
-        Name = name,
-        NumPartitions = partitions,
-        ReplicationFactor = copies,
-        Configs = [.. configs.Select(config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Name, Value = config.Value })],
-    };
+    private static CreateTopicsRequest.CreatableTopic Topic(
+        string name, int partitions = 1, short copies = 1, params (string Name, string Value)[] configs) => new()
+        {
+            Name = name,
+            NumPartitions = partitions,
+            ReplicationFactor = copies,
+            Configs = [.. configs.Select(config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Name, Value = config.Value })],
+        };
 
     private static async Task<List<string>> NamesAsync(KafkaClient client) =>
         [.. (await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Topics.Select(topic => topic.Name!)];
@@ -286,7 +319,8 @@ public sealed class TopicTests
         return (setting.Value, setting.ConfigSource == 5);
     }
 
-    private static async Task<ErrorCode> AlterAsync(KafkaClient client, string topic, params (string Name, sbyte Operation, string? Value)[] configs)
+    private static async Task<ErrorCode> AlterAsync(
+        KafkaClient client, string topic, params (string Name, sbyte Operation, string? Value)[] configs)
     {
         var response = await client.AskAsync<IncrementalAlterConfigsResponse>(
             new IncrementalAlterConfigsRequest
@@ -297,7 +331,14 @@ public sealed class TopicTests
                     {
                         ResourceType = 2,
                         ResourceName = topic,
-                        Configs = [.. configs.Select(config => new IncrementalAlterConfigsRequest.AlterableConfig { Name = config.Name, ConfigOperation = config.Operation, Value = config.Value })],
+                        Configs =
+                            [.. configs.Select(
+                                config => new IncrementalAlterConfigsRequest.AlterableConfig
+                                {
+                                    Name = config.Name,
+                                    ConfigOperation = config.Operation,
+                                    Value = config.Value,
+                                })],
                     },
                 ],
             },

@@ -27,10 +27,19 @@ public sealed class UnauthorizedClientTests : KafkaKit
     [Fact]
     public async Task Client_may_send_large_requests_until_its_permission_is_revoked()
     {
-        Image = Image with { Access = new AccessBook([new AccessRule(ResourceKind.Topic, "other", false, "User:*", "*", AccessOperation.Write, true)]) };
+        Image = Image with
+        {
+            Access = new AccessBook([new AccessRule(ResourceKind.Topic, "other", false, "User:*", "*", AccessOperation.Write, true)]),
+        };
         var (client, _) = Open(WithPermissions());
-        var large = new ProduceRequest { Acks = -1, TopicData = [new() { Name = "t", PartitionData = [new() { Records = new byte[100_000] }] }] };
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error((await client.AskAsync<ProduceResponse>(large, 9)).Responses[0].PartitionResponses[0].ErrorCode));
+        var large = new ProduceRequest
+        {
+            Acks = -1,
+            TopicData = [new() { Name = "t", PartitionData = [new() { Records = new byte[100_000] }] }],
+        };
+        Assert.Equal(
+            ErrorCode.TopicAuthorizationFailed,
+            Error((await client.AskAsync<ProduceResponse>(large, 9)).Responses[0].PartitionResponses[0].ErrorCode));
 
         Image = Image with { Access = AccessBook.Empty };
 
@@ -75,7 +84,8 @@ public sealed class UnauthorizedClientTests : KafkaKit
         return frame;
     }
 
-    private NodeServices WithPermissions() => Node() with { Security = new ClientSecurity(new AccessSettings(true, ["User:root"]), CertificateUser.Cn, null) };
+    private NodeServices WithPermissions() =>
+        Node() with { Security = new ClientSecurity(new AccessSettings(true, ["User:root"]), CertificateUser.Cn, null) };
 
     private NodeServices WithAuthentication()
     {
@@ -86,6 +96,7 @@ public sealed class UnauthorizedClientTests : KafkaKit
     private (ProbedConnection Client, IActorRef Session) Open(NodeServices node)
     {
         var (connection, table) = (new ProbedConnection(), RequestTable.Default());
-        return (connection, Sys.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, table, new SessionClock(node.Settings)))));
+        return (connection,
+            Sys.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, table, new SessionClock(node.Settings)))));
     }
 }

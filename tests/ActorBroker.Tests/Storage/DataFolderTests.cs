@@ -49,7 +49,8 @@ public sealed class DataFolderTests : IDisposable
         const string Content = "node.id=1\nfolder.id=0f8fad5b-d9cb-469f-a165-70867728950e\nformat=999\n";
         File.WriteAllText(Identity, Content);
 
-        Assert.Contains("written by a newer version of the broker (format 999; this one reads up to 5)", Refusal(1), StringComparison.Ordinal);
+        Assert.Contains(
+            "written by a newer version of the broker (format 999; this one reads up to 5)", Refusal(1), StringComparison.Ordinal);
         Assert.Equal(Content, File.ReadAllText(Identity));
     }
 

@@ -62,7 +62,9 @@ public sealed class LegacyDataDirectoryTests : IDisposable
         Assert.Contains(states, state => state.Id == NodeStorage.MetadataId);
         foreach (var state in states)
         {
-            File.WriteAllBytes(Path.Combine(storage.LogFolderOf(state.Id), FormerStateFile.Name), FormerStates.File(0, (state.SequenceNr, state.Manifest, state.Payload)));
+            File.WriteAllBytes(
+                Path.Combine(storage.LogFolderOf(state.Id), FormerStateFile.Name),
+                FormerStates.File(0, (state.SequenceNr, state.Manifest, state.Payload)));
         }
 
         File.Delete(file);

@@ -18,7 +18,9 @@ public sealed class PartitionFolderTests
         var longest = new string('n', 248);
 
         Assert.Equal(topics.Length, topics.Select(NameOf).Distinct(StringComparer.OrdinalIgnoreCase).Count());
-        Assert.Equal(3, new[] { longest + "a", longest + "A", longest.ToUpperInvariant() + "A" }.Select(NameOf).Distinct(StringComparer.OrdinalIgnoreCase).Count());
+        Assert.Equal(
+            3, new[] { longest + "a", longest + "A", longest.ToUpperInvariant() + "A" }.Select(NameOf)
+                .Distinct(StringComparer.OrdinalIgnoreCase).Count());
     }
 
     [Theory]
@@ -36,7 +38,8 @@ public sealed class PartitionFolderTests
     public void Correctly_named_folder_keeps_its_name(string folder) => Assert.Null(PartitionFolder.NewNameOf(folder));
 
     [Fact]
-    public void Legacy_folders_are_renamed_to_the_current_scheme() => Assert.Equal(NameOf("Or-Ders"), PartitionFolder.NewNameOf("Or-Ders-3"));
+    public void Legacy_folders_are_renamed_to_the_current_scheme() =>
+        Assert.Equal(NameOf("Or-Ders"), PartitionFolder.NewNameOf("Or-Ders-3"));
 
     private static string NameOf(string topic) => PartitionFolder.NameOf(new TopicPartition(topic, 3));
 }

@@ -15,11 +15,13 @@ internal static class Eventually
     /// <param name="within">30 seconds when it is not given.</param>
     /// <param name="what">What is waited for, for the failure's message.</param>
     /// <exception cref="TimeoutException">It did not become true.</exception>
-    public static Task TrueAsync(Func<bool> condition, TimeSpan? within = null, [CallerArgumentExpression(nameof(condition))] string what = "") =>
+    public static Task TrueAsync(
+        Func<bool> condition, TimeSpan? within = null, [CallerArgumentExpression(nameof(condition))] string what = "") =>
         TrueAsync(() => Task.FromResult(condition()), within, what);
 
     /// <inheritdoc cref="TrueAsync(Func{bool}, TimeSpan?, string)"/>
-    public static Task TrueAsync(Func<Task<bool>> condition, TimeSpan? within = null, [CallerArgumentExpression(nameof(condition))] string what = "") =>
+    public static Task TrueAsync(
+        Func<Task<bool>> condition, TimeSpan? within = null, [CallerArgumentExpression(nameof(condition))] string what = "") =>
         GetAsync(condition, isTrue => isTrue, within, what, "true");
 
     /// <summary>Asks for a value until it is as wanted.</summary>
@@ -65,5 +67,6 @@ internal static class Eventually
         TimeoutException Late(string seen) => new($"{what}: not {wanted} within {timeout.TotalSeconds} s. Last seen: {seen}");
     }
 
-    private static string Text(object? value) => value is IEnumerable all and not string ? $"[{string.Join(", ", all.Cast<object?>())}]" : $"{value ?? "null"}";
+    private static string Text(object? value) =>
+        value is IEnumerable all and not string ? $"[{string.Join(", ", all.Cast<object?>())}]" : $"{value ?? "null"}";
 }

@@ -24,7 +24,8 @@ public sealed class EventuallyTests
     [Fact]
     public async Task Hanging_poll_times_out()
     {
-        var late = await Assert.ThrowsAsync<TimeoutException>(() => Eventually.TrueAsync(() => new TaskCompletionSource<bool>().Task, Soon, "an answer"));
+        var late = await Assert.ThrowsAsync<TimeoutException>(
+            () => Eventually.TrueAsync(() => new TaskCompletionSource<bool>().Task, Soon, "an answer"));
         Assert.Equal("an answer: not true within 0.05 s. Last seen: no answer, nothing before", late.Message);
     }
 

@@ -54,19 +54,44 @@ internal static class GroupRequests
     {
         GroupId = group,
         GenerationIdOrMemberEpoch = -1,
-        Topics = [new() { Name = topic, Partitions = [.. offsets.Select(offset => new OffsetCommitRequest.OffsetCommitRequestPartition { PartitionIndex = offset.Partition, CommittedOffset = offset.Offset })] }],
+        Topics =
+            [new()
+            {
+                Name = topic,
+                Partitions =
+                    [.. offsets.Select(
+                        offset => new OffsetCommitRequest.OffsetCommitRequestPartition
+                        {
+                            PartitionIndex = offset.Partition,
+                            CommittedOffset = offset.Offset,
+                        })],
+            }],
     };
 
     /// <summary>The committed offsets of these partitions, or of all when <paramref name="topic"/> is null. Expects no error.</summary>
-    public static async Task<List<(int Partition, long Offset)>> FetchOffsetsAsync(this KafkaClient client, string group, short version, string? topic, params int[] partitions)
+    public static async Task<List<(int Partition, long Offset)>> FetchOffsetsAsync(
+        this KafkaClient client, string group, short version, string? topic, params int[] partitions)
     {
         var request = version < 8
-            ? new OffsetFetchRequest { GroupId = group, Topics = topic is null ? null : [new() { Name = topic, PartitionIndexes = [.. partitions] }] }
-            : new OffsetFetchRequest { Groups = [new() { GroupId = group, Topics = topic is null ? null : [new() { Name = topic, PartitionIndexes = [.. partitions] }] }] };
+            ? new OffsetFetchRequest
+            {
+                GroupId = group,
+                Topics = topic is null ? null : [new() { Name = topic, PartitionIndexes = [.. partitions] }],
+            }
+            : new OffsetFetchRequest
+            {
+                Groups =
+                    [new()
+                    {
+                        GroupId = group,
+                        Topics = topic is null ? null : [new() { Name = topic, PartitionIndexes = [.. partitions] }],
+                    }],
+            };
         var response = await client.AskAsync<OffsetFetchResponse>(request, version);
         Assert.Equal(0, response.ErrorCode);
         return version < 8
             ? [.. response.Topics.SelectMany(each => each.Partitions).Select(each => (each.PartitionIndex, each.CommittedOffset))]
-            : [.. response.Groups[0].Topics.SelectMany(each => each.Partitions).Select(each => (each.PartitionIndex, each.CommittedOffset))];
+            : [.. response.Groups[0].Topics.SelectMany(each => each.Partitions)
+                .Select(each => (each.PartitionIndex, each.CommittedOffset))];
     }
 }

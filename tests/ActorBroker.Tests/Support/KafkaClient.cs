@@ -7,11 +7,13 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>A frame-level connection for tests and benchmarks: sends single requests in any version and reads responses in order. For real client behavior, use the client library.</summary>
+/// <summary>A frame-level connection for tests and benchmarks: sends single requests in any version and reads responses in order. For real
+/// client behavior, use the client library.</summary>
 internal sealed class KafkaClient : IAsyncDisposable, IDisposable
 {
     /// <summary>The last versions that name topics; later ones have their ids.</summary>
-    private static readonly Dictionary<ApiKey, short> ByName = new() { [ApiKey.Fetch] = 12, [ApiKey.OffsetCommit] = 9, [ApiKey.OffsetFetch] = 9 };
+    private static readonly Dictionary<ApiKey, short> ByName =
+        new() { [ApiKey.Fetch] = 12, [ApiKey.OffsetCommit] = 9, [ApiKey.OffsetFetch] = 9 };
 
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly TcpClient _tcp = new() { NoDelay = true };
@@ -86,7 +88,8 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         where T : IResponse
     {
         var (key, version, correlationId) = _expected.Dequeue();
-        var frame = await ReadFrameAsync() ?? throw new EndOfStreamException($"the connection was closed before the answer to {key} v{version}");
+        var frame = await ReadFrameAsync()
+            ?? throw new EndOfStreamException($"the connection was closed before the answer to {key} v{version}");
         return Decode<T>(key, version, correlationId, frame);
     }
 
@@ -113,7 +116,8 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Sends a frame and receives the response, without its length.</summary> <exception cref="IOException">The connection has ended.</exception>
+    /// <summary>Sends a frame and receives the response, without its length.</summary> <exception cref="IOException">The connection has
+    /// ended.</exception>
     public async Task<byte[]> ExchangeAsync(byte[] frame, CancellationToken end)
     {
         await SendAsync(frame, end);
@@ -157,6 +161,8 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         var body = ResponseDecoder.Decode(api, version, ref reader, out var responded);
         return responded == correlationId && reader.Error == WireError.None && reader.Remaining == 0 && body is T response
             ? response
-            : throw new InvalidDataException($"the answer to {api} v{version} cannot be read: {reader.Error}, {reader.Remaining} bytes too many, to request {responded} of {correlationId}");
+            : throw new InvalidDataException(
+                $"the answer to {api} v{version} cannot be read: {reader.Error}, {reader.Remaining} bytes too many, to request {responded} "
+                    + $"of {correlationId}");
     }
 }

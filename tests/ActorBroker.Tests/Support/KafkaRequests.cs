@@ -43,28 +43,51 @@ internal static class KafkaRequests
         TopicData = [new() { Name = topic, PartitionData = [new() { Index = partition, Records = batch }] }],
     };
 
-    public static FetchRequest Fetch(string topic, int partition, long offset, int maxWaitMs = 0, int minBytes = 1, int partitionMaxBytes = 1 << 20) => new()
-    {
-        MaxWaitMs = maxWaitMs,
-        MinBytes = minBytes,
-        Topics = [new() { Topic = topic, Partitions = [new() { Partition = partition, FetchOffset = offset, PartitionMaxBytes = partitionMaxBytes }] }],
-    };
+    public static FetchRequest Fetch(
+        string topic, int partition, long offset, int maxWaitMs = 0, int minBytes = 1, int partitionMaxBytes = 1 << 20) => new()
+        {
+            MaxWaitMs = maxWaitMs,
+            MinBytes = minBytes,
+            Topics =
+            [new()
+            {
+                Topic = topic,
+                Partitions = [new() { Partition = partition, FetchOffset = offset, PartitionMaxBytes = partitionMaxBytes }],
+            }],
+        };
 
     /// <summary>Fetches partitions 0, 1, … of one topic, one for each offset.</summary>
     public static FetchRequest FetchAll(string topic, IEnumerable<long> offsets, int maxWaitMs = 0) => new()
     {
         MaxWaitMs = maxWaitMs,
         MinBytes = 1,
-        Topics = [new() { Topic = topic, Partitions = [.. offsets.Select((offset, i) => new FetchRequest.FetchPartition { Partition = i, FetchOffset = offset, PartitionMaxBytes = 1 << 20 })] }],
+        Topics =
+            [new()
+            {
+                Topic = topic,
+                Partitions =
+                    [.. offsets.Select(
+                        (offset, i) =>
+                            new FetchRequest.FetchPartition { Partition = i, FetchOffset = offset, PartitionMaxBytes = 1 << 20 })],
+            }],
     };
 
-    public static async Task CreateTopicAsync(this KafkaClient client, string name, int partitions = 1, params (string Name, string Value)[] configs)
+    public static async Task CreateTopicAsync(
+        this KafkaClient client, string name, int partitions = 1, params (string Name, string Value)[] configs)
     {
         var response = await client.AskAsync<CreateTopicsResponse>(
             new CreateTopicsRequest
             {
                 TimeoutMs = 10_000,
-                Topics = [new() { Name = name, NumPartitions = partitions, ReplicationFactor = 1, Configs = [.. configs.Select(config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Name, Value = config.Value })] }],
+                Topics =
+                    [new()
+                    {
+                        Name = name,
+                        NumPartitions = partitions,
+                        ReplicationFactor = 1,
+                        Configs = [.. configs.Select(
+                            config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Name, Value = config.Value })],
+                    }],
             },
             5);
         Assert.Equal(ErrorCode.None, (ErrorCode)response.Topics[0].ErrorCode);
@@ -78,7 +101,8 @@ internal static class KafkaRequests
         return response.BaseOffset;
     }
 
-    public static async Task<ProduceResponse.PartitionProduceResponse> ProduceBatchAsync(this KafkaClient client, string topic, int partition, byte[] batch)
+    public static async Task<ProduceResponse.PartitionProduceResponse> ProduceBatchAsync(
+        this KafkaClient client, string topic, int partition, byte[] batch)
     {
         var response = await client.AskAsync<ProduceResponse>(Produce(topic, partition, batch), 9);
         return response.Responses[0].PartitionResponses[0];

@@ -16,7 +16,8 @@ using Akka.Event;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>Node 1's link to the Kafka listener of node 2, over a socket. Node 2's single partition and its controller record the messages that they receive.</summary>
+/// <summary>Node 1's link to the Kafka listener of node 2, over a socket. Node 2's single partition and its controller record the messages
+/// that they receive.</summary>
 internal sealed class LinkedNodes : IAsyncDisposable
 {
     public const int Sender = 1;
@@ -25,26 +26,40 @@ internal sealed class LinkedNodes : IAsyncDisposable
     private readonly PeerIdentity _sender = new(Sender, new PeerKey(new byte[PeerKey.Bytes]), [], new SocketPeerNetwork());
     private readonly PeerTicket _ticket;
 
-    /// <param name="onEnvelope">Handles the partition's messages; null: they go to <see cref="Envelopes"/>.</param> <param name="clock">For the timeouts of the link; null: the real clock.</param>
+    /// <param name="onEnvelope">Handles the partition's messages; null: they go to <see cref="Envelopes"/>.</param> <param name="clock">For
+    /// the timeouts of the link; null: the real clock.</param>
     public LinkedNodes(Action<ReplicaEnvelope>? onEnvelope = null, TimeProvider? clock = null)
     {
-        var config = NodeConfig.Build(new BrokerNodeOptions { Set = ["akka.actor.provider=local", "akka.loglevel=WARNING", "akka.stdout-loglevel=OFF", "akka.loggers=[]"] });
+        var config = NodeConfig.Build(
+            new BrokerNodeOptions
+            {
+                Set = ["akka.actor.provider=local", "akka.loglevel=WARNING", "akka.stdout-loglevel=OFF", "akka.loggers=[]"],
+            });
         var read = BrokerSettings.Read(config);
         _system = ActorSystem.Create("links", config);
 
         var topic = new TopicImage(
-            TopicId, "orders", false, [new PartitionImage(0, [new NodeId(Receiver)], new NodeId(Receiver), new LeaderEpoch(1))], ImmutableDictionary<string, string>.Empty);
+            TopicId, "orders", false, [new PartitionImage(0, [new NodeId(Receiver)], new NodeId(Receiver), new LeaderEpoch(1))],
+            ImmutableDictionary<string, string>.Empty);
         var (image, directory) = (new PublishedImage(), new PartitionDirectory());
         image.Publish(ClusterImage.Empty.With(topic));
-        directory.Set(new TopicPartition("orders", 0), new PartitionRoute(Tell(onEnvelope ?? (envelope => Envelopes.Writer.TryWrite(envelope))), PartitionRole.Follower, new LeaderEpoch(1), TopicId, read.TopicDefaults, null));
+        directory.Set(
+            new TopicPartition("orders", 0),
+            new PartitionRoute(
+                Tell(onEnvelope ?? (envelope => Envelopes.Writer.TryWrite(envelope))), PartitionRole.Follower, new LeaderEpoch(1), TopicId,
+                read.TopicDefaults, null));
 
         var key = new PeerKey([1, .. new byte[PeerKey.Bytes - 1]]);
         var listeners = SocketListener.Bind(read.Kafka.Listeners[0] with { Host = "127.0.0.1", Port = 0 });
         listeners[0].Listen();
         var services = new NodeServices(
-            new NodeId(Receiver), new ClusterMetadata(image, ActorRefs.Nobody), directory, ActorRefs.Nobody, ActorRefs.Nobody, read.Kafka, read.TopicDefaults, AutoCreate: false,
+            new NodeId(Receiver), new ClusterMetadata(image, ActorRefs.Nobody), directory, ActorRefs.Nobody, ActorRefs.Nobody, read.Kafka,
+            read.TopicDefaults, AutoCreate: false,
             new NodeStorage(new DiskFiles(), "nowhere", TimeProvider.System),
-            new PeerServices(new PeerIdentity(Receiver, key, [], new SocketPeerNetwork()), Tell<PeerDelivery>(letters => ControllerMessages.Writer.TryWrite(letters)), new InboundReplicaRouter(image, directory, Tell<PeerHeartbeat>(heartbeat => Heartbeats.Writer.TryWrite(heartbeat)))));
+            new PeerServices(
+                new PeerIdentity(Receiver, key, [], new SocketPeerNetwork()),
+                Tell<PeerDelivery>(letters => ControllerMessages.Writer.TryWrite(letters)),
+                new InboundReplicaRouter(image, directory, Tell<PeerHeartbeat>(heartbeat => Heartbeats.Writer.TryWrite(heartbeat)))));
         var (served, table) = ((IReadOnlyList<IClientListener>)listeners, RequestTable.Default());
         _system.ActorOf(Props.Create(() => new KafkaListenerActor(served, services, table)), "kafka");
         Limits = services.Limits;
@@ -52,7 +67,9 @@ internal sealed class LinkedNodes : IAsyncDisposable
         _ticket = new PeerTicket(Receiver, [new PeerEndpoint("127.0.0.1", listeners[0].Port)], key.TicketFor(Sender));
         var (sender, serializer) = (_sender, new ControllerSerializer(null!) { IsForLinks = true });
         var time = clock ?? TimeProvider.System;
-        Link = _system.ActorOf(Props.Create(() => new PeerLinkActor(sender, Receiver, serializer, time)).WithDispatcher("broker.control-dispatcher"), "node-2");
+        Link = _system.ActorOf(
+            Props.Create(() => new PeerLinkActor(sender, Receiver, serializer, time)).WithDispatcher("broker.control-dispatcher"),
+            "node-2");
         Link.Tell(_ticket);
         _system.EventStream.Subscribe(Tell<Warning>(warning => Warnings.Writer.TryWrite(warning)), typeof(Warning));
     }
@@ -87,7 +104,9 @@ internal sealed class LinkedNodes : IAsyncDisposable
 
     /// <summary>The records from an offset on, as many as there are bytes.</summary>
     public static ReplicaEnvelope Append(long offset, byte[] records) => new(
-        TopicId, 0, 0, new AppendRequest(new ReplicaId(Sender), new ReplicaId(Receiver), 1, offset, 1, offset + records.Length, 1, [], 0, 0, 0), BatchLease.CopyOf(records));
+        TopicId, 0, 0,
+        new AppendRequest(new ReplicaId(Sender), new ReplicaId(Receiver), 1, offset, 1, offset + records.Length, 1, [], 0, 0, 0),
+        BatchLease.CopyOf(records));
 
     public async ValueTask DisposeAsync()
     {

@@ -35,7 +35,8 @@ internal sealed class PacedTime : IDisposable
     /// <summary>An actor system whose timers run on this time.</summary>
     public ActorSystem CreateSystem(string name, Config config)
     {
-        var executors = Dispatchers.Select(path => $"{path} {{ type = Dispatcher, executor = \"{typeof(Executors).AssemblyQualifiedName}\" }}");
+        var executors = Dispatchers.Select(
+            path => $"{path} {{ type = Dispatcher, executor = \"{typeof(Executors).AssemblyQualifiedName}\" }}");
         var paced = $"akka.scheduler.implementation = \"{typeof(Scheduler).AssemblyQualifiedName}\"\n{string.Join('\n', executors)}";
         _starting = this;
         return ActorSystem.Create(name, ConfigurationFactory.ParseString(paced).WithFallback(config));
@@ -54,7 +55,8 @@ internal sealed class PacedTime : IDisposable
         }
     }
 
-    internal sealed class Executors(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+    internal sealed class Executors(Config config, IDispatcherPrerequisites prerequisites)
+        : ExecutorServiceConfigurator(config, prerequisites)
     {
         public override ExecutorService Produce(string id) => new Executor(id, ((Scheduler)Prerequisites.Scheduler).Time);
     }
@@ -90,11 +92,13 @@ internal sealed class PacedTime : IDisposable
         protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
             InternalScheduleOnce(delay, action.Run, cancelable);
 
-        protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
+        protected override void InternalScheduleRepeatedly(
+            TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
             InternalScheduleRepeatedly(initialDelay, interval, action.Run, cancelable);
 
         /// <remarks>A fake timer that is due at once would run on the caller's thread.</remarks>
-        protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
+        protected override void InternalScheduleRepeatedly(
+            TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
             _timers.Add(Time.Clock.CreateTimer(_ => Run(action, cancelable), null, initialDelay > Step ? initialDelay : Step, interval));
 
         private static void Run(Action action, ICancelable? cancelable)

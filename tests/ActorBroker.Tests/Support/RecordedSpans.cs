@@ -17,7 +17,8 @@ internal sealed class RecordedSpans : IDisposable
         _listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name.StartsWith("ActorBroker", StringComparison.Ordinal),
-            Sample = (ref options) => options.Parent.TraceId == _trace ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            Sample = (ref options) =>
+                options.Parent.TraceId == _trace ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
             ActivityStopped = span =>
             {
                 if (span.TraceId == _trace) _ended.Enqueue(span);
@@ -35,7 +36,8 @@ internal sealed class RecordedSpans : IDisposable
 
     /// <summary>Waits for the first span with this name.</summary>
     public async Task<Activity> NamedAsync(string name) =>
-        (await Eventually.GetAsync(() => _ended.ToArray(), spans => spans.Any(span => span.DisplayName == name), wanted: name)).First(span => span.DisplayName == name);
+        (await Eventually.GetAsync(() => _ended.ToArray(), spans => spans.Any(span => span.DisplayName == name), wanted: name))
+            .First(span => span.DisplayName == name);
 
     public void Dispose() => _listener.Dispose();
 }

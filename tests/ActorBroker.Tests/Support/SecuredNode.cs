@@ -13,16 +13,17 @@ public sealed class SecuredNode : IAsyncLifetime
 
     internal KafkaClient Admin { get; private set; } = null!;
 
-    public static Task<BrokerNode> StartAsync(string? folder = null, params string[] settings) => BrokerNode.StartAsync(new BrokerNodeOptions
-    {
-        NodeId = 1,
-        DataFolder = folder,
-        Set = [.. settings],
-        Config = $$"""
+    public static Task<BrokerNode> StartAsync(string? folder = null, params string[] settings) =>
+        BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            NodeId = 1,
+            DataFolder = folder,
+            Set = [.. settings],
+            Config = $$"""
             broker.kafka { protocol = sasl_plaintext, mechanisms = PLAIN }
             broker.security { authorization = on, administrators.admin = "{{Scram.Keep(ScramMechanism.Sha256, Password, [1, 2, 3, 4])}}" }
             """,
-    });
+        });
 
     public async Task InitializeAsync()
     {

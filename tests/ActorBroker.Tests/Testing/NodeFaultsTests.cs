@@ -6,17 +6,20 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Testing;
 
-/// <summary>Injected faults as they appear on the wire. For the reactions of real clients, see tests/ActorBroker.Clients.Acceptance/Embedded.</summary>
+/// <summary>Injected faults as they appear on the wire. For the reactions of real clients, see
+/// tests/ActorBroker.Clients.Acceptance/Embedded.</summary>
 public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     private const string Name = "orders";
     private const int Number = 3;
 
     /// <summary>The properties that identify the items of responses.</summary>
-    private static readonly string[] Identities = ["Name", "Topic", "TopicName", "GroupId", "Key", "Index", "Partition", "PartitionIndex", "PartitionId"];
+    private static readonly string[] Identities =
+        ["Name", "Topic", "TopicName", "GroupId", "Key", "Index", "Partition", "PartitionIndex", "PartitionId"];
 
     public static TheoryData<ApiKey> Kinds => [
-        .. Enum.GetValues<ApiKey>().Where(kind => kind != ApiKey.ApiVersions && !RequestTable.IsForPeers(kind) && RequestTable.Default().Find(kind) is not null)];
+        .. Enum.GetValues<ApiKey>()
+            .Where(kind => kind != ApiKey.ApiVersions && !RequestTable.IsForPeers(kind) && RequestTable.Default().Find(kind) is not null)];
 
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -27,12 +30,16 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
         var served = RequestTable.Default().Find(kind)!;
         for (var version = served.Min; version <= served.Max; version++)
         {
-            var response = await client.AskAsync<IResponse>((IRequest)Sample(typeof(IRequest).Assembly.GetType($"{typeof(IRequest).Namespace}.{kind}Request")!), version);
+            var response = await client.AskAsync<IResponse>(
+                (IRequest)Sample(typeof(IRequest).Assembly.GetType($"{typeof(IRequest).Namespace}.{kind}Request")!), version);
 
-            var errors = MessageValues.Of(response, "ErrorCode").Concat(MessageValues.Of(response, "PartitionErrorCode")).Cast<short>().ToArray();
+            var errors = MessageValues.Of(response, "ErrorCode").Concat(MessageValues.Of(response, "PartitionErrorCode")).Cast<short>()
+                .ToArray();
             Assert.Contains((short)ErrorCode.PolicyViolation, errors);
             Assert.All(errors, error => Assert.True(error is 0 or (short)ErrorCode.PolicyViolation));
-            Assert.All(Identities.SelectMany(identity => MessageValues.Of(response, identity)), value => Assert.True(value is Name or Number or ""));
+            Assert.All(
+                Identities.SelectMany(identity => MessageValues.Of(response, identity)),
+                value => Assert.True(value is Name or Number or ""));
         }
 
         Assert.Equal(served.Max - served.Min + 1, fault.Felt);
@@ -97,7 +104,8 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
         using (await node.Faults.LoseLeaderAsync(Name))
         {
             await Assert.ThrowsAsync<ArgumentException>(() => node.Faults.LoseLeaderAsync(Name));
-            Assert.Equal(ErrorCode.NotLeaderOrFollower, (ErrorCode)(await client.ProduceBatchAsync(Name, 0, KafkaRequests.Batch("b"))).ErrorCode);
+            Assert.Equal(
+                ErrorCode.NotLeaderOrFollower, (ErrorCode)(await client.ProduceBatchAsync(Name, 0, KafkaRequests.Batch("b"))).ErrorCode);
         }
 
         var after = await Eventually.GetAsync(() => node.Metadata.Current.Topic(Name)!.Partitions[0].Epoch, epoch => epoch > before);
@@ -117,7 +125,8 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
 
         _ = await node.Faults.LoseLeaderAsync(Name);
 
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, (ErrorCode)(await client.ProduceBatchAsync(Name, 0, KafkaRequests.Batch("a"))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.NotLeaderOrFollower, (ErrorCode)(await client.ProduceBatchAsync(Name, 0, KafkaRequests.Batch("a"))).ErrorCode);
         Assert.Empty(await node.ReadAsync(Name));
     }
 
@@ -134,31 +143,45 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
         using (await node.Faults.LoseLeaderAsync("__consumer_offsets"))
         {
             Assert.Equal(ErrorCode.CoordinatorNotAvailable, await CoordinatorAsync());
-            Assert.Equal(ErrorCode.NotCoordinator, (ErrorCode)(await client.AskAsync<HeartbeatResponse>(GroupRequests.Heartbeat("billing", joined), 3)).ErrorCode);
+            Assert.Equal(
+                ErrorCode.NotCoordinator,
+                (ErrorCode)(await client.AskAsync<HeartbeatResponse>(GroupRequests.Heartbeat("billing", joined), 3)).ErrorCode);
         }
 
         await Eventually.GetAsync(CoordinatorAsync, error => error == ErrorCode.None);
         Assert.Equal([(0, 7)], await client.FetchOffsetsAsync("other", 5, Name, 0));
 
-        async Task<ErrorCode> CoordinatorAsync() => (ErrorCode)(await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "billing" }, 2)).ErrorCode;
+        async Task<ErrorCode> CoordinatorAsync() =>
+            (ErrorCode)(await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "billing" }, 2)).ErrorCode;
     }
 
     [Fact]
     public async Task Invalid_fault_is_rejected_at_the_call()
     {
         await using var node = await BrokerNode.StartAsync();
-        Assert.Contains("not served", Assert.Throws<ArgumentException>(() => node.Faults.Drop(ApiKey.Vote)).Message, StringComparison.Ordinal);
-        Assert.Contains("not served", Assert.Throws<ArgumentException>(() => node.Faults.Drop(ApiKey.PeerMessages)).Message, StringComparison.Ordinal);
-        Assert.Contains("no topic", Assert.Throws<ArgumentException>(() => node.Faults.Drop(ApiKey.Heartbeat, topic: Name)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "not served", Assert.Throws<ArgumentException>(() => node.Faults.Drop(ApiKey.Vote)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "not served", Assert.Throws<ArgumentException>(() => node.Faults.Drop(ApiKey.PeerMessages)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "no topic", Assert.Throws<ArgumentException>(() => node.Faults.Drop(ApiKey.Heartbeat, topic: Name)).Message,
+            StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() => node.Faults.Refuse(ApiKey.ApiVersions, ErrorCode.UnsupportedVersion));
         Assert.Throws<ArgumentException>(() => node.Faults.Refuse(ApiKey.Produce, ErrorCode.None));
         Assert.Throws<ArgumentOutOfRangeException>(() => node.Faults.Delay(ApiKey.Produce, TimeSpan.Zero));
         Assert.Throws<ArgumentOutOfRangeException>(() => node.Faults.Drop(ApiKey.Produce, times: 0));
-        Assert.Contains("no leader", (await Assert.ThrowsAsync<ArgumentException>(() => node.Faults.LoseLeaderAsync(Name))).Message, StringComparison.Ordinal);
-        Assert.Contains("no topic orders", (await Assert.ThrowsAsync<ArgumentException>(() => node.ReadAsync(Name))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "no leader", (await Assert.ThrowsAsync<ArgumentException>(() => node.Faults.LoseLeaderAsync(Name))).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "no topic orders", (await Assert.ThrowsAsync<ArgumentException>(() => node.ReadAsync(Name))).Message, StringComparison.Ordinal);
         await node.StopAsync();
-        Assert.Contains("has stopped", (await Assert.ThrowsAsync<InvalidOperationException>(() => node.ReadAsync(Name))).Message, StringComparison.Ordinal);
-        Assert.Contains("has stopped", (await Assert.ThrowsAsync<InvalidOperationException>(() => node.GroupsAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "has stopped", (await Assert.ThrowsAsync<InvalidOperationException>(() => node.ReadAsync(Name))).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "has stopped", (await Assert.ThrowsAsync<InvalidOperationException>(() => node.GroupsAsync())).Message,
+            StringComparison.Ordinal);
     }
 
     /// <summary>A message with one item in every list.</summary>
@@ -167,11 +190,15 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
         var message = Activator.CreateInstance(type)!;
         foreach (var property in type.GetProperties().Where(property => property.CanWrite))
         {
-            var item = property.PropertyType.IsGenericType && property.PropertyType.GetGenericTypeDefinition() == typeof(List<>) ? property.PropertyType.GetGenericArguments()[0] : null;
+            var item = property.PropertyType.IsGenericType && property.PropertyType.GetGenericTypeDefinition() == typeof(List<>)
+                ? property.PropertyType.GetGenericArguments()[0]
+                : null;
             if (item is not null)
             {
                 var list = (IList)Activator.CreateInstance(property.PropertyType)!;
-                list.Add(item == typeof(string) ? Name : item == typeof(int) ? Number : item.IsPrimitive ? Convert.ChangeType(Number, item, null) : Sample(item));
+                list.Add(
+                    item == typeof(string) ? Name : item == typeof(int) ? Number : item.IsPrimitive ? Convert.ChangeType(Number, item, null)
+                        : Sample(item));
                 property.SetValue(message, list);
             }
             else if (property.PropertyType == typeof(string) || property.PropertyType == typeof(int))

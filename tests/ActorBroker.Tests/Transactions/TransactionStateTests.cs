@@ -47,7 +47,9 @@ public sealed class TransactionStateTests
     {
         var step = Open(First).Begin(Timeout, -1, -1, -1, Now);
 
-        Assert.Equal((TransactionError.ConcurrentTransactions, TransactionStatus.PrepareAbort, (short)1), (step.Error, step.Next!.Status, step.Next.Epoch));
+        Assert.Equal(
+            (TransactionError.ConcurrentTransactions, TransactionStatus.PrepareAbort, (short)1),
+            (step.Error, step.Next!.Status, step.Next.Epoch));
         Assert.Equal(TransactionError.ConcurrentTransactions, step.Next.Begin(Timeout, -1, -1, -1, Now).Error);
         Assert.Equal(2, After(step.Next.Complete(Now).Begin(Timeout, -1, -1, -1, Now)).Epoch);
     }
@@ -119,7 +121,12 @@ public sealed class TransactionStateTests
     [Fact]
     public void Stored_state_round_trips()
     {
-        foreach (var state in new[] { Begun(), Open(First, Second), After(Open(First).End(7, 0, isCommitted: true, bumpsEpoch: true, -1, Now)) with { NextProducerId = 9, FormerProducerId = 3 } })
+        foreach (var state in new[]
+        {
+            Begun(),
+            Open(First, Second),
+            After(Open(First).End(7, 0, isCommitted: true, bumpsEpoch: true, -1, Now)) with { NextProducerId = 9, FormerProducerId = 3 },
+        })
         {
             var read = TransactionRecords.ReadValue(TransactionRecords.ValueOf(state));
 

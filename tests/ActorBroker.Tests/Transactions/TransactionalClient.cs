@@ -20,7 +20,8 @@ internal sealed class TransactionalClient(KafkaClient client, string id)
         var error = ErrorCode.ConcurrentTransactions;
         await Eventually.TrueAsync(async () =>
         {
-            var begun = await client.AskAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = id, TransactionTimeoutMs = timeoutMs }, 4);
+            var begun = await client.AskAsync<InitProducerIdResponse>(
+                new InitProducerIdRequest { TransactionalId = id, TransactionTimeoutMs = timeoutMs }, 4);
             (ProducerId, Epoch, error) = (begun.ProducerId, begun.ProducerEpoch, (ErrorCode)begun.ErrorCode);
             return error is not (ErrorCode.ConcurrentTransactions or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator);
         });
@@ -46,7 +47,13 @@ internal sealed class TransactionalClient(KafkaClient client, string id)
     public async Task<ErrorCode> ProduceAsync(string topic, string value, short version = 9)
     {
         var sequence = _sequences.GetValueOrDefault(topic);
-        var batch = new BatchWriter { IsTransactional = true, ProducerId = ProducerId, ProducerEpoch = Epoch, BaseSequence = sequence }.With(value);
+        var batch = new BatchWriter
+        {
+            IsTransactional = true,
+            ProducerId = ProducerId,
+            ProducerEpoch = Epoch,
+            BaseSequence = sequence,
+        }.With(value);
         var request = KafkaRequests.Produce(topic, 0, batch);
         request.TransactionalId = id;
         var error = (ErrorCode)(await client.AskAsync<ProduceResponse>(request, version)).Responses[0].PartitionResponses[0].ErrorCode;
@@ -61,7 +68,8 @@ internal sealed class TransactionalClient(KafkaClient client, string id)
     /// <param name="version">5: the producer continues with a bumped epoch.</param>
     public async Task<ErrorCode> EndAsync(bool isCommitted, short version = 4)
     {
-        var ended = await client.AskAsync<EndTxnResponse>(new EndTxnRequest { TransactionalId = id, ProducerId = ProducerId, ProducerEpoch = Epoch, Committed = isCommitted }, version);
+        var ended = await client.AskAsync<EndTxnResponse>(
+            new EndTxnRequest { TransactionalId = id, ProducerId = ProducerId, ProducerEpoch = Epoch, Committed = isCommitted }, version);
         if (version >= 5 && ended.ErrorCode == 0)
         {
             (ProducerId, Epoch) = (ended.ProducerId, ended.ProducerEpoch);

@@ -14,12 +14,14 @@ namespace ActorBroker.Tests.Transactions;
 /// <summary>How a node handles a coordinator's transaction markers.</summary>
 public sealed class TransactionsActorTests : SessionKit
 {
-    /// <summary>A node that has just started knows no topics. If the coordinator counted the marker as written, half of a transaction would be committed with the next one.</summary>
+    /// <summary>A node that has just started knows no topics. If the coordinator counted the marker as written, half of a transaction would
+    /// be committed with the next one.</summary>
     [Fact]
     public void Marker_for_an_unknown_partition_is_retried_unless_its_topic_is_deleted()
     {
         var transactions = Transactions();
-        var tell = new WriteMarkers("id", 7, 1, IsCommitted: false, ControlRecord.EndMarker(ControlType.Abort, 1, 0, 1, 0), [new TopicPartition("t", 0)]);
+        var tell = new WriteMarkers(
+            "id", 7, 1, IsCommitted: false, ControlRecord.EndMarker(ControlType.Abort, 1, 0, 1, 0), [new TopicPartition("t", 0)]);
 
         transactions.Tell(tell, Client);
         var request = Controller.ExpectMsg<ConfigureTopic>();
@@ -53,7 +55,8 @@ public sealed class TransactionsActorTests : SessionKit
         Client.ExpectMsg(new ProducerBegun(new RequestId(1, 0), TransactionError.None, 7, 0));
     }
 
-    /// <summary>A producer writes to several partitions at once, and each of them sends a request. Rejecting one would cost the client a backoff.</summary>
+    /// <summary>A producer writes to several partitions at once, and each of them sends a request. Rejecting one would cost the client a
+    /// backoff.</summary>
     [Fact]
     public void Concurrently_added_partitions_wait_and_are_stored_together()
     {
@@ -91,7 +94,8 @@ public sealed class TransactionsActorTests : SessionKit
         Store(log, 0);
         transactions.Tell(new AddToTransaction(new RequestId(2, 0), "id", 7, 0, [new TopicPartition("t", 0)]), Client);
         Store(log, 1);
-        transactions.Tell(new FinishTransaction(new RequestId(3, 0), "id", 7, 0, IsCommitted: true, Rises: true, FreshProducerId: -1), Client);
+        transactions.Tell(
+            new FinishTransaction(new RequestId(3, 0), "id", 7, 0, IsCommitted: true, Rises: true, FreshProducerId: -1), Client);
         Store(log, 2);
         partition.Reply(new Appended(partition.ExpectMsg<EndTransaction>().Id, Offset.Zero, -1, Offset.Zero));
 
@@ -134,7 +138,8 @@ public sealed class TransactionsActorTests : SessionKit
     {
         var id = new NodeId(node);
         var log = new PartitionImage(0, [id], id, new LeaderEpoch(node));
-        Image = (Image with { Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(id, "other", 9092, null)) })
+        Image =
+            (Image with { Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(id, "other", 9092, null)) })
             .With(new TopicImage(Guid.NewGuid(), "__transaction_state", IsInternal: true, [log], []));
     }
 

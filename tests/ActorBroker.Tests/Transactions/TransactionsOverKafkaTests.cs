@@ -27,7 +27,8 @@ public sealed class TransactionsOverKafkaTests
         Assert.Equal((4, 4), await EndsAsync(client));
 
         var read = await FetchAsync(client, 1);
-        Assert.Equal((first.ProducerId, 0), (Assert.Single(read.AbortedTransactions!).ProducerId, read.AbortedTransactions![0].FirstOffset));
+        Assert.Equal(
+            (first.ProducerId, 0), (Assert.Single(read.AbortedTransactions!).ProducerId, read.AbortedTransactions![0].FirstOffset));
         Assert.Equal((4, 4), (read.LastStableOffset, read.HighWatermark));
         Assert.Null((await FetchAsync(client, 0)).AbortedTransactions);
     }
@@ -72,7 +73,8 @@ public sealed class TransactionsOverKafkaTests
         Assert.Equal(ErrorCode.InvalidProducerEpoch, await producer.ProduceAsync("t", "late", 12));
         Assert.Equal((9, 9), await EndsAsync(client));
         Assert.Equal(3, Assert.Single((await FetchAsync(client, 1, from: 3)).AbortedTransactions!).FirstOffset);
-        var versions = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" }, 4);
+        var versions = await client.AskAsync<ApiVersionsResponse>(
+            new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" }, 4);
         Assert.Equal(("transaction.version", 2), (versions.FinalizedFeatures[0].Name, versions.FinalizedFeatures[0].MaxVersionLevel));
     }
 
@@ -160,7 +162,13 @@ public sealed class TransactionsOverKafkaTests
         foreach (var (offset, isCommitted) in new[] { (5, true), (9, false) })
         {
             Assert.Equal(0, (await client.AskAsync<AddOffsetsToTxnResponse>(
-                new AddOffsetsToTxnRequest { TransactionalId = "positions", ProducerId = producer.ProducerId, ProducerEpoch = producer.Epoch, GroupId = "g" }, 3)).ErrorCode);
+                new AddOffsetsToTxnRequest
+                {
+                    TransactionalId = "positions",
+                    ProducerId = producer.ProducerId,
+                    ProducerEpoch = producer.Epoch,
+                    GroupId = "g",
+                }, 3)).ErrorCode);
             Assert.Equal(ErrorCode.None, await CommitAsync(offset, producer.Epoch));
             Assert.Equal((ErrorCode.UnstableOffsetCommit, -1), await PositionAsync(isStable: true));
             Assert.Equal(ErrorCode.None, await producer.EndAsync(isCommitted));
@@ -169,7 +177,13 @@ public sealed class TransactionsOverKafkaTests
 
         await client.JoinAsync("g", 5);
         Assert.Equal(0, (await client.AskAsync<AddOffsetsToTxnResponse>(
-            new AddOffsetsToTxnRequest { TransactionalId = "positions", ProducerId = producer.ProducerId, ProducerEpoch = producer.Epoch, GroupId = "g" }, 3)).ErrorCode);
+            new AddOffsetsToTxnRequest
+            {
+                TransactionalId = "positions",
+                ProducerId = producer.ProducerId,
+                ProducerEpoch = producer.Epoch,
+                GroupId = "g",
+            }, 3)).ErrorCode);
         Assert.Equal(ErrorCode.None, await CommitAsync(6, producer.Epoch));    // without member metadata, as kafkajs sends it
         Assert.Equal(ErrorCode.None, await producer.EndAsync(isCommitted: false));
 
@@ -190,7 +204,8 @@ public sealed class TransactionsOverKafkaTests
         async Task<(ErrorCode, long)> PositionAsync(bool isStable)
         {
             var response = await client.AskAsync<OffsetFetchResponse>(
-                new OffsetFetchRequest { GroupId = "g", RequireStable = isStable, Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 7);
+                new OffsetFetchRequest { GroupId = "g", RequireStable = isStable, Topics = [new() { Name = "t", PartitionIndexes = [0] }] },
+                7);
             return ((ErrorCode)response.Topics[0].Partitions[0].ErrorCode, response.Topics[0].Partitions[0].CommittedOffset);
         }
     }
@@ -205,20 +220,40 @@ public sealed class TransactionsOverKafkaTests
         await producer.BeginAsync();
         await WriteAsync(producer, "t", "open");
 
-        Assert.Equal(("hangs", "Ongoing"), Assert.Single((await client.AskAsync<ListTransactionsResponse>(new ListTransactionsRequest(), 1)).TransactionStates) is var listed ? (listed.TransactionalId, listed.TransactionState) : default);
-        var described = (await client.AskAsync<DescribeTransactionsResponse>(new DescribeTransactionsRequest { TransactionalIds = ["hangs", "nobody"] }, 0)).TransactionStates;
-        Assert.Equal((producer.ProducerId, "t", ErrorCode.TransactionalIdNotFound), (described[0].ProducerId, described[0].Topics[0].Topic, (ErrorCode)described[1].ErrorCode));
+        Assert.Equal(
+            ("hangs", "Ongoing"),
+            Assert.Single(
+                (await client.AskAsync<ListTransactionsResponse>(new ListTransactionsRequest(), 1)).TransactionStates) is var listed
+                    ? (listed.TransactionalId, listed.TransactionState)
+                    : default);
+        var described =
+            (await client.AskAsync<DescribeTransactionsResponse>(
+                new DescribeTransactionsRequest { TransactionalIds = ["hangs", "nobody"] }, 0)).TransactionStates;
+        Assert.Equal(
+            (producer.ProducerId, "t", ErrorCode.TransactionalIdNotFound),
+            (described[0].ProducerId, described[0].Topics[0].Topic, (ErrorCode)described[1].ErrorCode));
         Assert.Equal(0, (await ProducerAsync()).CurrentTxnStartOffset);
 
         var ended = await client.AskAsync<WriteTxnMarkersResponse>(
-            new WriteTxnMarkersRequest { Markers = [new() { ProducerId = producer.ProducerId, ProducerEpoch = producer.Epoch, Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 1);
+            new WriteTxnMarkersRequest
+            {
+                Markers =
+                    [new()
+                    {
+                        ProducerId = producer.ProducerId,
+                        ProducerEpoch = producer.Epoch,
+                        Topics = [new() { Name = "t", PartitionIndexes = [0] }],
+                    }],
+            }, 1);
 
         Assert.Equal(0, ended.Markers[0].Topics[0].Partitions[0].ErrorCode);
         Assert.Equal(-1, (await ProducerAsync()).CurrentTxnStartOffset);
         Assert.Equal((2, 2), await EndsAsync(client));
 
-        async Task<DescribeProducersResponse.ProducerState> ProducerAsync() => Assert.Single((await client.AskAsync<DescribeProducersResponse>(
-            new DescribeProducersRequest { Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 0)).Topics[0].Partitions[0].ActiveProducers);
+        async Task<DescribeProducersResponse.ProducerState> ProducerAsync() =>
+            Assert.Single((await client.AskAsync<DescribeProducersResponse>(
+            new DescribeProducersRequest { Topics = [new() { Name = "t", PartitionIndexes = [0] }] },
+            0)).Topics[0].Partitions[0].ActiveProducers);
     }
 
     private static async Task WriteAsync(TransactionalClient producer, string topic, string value)
@@ -233,7 +268,11 @@ public sealed class TransactionsOverKafkaTests
         return (await EndAsync(1), await EndAsync(0));
 
         async Task<long> EndAsync(sbyte isolation) => (await client.AskAsync<ListOffsetsResponse>(
-            new ListOffsetsRequest { IsolationLevel = isolation, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] }, 5)).Topics[0].Partitions[0].Offset;
+            new ListOffsetsRequest
+            {
+                IsolationLevel = isolation,
+                Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }],
+            }, 5)).Topics[0].Partitions[0].Offset;
     }
 
     private static async Task<FetchResponse.PartitionData> FetchAsync(KafkaClient client, sbyte isolation, long from = 0)

@@ -23,9 +23,13 @@ public sealed class PayloadTests(ConsoleFixture stage)
         """;
 
     [Theory]
-    [InlineData("AVRO", Order, "54 02 06746561 000000000000f83f 02 04 01 04 00 02 0261 01 00", "avro", """{"id":42,"note":"tea","price":1.5,"state":"PAID","sizes":[-1,2],"tags":{"a":true}}""")]
+    [InlineData(
+        "AVRO", Order, "54 02 06746561 000000000000f83f 02 04 01 04 00 02 0261 01 00", "avro",
+        """{"id":42,"note":"tea","price":1.5,"state":"PAID","sizes":[-1,2],"tags":{"a":true}}""")]
     [InlineData("AVRO", "\"string\"", "04 6869", "avro", "\"hi\"")]
-    [InlineData("PROTOBUF", Visit, "02 02 0a012f 1003 1a020102 2001 2a020807 1803 4809", "protobuf", """{"page":"/","change":-2,"steps":[1,2,3],"kind":"BACK","other":{"n":7},"9":9}""")]
+    [InlineData(
+        "PROTOBUF", Visit, "02 02 0a012f 1003 1a020102 2001 2a020807 1803 4809", "protobuf",
+        """{"page":"/","change":-2,"steps":[1,2,3],"kind":"BACK","other":{"n":7},"9":9}""")]
     [InlineData("PROTOBUF", Visit, "00 08ffffffffffffffffff01", "protobuf", """{"n":-1}""")]
     [InlineData("JSON", """{"type": "object"}""", "7b2261223a317d", "json-schema", """{"a":1}""")]
     public async Task A_payload_is_shown_by_its_schema(string type, string schema, string hex, string format, string json)
@@ -62,10 +66,12 @@ public sealed class PayloadTests(ConsoleFixture stage)
     {
         var cluster = await stage.UnsecuredAsync();
         if (!cluster.Nodes[0].Topics.ContainsKey("typed")) await cluster.CreateAsync("typed");
-        using var registered = await cluster.Api.Http.PostAsJsonAsync($"/subjects/typed-{schema.Length}/versions", new { schemaType, schema });
+        using var registered = await cluster.Api.Http.PostAsJsonAsync(
+            $"/subjects/typed-{schema.Length}/versions", new { schemaType, schema });
         var id = (int)(await registered.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>())!["id"]!;
 
-        var stored = await cluster.Api.SendAsync("POST", "topics/typed/records", new { value = new { text = $"00 {id:x8} {hex}", isHex = true } });
+        var stored = await cluster.Api.SendAsync(
+            "POST", "topics/typed/records", new { value = new { text = $"00 {id:x8} {hex}", isHex = true } });
 
         return (await cluster.Api.GetAsync($"topics/typed/partitions/0/records/{stored[0]["offset"]}"))["value"]!;
     }

@@ -84,36 +84,47 @@ public sealed class PermissionsTests(ConsoleFixture stage)
         var cluster = await stage.SecuredAsync();
         foreach (var topic in new[] { "w2", "w-members", DeadLetters, $"{DeadLetters}.replayed" }) await cluster.CreateAsync(topic);
         await cluster.SendAsync(Record(DeadLetters, "k", "v"));
-        await new ConnectorCatalog(cluster.Client).PutAsync(new("w", "files", new Dictionary<string, string>()) { Goal = ConnectorGoal.Pause });
+        await new ConnectorCatalog(cluster.Client)
+            .PutAsync(new("w", "files", new Dictionary<string, string>()) { Goal = ConnectorGoal.Pause });
         using var walker = await UserAsync(cluster, "walker");
         using var anonymous = new ConsoleClient(cluster.Address);
         var routes = RouteTable.All.ToDictionary(route => route.Name);
-        var anonymousResponses = await Task.WhenAll(Walk.Select(step => anonymous.TryAsync(routes[step.Route].Method, step.Path, step.Body)));
+        var anonymousResponses = await Task.WhenAll(
+            Walk.Select(step => anonymous.TryAsync(routes[step.Route].Method, step.Path, step.Body)));
         Assert.All(anonymousResponses, response => Assert.Equal(HttpStatusCode.Unauthorized, response.Status));
 
         foreach (var (name, path, body, permissions) in Walk)
         {
             var needed = permissions.Split(", ").Select(permission => Rule("walker", permission)).ToArray();
             await ExpectAsync(isServed: false, []);
-            foreach (var lacking in needed) await ExpectAsync(isServed: false, [.. needed.Except([lacking]), .. WrongFor(lacking).Except(needed)]);
+            foreach (var lacking in needed)
+            {
+                await ExpectAsync(isServed: false, [.. needed.Except([lacking]), .. WrongFor(lacking).Except(needed)]);
+            }
+
             await ExpectAsync(isServed: true, needed);
 
             async Task ExpectAsync(bool isServed, AccessRule[] rules)
             {
                 if (rules.Length > 0) await cluster.Admin.AddAccessAsync(rules);
                 var (status, text) = await walker.TryAsync(routes[name].Method, path, body);
-                Assert.True(isServed ? (int)status < 300 : status == HttpStatusCode.Forbidden, $"{name} with [{string.Join("; ", rules.AsEnumerable())}]: {status} {text}");
+                Assert.True(
+                    isServed ? (int)status < 300 : status == HttpStatusCode.Forbidden,
+                    $"{name} with [{string.Join("; ", rules.AsEnumerable())}]: {status} {text}");
                 if (rules.Length > 0) await cluster.Admin.RemoveAccessAsync(rules);
             }
         }
 
-        var audit = await Eventually.GetAsync(() => AuditOfAsync(cluster, "walker"), entries => entries.Any(entry => entry is ("DeleteTopics", true, "topic w: done")));
+        var audit = await Eventually.GetAsync(
+            () => AuditOfAsync(cluster, "walker"), entries => entries.Any(entry => entry is ("DeleteTopics", true, "topic w: done")));
         string[] reading = ["SearchRecords", "PlanOffsets", "CheckSchema"];
         Assert.Equal(
             Walk.Select(step => step.Route).Where(name => routes[name].Method != "GET").Except(reading),
             audit.Where(entry => entry.IsAllowed && entry.What.EndsWith(": done", StringComparison.Ordinal)).Select(entry => entry.Action));
         Assert.Equal(Walk.Select(step => step.Route), audit.Where(entry => !entry.IsAllowed).Select(entry => entry.Action).Distinct());
-        Assert.Equal(["topic w", "topic w, retention.ms=86400000: done"], audit.Where(entry => entry is ("AlterConfigs", true, _)).Select(entry => entry.What));
+        Assert.Equal(
+            ["topic w", "topic w, retention.ms=86400000: done"],
+            audit.Where(entry => entry is ("AlterConfigs", true, _)).Select(entry => entry.What));
         Assert.DoesNotContain(audit, entry => entry.What.Contains("secret", StringComparison.Ordinal));
     }
 
@@ -135,7 +146,9 @@ public sealed class PermissionsTests(ConsoleFixture stage)
 
         foreach (var list in Lists.Except(["session"]).Concat(["placement", "groups/shown", "groups?topic=shown"]))
         {
-            await Eventually.GetAsync(async () => (await administrator.GetAsync(list)).ToJsonString(), text => text.Contains("hidden", StringComparison.Ordinal), what: list);
+            await Eventually.GetAsync(
+                async () => (await administrator.GetAsync(list)).ToJsonString(), text => text.Contains("hidden", StringComparison.Ordinal),
+                what: list);
             Assert.DoesNotContain("hidden", (await user.GetAsync(list)).ToJsonString(), StringComparison.Ordinal);
         }
 
@@ -164,7 +177,8 @@ public sealed class PermissionsTests(ConsoleFixture stage)
         (await UserAsync(cluster, "visitor")).Dispose();
         using var browser = new ConsoleClient(cluster.Address);
         var authentication = new { user = "visitor", password = Password };
-        Assert.Equal(HttpStatusCode.Unauthorized, (await browser.TryAsync("POST", "session", authentication with { password = "wrong" })).Status);
+        Assert.Equal(
+            HttpStatusCode.Unauthorized, (await browser.TryAsync("POST", "session", authentication with { password = "wrong" })).Status);
 
         await browser.SendAsync("POST", "session", authentication);
         Assert.Equal(HttpStatusCode.Unauthorized, (await browser.TryAsync("GET", "topics")).Status);
@@ -214,23 +228,35 @@ public sealed class PermissionsTests(ConsoleFixture stage)
     {
         var words = permission.Split(' ');
         var name = words.ElementAtOrDefault(2) ?? AccessRule.ClusterName;
-        return new(Enum.Parse<ResourceKind>(words[1]), name, IsPrefix: false, $"User:{user}", "*", Enum.Parse<AccessOperation>(words[0]), IsAllowed: true);
+        return new(
+            Enum.Parse<ResourceKind>(words[1]), name, IsPrefix: false, $"User:{user}", "*", Enum.Parse<AccessOperation>(words[0]),
+            IsAllowed: true);
     }
 
-    /// <summary>ACLs that must not suffice: all operations on another resource, and those on this one that do not imply the required one.</summary>
+    /// <summary>ACLs that must not suffice: all operations on another resource, and those on this one that do not imply the required
+    /// one.</summary>
     private static IEnumerable<AccessRule> WrongFor(AccessRule permission) => AccessRule.OperationsOn(permission.Resource)
         .Where(other => other != permission.Operation && permission.Operation switch
         {
-            AccessOperation.Describe => other is not (AccessOperation.Read or AccessOperation.Write or AccessOperation.Delete or AccessOperation.Alter),
+            AccessOperation.Describe =>
+                other is not (AccessOperation.Read or AccessOperation.Write or AccessOperation.Delete or AccessOperation.Alter),
             AccessOperation.DescribeConfigs => other != AccessOperation.AlterConfigs,
             _ => true,
         })
         .Select(other => permission with { Operation = other })
-        .Append(permission with { Resource = permission.Resource == ResourceKind.Cluster ? ResourceKind.Topic : permission.Resource, Name = "another", Operation = AccessOperation.All });
+        .Append(
+            permission with
+            {
+                Resource = permission.Resource == ResourceKind.Cluster ? ResourceKind.Topic : permission.Resource,
+                Name = "another",
+                Operation = AccessOperation.All,
+            });
 
     private static async Task<(string Action, bool IsAllowed, string What)[]> AuditOfAsync(TestCluster cluster, string user) =>
     [
-        .. (cluster.Nodes[0].Topics.ContainsKey("__audit") ? await cluster.ValuesAsync("__audit") : []).Select(line => JsonNode.Parse(line)!)
-            .Where(entry => $"{entry["user"]}" == user && $"{entry["action"]}" != "Login").Select(entry => ($"{entry["action"]}", (bool)entry["allowed"]!, $"{entry["what"]}")),
+        .. (cluster.Nodes[0].Topics.ContainsKey("__audit") ? await cluster.ValuesAsync("__audit") : [])
+            .Select(line => JsonNode.Parse(line)!)
+            .Where(entry => $"{entry["user"]}" == user && $"{entry["action"]}" != "Login")
+            .Select(entry => ($"{entry["action"]}", (bool)entry["allowed"]!, $"{entry["what"]}")),
     ];
 }

@@ -33,7 +33,10 @@ public sealed class ReplayTests(ConsoleFixture stage)
         await cluster.CreateAsync("charges");
         await cluster.CreateAsync("charging-dead-letters");
         await cluster.SendAsync(((string[])["timeout", "timeout after charge"]).Select(reason =>
-            Record("charging-dead-letters", null, reason) with { Headers = DeadLetter.HeadersFor([], reason, "charges-0@0", DateTimeOffset.UtcNow) }));
+            Record(
+                "charging-dead-letters", null,
+                reason) with
+            { Headers = DeadLetter.HeadersFor([], reason, "charges-0@0", DateTimeOffset.UtcNow) }));
         const string First = "dead-letters/charging-dead-letters/letters/0@0/replay/charges";
 
         await cluster.Api.SendAsync("POST", "dead-letters/charging-dead-letters/replay/charges", new { reason = "" });

@@ -32,7 +32,8 @@ public sealed class SearchTests(ConsoleFixture stage)
         await FindsAsync(new { partition = 1, offset = 2 }, [7, 4, 1]);
         await FindsAsync(new { partition = 1, offset = 998, order = "oldest" }, [2995, 2998]);
 
-        async Task FindsAsync(object query, IEnumerable<int> wanted) => Assert.Equal(wanted.Select(ValueOf), (await cluster.Api.FindAllAsync(topic, query)).Values);
+        async Task FindsAsync(object query, IEnumerable<int> wanted) =>
+            Assert.Equal(wanted.Select(ValueOf), (await cluster.Api.FindAllAsync(topic, query)).Values);
     }
 
     [Theory]
@@ -68,7 +69,8 @@ public sealed class SearchTests(ConsoleFixture stage)
             await (outcome == "aborted" ? transaction.AbortAsync() : transaction.CommitAsync());
         }
 
-        var found = await Eventually.GetAsync(async () => (await cluster.Api.FindAllAsync("decided", new { })).Values, values => values.Contains("committed"));
+        var found = await Eventually.GetAsync(
+            async () => (await cluster.Api.FindAllAsync("decided", new { })).Values, values => values.Contains("committed"));
 
         Assert.Equal(["committed", "plain"], found);
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.Api.TryAsync("GET", "topics/decided/partitions/0/records/2")).Status);
@@ -81,7 +83,8 @@ public sealed class SearchTests(ConsoleFixture stage)
         await cluster.CreateAsync("gigantic");
         var filling = new string('x', 900_000);
         await cluster.SendAsync(Enumerable.Range(0, 45).Select(i => Record("gigantic", $"{i}", $"{filling}needle")));
-        await cluster.SendAsync(Record("gigantic", filling, "needle") with { Headers = [.. Enumerable.Range(0, 1000).Select(i => Header($"{i}", "a"))] });
+        await cluster.SendAsync(
+            Record("gigantic", filling, "needle") with { Headers = [.. Enumerable.Range(0, 1000).Select(i => Header($"{i}", "a"))] });
 
         var (status, text) = await cluster.Api.TryAsync("POST", "topics/gigantic/search", new { text = "needle" });
         var (records, _) = await cluster.Api.SearchAsync("gigantic", new { text = "needle" });
@@ -89,7 +92,9 @@ public sealed class SearchTests(ConsoleFixture stage)
         Assert.Equal(HttpStatusCode.OK, status);
         Assert.InRange(text.Length, 1, 200_000);
         Assert.Equal(Enumerable.Range(0, 46).Reverse(), records.Select(record => (int)record["offset"]!));
-        Assert.Equal((true, 900_006, 1000), ((bool)records[1]["value"]!["isCut"]!, (int)records[1]["value"]!["bytes"]!, (int)records[0]["headerCount"]!));
+        Assert.Equal(
+            (true, 900_006, 1000),
+            ((bool)records[1]["value"]!["isCut"]!, (int)records[1]["value"]!["bytes"]!, (int)records[0]["headerCount"]!));
     }
 
     [Theory]

@@ -30,7 +30,8 @@ public sealed class SiteTests(ConsoleFixture stage)
         using var page = await client.Http.GetAsync(console);
 
         Assert.Contains("<title>ActorBroker</title>", await page.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        Assert.StartsWith("default-src 'none'; script-src 'self';", page.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "default-src 'none'; script-src 'self';", page.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
         Assert.True(node.HasLoaded(Assembly));
     }
 
@@ -43,7 +44,9 @@ public sealed class SiteTests(ConsoleFixture stage)
         Skip.If(OperatingSystem.IsWindows(), "The node is ended by a signal.");
         using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0");
         var console = new Uri((await node.ReadyAsync())["console"]);
-        var head = Encoding.ASCII.GetBytes($"POST {path} HTTP/1.1\r\nHost: {console.Authority}\r\nContent-Type: application/json\r\nContent-Length: 1000\r\nExpect: 100-continue\r\n\r\n");
+        var head = Encoding.ASCII.GetBytes(
+            $"POST {path} HTTP/1.1\r\nHost: {console.Authority}\r\nContent-Type: application/json\r\nContent-Length: 1000\r\nExpect: "
+                + "100-continue\r\n\r\n");
 
         for (var i = 0; i < 50; i++)
         {
@@ -51,7 +54,9 @@ public sealed class SiteTests(ConsoleFixture stage)
             await socket.ConnectAsync(console.Host, console.Port);
             await socket.SendAsync(head);
             var response = new byte[100];
-            Assert.StartsWith("HTTP/1.1 100", Encoding.ASCII.GetString(response, 0, await socket.ReceiveAsync(response)), StringComparison.Ordinal);    // it waits for the body
+            // It waits for the body.
+            Assert.StartsWith(
+                "HTTP/1.1 100", Encoding.ASCII.GetString(response, 0, await socket.ReceiveAsync(response)), StringComparison.Ordinal);
         }
 
         node.Signal("TERM");
@@ -107,7 +112,9 @@ public sealed class SiteTests(ConsoleFixture stage)
         var (document, diagnostic) = OpenApiDocument.Parse(text, "json");
 
         Assert.Empty(diagnostic!.Errors);
-        Assert.Equal(RouteTable.All.Select(route => route.Name).Order(), document!.Paths.Values.SelectMany(path => path.Operations!.Values).Select(each => each.OperationId).Order());
+        Assert.Equal(
+            RouteTable.All.Select(route => route.Name).Order(),
+            document!.Paths.Values.SelectMany(path => path.Operations!.Values).Select(each => each.OperationId).Order());
         Assert.Contains("whole key", document.Components!.Schemas!["SearchQuery"].Properties!["key"].Description, StringComparison.Ordinal);
     }
 

@@ -5,12 +5,14 @@ using Bookshop = ActorBroker.Samples.Bookshop.Shop;
 
 namespace ActorBroker.WebConsole.Tests.Browser;
 
-/// <summary>The product from end to end, as its sample runs it: a database, three node processes, connectors, streams, retries, and a browser.</summary>
+/// <summary>The product from end to end, as its sample runs it: a database, three node processes, connectors, streams, retries, and a
+/// browser.</summary>
 [Collection(ConsoleFixture.Name)]
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class BookshopTests(ConsoleFixture stage)
 {
-    private static readonly ClientProgram Postgres = new("PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Bookshop.HasDatabaseServer));
+    private static readonly ClientProgram Postgres = new(
+        "PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Bookshop.HasDatabaseServer));
 
     [SkippableFact]
     public async Task A_node_is_killed_nothing_is_lost_and_the_console_shows_it()
@@ -19,13 +21,15 @@ public sealed class BookshopTests(ConsoleFixture stage)
         var browser = await stage.BrowserAsync();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(8));
         using var output = new StringWriter();
-        await using var shop = await Bookshop.OpenAsync([.. Enumerable.Range(0, Bookshop.PortCount).Select(_ => FreePorts.Take())], output, timeout.Token);
+        await using var shop = await Bookshop.OpenAsync(
+            [.. Enumerable.Range(0, Bookshop.PortCount).Select(_ => FreePorts.Take())], output, timeout.Token);
 
         await shop.SellAsync(orders: 120, pause: TimeSpan.FromMilliseconds(50), timeout.Token);
         await shop.AuditAsync(timeout.Token);
 
         Assert.All(
-            ["120 orders for 3058.80", "120 orders in the log", " 3 fraud alarms", "118 parcels", " 2 dead letters", "120 rows of the search table", "48 of them", "120 orders in Parquet", "120 metrics"],
+            ["120 orders for 3058.80", "120 orders in the log", " 3 fraud alarms", "118 parcels", " 2 dead letters",
+                "120 rows of the search table", "48 of them", "120 orders in Parquet", "120 metrics"],
             line => Assert.Contains(line, output.ToString(), StringComparison.Ordinal));
         Assert.Contains("120 rows in the Iceberg table", output.ToString(), StringComparison.Ordinal);
         await using var tab = await browser.OpenAsync(shop.ConsoleAddress, "");

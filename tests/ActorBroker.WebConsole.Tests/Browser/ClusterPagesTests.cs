@@ -33,7 +33,8 @@ public sealed partial class ClusterPagesTests(ConsoleFixture stage)
         var (browser, cluster) = (await stage.BrowserAsync(), await stage.UnsecuredAsync());
         await cluster.CreateAsync("prices");
         await cluster.CreateAsync("pricing-dead-letters");
-        (string Value, string Reason)[] failed = [("""{"price":"1,50"}""", "The price is no number"), ("tea", "The database is away"), ("figs", "The database is away")];
+        (string Value, string Reason)[] failed =
+            [("""{"price":"1,50"}""", "The price is no number"), ("tea", "The database is away"), ("figs", "The database is away")];
         await cluster.SendAsync(failed.Select((letter, i) => Record("pricing-dead-letters", $"item-{i}", letter.Value) with
         {
             Headers = DeadLetter.HeadersFor([], letter.Reason, $"prices-0@{i}", DateTimeOffset.UtcNow, new FormatException(letter.Reason)),

@@ -8,7 +8,8 @@ using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 
 namespace ActorBroker.WebConsole.Tests.Browser;
 
-/// <summary>A workload on three nodes: orders are produced, one group keeps up and three lag, a topology counts, one connector runs and one fails.</summary>
+/// <summary>A workload on three nodes: orders are produced, one group keeps up and three lag, a topology counts, one connector runs and one
+/// fails.</summary>
 internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
 {
     private static readonly string[] Customers = ["alice", "bob", "carol", "dave", "erin", "frank", "grace"];
@@ -28,9 +29,15 @@ internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
         }
 
         await SellAsync();
-        foreach (var (group, topic, partitions) in new[] { ("billing", "orders", 6), ("fraud-check", "payments", 3), ("analytics", "page-views", 3) })
+        foreach (var (group, topic, partitions) in new[]
         {
-            await cluster.Admin.AlterGroupOffsetsAsync(group, Enumerable.Range(0, partitions).ToDictionary(each => new TopicPartition(topic, each), _ => Offset.Zero));
+            ("billing", "orders", 6),
+            ("fraud-check", "payments", 3),
+            ("analytics", "page-views", 3),
+        })
+        {
+            await cluster.Admin.AlterGroupOffsetsAsync(
+                group, Enumerable.Range(0, partitions).ToDictionary(each => new TopicPartition(topic, each), _ => Offset.Zero));
         }
 
         var topology = new Topology("best-sellers").WithDeadLetters();
@@ -40,7 +47,8 @@ internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
 
         var catalog = new ConnectorCatalog(cluster.Client);
         await File.WriteAllTextAsync(Path.Combine(cluster.Files, "customers.csv"), $"name\n{string.Join('\n', Customers)}\n");
-        await catalog.PutAsync(new("customers", "files", new Dictionary<string, string> { ["from"] = "customers.csv", ["topic"] = "customers" }));
+        await catalog.PutAsync(
+            new("customers", "files", new Dictionary<string, string> { ["from"] = "customers.csv", ["topic"] = "customers" }));
         await catalog.PutAsync(new("suppliers", "files", new Dictionary<string, string> { ["topic"] = "customers" }));
     }
 
@@ -73,14 +81,17 @@ internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
         var count = (int)(60 + (25 * Math.Sin(++_rounds / 30.0)));
         return cluster.SendAsync(Enumerable.Range(0, count).Select(_ => ++_orders).SelectMany(id => new[]
         {
-            Record("orders", Customers[id % 7], JsonSerializer.Serialize(new { id, item = Items[id % 5], quantity = 1 + (id % 3), paid = id % 4 > 0 })) with { Partition = id % 6 },
+            Record(
+                "orders", Customers[id % 7], JsonSerializer.Serialize(
+                    new { id, item = Items[id % 5], quantity = 1 + (id % 3), paid = id % 4 > 0 })) with { Partition = id % 6 },
             Record(id % 3 == 0 ? "payments" : "page-views", $"{id}", "{}"),
         }));
     }
 
     private async Task ShipAsync(string client)
     {
-        await using var consumer = cluster.Client.CreateConsumer<string, string>(new() { GroupId = "shipping", ClientId = client, OffsetReset = OffsetReset.Earliest });
+        await using var consumer = cluster.Client.CreateConsumer<string, string>(
+            new() { GroupId = "shipping", ClientId = client, OffsetReset = OffsetReset.Earliest });
         consumer.Subscribe("orders");
         await consumer.CountAsync(_end.Token);
     }

@@ -63,7 +63,10 @@ public sealed class TopicPagesTests(ConsoleFixture stage)
         await cluster.CreateAsync("hostile");
         await cluster.SendAsync(
             Record("hostile", new string('k', 100_000), new string('[', 400_000)),
-            Record("hostile", Markup, $"{Markup}\u001b[2J\u202egnp.exe") with { Headers = [Header(Markup + new string('h', 50_000), Markup)] });
+            Record(
+                "hostile", Markup,
+                $"{Markup}\u001b[2J\u202egnp.exe") with
+            { Headers = [Header(Markup + new string('h', 50_000), Markup)] });
         await cluster.Admin.AlterGroupOffsetsAsync(Group, new Dictionary<TopicPartition, Offset> { [new("hostile", 0)] = Offset.Zero });
 
         await using var tab = await browser.OpenAsync(cluster, "topics/hostile?record=0@1");
@@ -124,7 +127,8 @@ public sealed class TopicPagesTests(ConsoleFixture stage)
         await tab.FillAsync("Value", "7200000");
         await tab.PressAsync("Save");
         await tab.SeeAsync("2 hours");
-        Assert.Contains(new ConfigEntry("retention.ms", "7200000", ConfigSource.Topic), await cluster.Admin.DescribeConfigsAsync("parcels"));
+        Assert.Contains(
+            new ConfigEntry("retention.ms", "7200000", ConfigSource.Topic), await cluster.Admin.DescribeConfigsAsync("parcels"));
 
         await tab.FollowAsync("Partitions");
         await tab.PressAsync("Add partitions");

@@ -11,13 +11,15 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
 
     public static async Task<Chromium> StartAsync()
     {
-        var program = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "chromium")).First(File.Exists);
+        var program = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, "chromium")).First(File.Exists);
         var playwright = await Playwright.CreateAsync();
         Assertions.SetDefaultExpectTimeout(TimeoutMs);
         return new Chromium(playwright, await playwright.Chromium.LaunchAsync(new()
         {
             ExecutablePath = program,
-            Args = ["--disable-background-networking", "--disable-gpu", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+            Args = ["--disable-background-networking", "--disable-gpu", "--no-proxy-server",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
         }));
     }
 
@@ -26,7 +28,8 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
 
     public async Task<Tab> OpenAsync(Uri console, string page)
     {
-        var context = await browser.NewContextAsync(new() { BaseURL = console.ToString(), ViewportSize = Tab.Desktop, ReducedMotion = ReducedMotion.Reduce });
+        var context = await browser.NewContextAsync(
+            new() { BaseURL = console.ToString(), ViewportSize = Tab.Desktop, ReducedMotion = ReducedMotion.Reduce });
         context.SetDefaultTimeout(TimeoutMs);
         var tab = new Tab(await context.NewPageAsync());
         await tab.Page.GotoAsync(page);
@@ -40,7 +43,8 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
     }
 }
 
-/// <summary>A browser tab that finds elements by their accessible names. Script errors and content security policy violations fail the test on disposal.</summary>
+/// <summary>A browser tab that finds elements by their accessible names. Script errors and content security policy violations fail the test
+/// on disposal.</summary>
 internal sealed class Tab : IAsyncDisposable
 {
     public static readonly ViewportSize Desktop = new() { Width = 1280, Height = 800 };
@@ -64,7 +68,11 @@ internal sealed class Tab : IAsyncDisposable
         page.Console += (_, message) =>
         {
             // The browser logs the node's error responses, which are expected.
-            if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal)) _errors.Enqueue(message.Text);
+            if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal))
+            {
+                _errors.Enqueue(message.Text);
+            }
+
         };
     }
 
@@ -97,10 +105,15 @@ internal sealed class Tab : IAsyncDisposable
         if (rows.Length > 0) await Assertions.Expect(Rows(table)).ToContainTextAsync(rows);
     }
 
-    /// <summary>Checks accessibility and that the page fits the screen's width: in the light theme on a desktop, and in the dark theme on a phone.</summary>
+    /// <summary>Checks accessibility and that the page fits the screen's width: in the light theme on a desktop, and in the dark theme on a
+    /// phone.</summary>
     public async Task InspectAsync(string name)
     {
-        if (await Page.EvaluateAsync<bool>("typeof axe === 'undefined'")) await Page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());
+        if (await Page.EvaluateAsync<bool>("typeof axe === 'undefined'"))
+        {
+            await Page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());
+        }
+
         await CheckAsync("light", ColorScheme.Light, Desktop);
         if (Screenshots is not null) await CheckAsync("dark", ColorScheme.Dark, Desktop);
         await CheckAsync("phone", ColorScheme.Dark, Phone);
@@ -111,7 +124,10 @@ internal sealed class Tab : IAsyncDisposable
             await ShowAsync(scheme, size);
             if (Screenshots is not null) await Page.ScreenshotAsync(new() { Path = Path.Combine(Screenshots, $"{name}-{variant}.png") });
             foreach (var violation in await Page.EvaluateAsync<string[]>(Violations)) _errors.Enqueue($"{name}, {variant}: {violation}");
-            if (await Page.EvaluateAsync<int>("document.documentElement.scrollWidth") > size.Width) _errors.Enqueue($"{name}, {variant}: wider than the screen");
+            if (await Page.EvaluateAsync<int>("document.documentElement.scrollWidth") > size.Width)
+            {
+                _errors.Enqueue($"{name}, {variant}: wider than the screen");
+            }
         }
     }
 

@@ -13,9 +13,12 @@ internal sealed class ConsoleClient : IDisposable
     /// <param name="user">Null for no authentication.</param>
     public ConsoleClient(string address, string? user = null, string password = TestCluster.Password)
     {
-        Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = new Uri($"{address}/api/v1/") };
+        Http = new HttpClient(
+            new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
+        { BaseAddress = new Uri($"{address}/api/v1/") };
         if (user is null) return;
-        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
+            "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
     }
 
     public HttpClient Http { get; }
@@ -25,7 +28,8 @@ internal sealed class ConsoleClient : IDisposable
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), route)
         {
-            Content = body is null ? null : body is string json ? new StringContent(json, Encoding.UTF8, "application/json") : JsonContent.Create(body, options: JsonSerializerOptions.Web),
+            Content = body is null ? null : body is string json ? new StringContent(json, Encoding.UTF8, "application/json")
+                : JsonContent.Create(body, options: JsonSerializerOptions.Web),
         };
         using var response = await Http.SendAsync(request);
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
@@ -44,7 +48,8 @@ internal sealed class ConsoleClient : IDisposable
     public async Task<(JsonNode[] Records, JsonNode End)> SearchAsync(string topic, object query)
     {
         var lines = await SendAsync("POST", $"topics/{topic}/search", query);
-        return ([.. lines.Select(line => line["record"]).OfType<JsonNode>()], lines[^1]["end"] ?? throw new InvalidOperationException($"It has ended with {lines[^1]}"));
+        return ([.. lines.Select(line => line["record"]).OfType<JsonNode>()], lines[^1]["end"]
+            ?? throw new InvalidOperationException($"It has ended with {lines[^1]}"));
     }
 
     /// <summary>The values that a search finds, with all its continuations.</summary>

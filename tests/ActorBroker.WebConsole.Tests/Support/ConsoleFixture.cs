@@ -25,7 +25,10 @@ public sealed class ConsoleFixture : IAsyncLifetime
     public async Task DisposeAsync()
     {
         if (_browser.IsValueCreated) await (await _browser.Value).DisposeAsync();
-        foreach (var cluster in new[] { _unsecured, _secured }.Where(each => each.IsValueCreated)) await (await cluster.Value).DisposeAsync();
+        foreach (var cluster in new[] { _unsecured, _secured }.Where(each => each.IsValueCreated))
+        {
+            await (await cluster.Value).DisposeAsync();
+        }
     }
 }
 

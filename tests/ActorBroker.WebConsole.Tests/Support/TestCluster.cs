@@ -13,7 +13,8 @@ internal sealed class TestCluster : IAsyncDisposable
     public const string Administrator = "admin";
     public const string Password = "pencil";
 
-    private const string Authentication = $$"""actorbroker.client.security { protocol = sasl_plaintext, user = {{Administrator}}, password = {{Password}} }""";
+    private const string Authentication =
+        $$"""actorbroker.client.security { protocol = sasl_plaintext, user = {{Administrator}}, password = {{Password}} }""";
     private readonly TemporaryFolder _files = new();
     private readonly List<BrokerNode> _nodes = [];
     private NodeHttpServer _health = null!;
@@ -61,7 +62,8 @@ internal sealed class TestCluster : IAsyncDisposable
             cluster._nodes.Add(await BrokerNode.StartAsync(new() { Config = config, NodeId = id, Seeds = [first.AkkaAddress] }));
         }
 
-        cluster.System = ActorSystem.Create("application", $"akka.loglevel = ERROR\n{InternalClient.ContactPoints(first.Bootstrap)}\n{(isSecured ? Authentication : "")}");
+        cluster.System = ActorSystem.Create(
+            "application", $"akka.loglevel = ERROR\n{InternalClient.ContactPoints(first.Bootstrap)}\n{(isSecured ? Authentication : "")}");
         cluster.Producer = cluster.Client.CreateProducer<byte[], byte[]>();
         cluster.Api = new ConsoleClient(cluster.Address);
         return cluster;
@@ -79,10 +81,12 @@ internal sealed class TestCluster : IAsyncDisposable
         await _nodes[0].AwaitTopicAsync(topic, CancellationToken.None);
     }
 
-    public Task SendAsync(params IEnumerable<ProducerRecord<byte[], byte[]>> records) => Task.WhenAll(records.Select(record => Producer.SendAsync(record)).ToArray());
+    public Task SendAsync(params IEnumerable<ProducerRecord<byte[], byte[]>> records) =>
+        Task.WhenAll(records.Select(record => Producer.SendAsync(record)).ToArray());
 
     /// <summary>The values of a topic that the first node has, as text.</summary>
-    public async Task<string[]> ValuesAsync(string topic) => [.. (await _nodes[0].ReadAsync(topic)).Select(record => Encoding.UTF8.GetString(record.Value.GetValueOrDefault().Span))];
+    public async Task<string[]> ValuesAsync(string topic) =>
+        [.. (await _nodes[0].ReadAsync(topic)).Select(record => Encoding.UTF8.GetString(record.Value.GetValueOrDefault().Span))];
 
     public async ValueTask DisposeAsync()
     {

@@ -14,8 +14,10 @@ internal sealed class BackupCommand
     {
         Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. An existing backup is updated incrementally.",
     };
-    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all except internal topics.", "NAME,PREFIX*");
-    private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
+    private readonly Option<string?> _topics = Opt.Text(
+        "--topics", "Only these topics. Default: all except internal topics.", "NAME,PREFIX*");
+    private readonly Option<string?> _groups = Opt.Text(
+        "--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
     private readonly Option<bool> _prune = Opt.Flag("--prune", "Remove data of the selected topics that the cluster has deleted.");
     private readonly Option<bool> _check = Opt.Flag("--check", "Verify the backup's checksums, without a cluster.");
     private readonly Option<bool> _noSecurity = Opt.Flag("--no-security", "Leave out users, ACLs and quotas, as --topics does.");
@@ -37,9 +39,19 @@ internal sealed class BackupCommand
         using var folder = BackupFolder.Open(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock));
         var (damage, read) = await FolderCheck.RunAsync(folder, context.Io.ForBackup(), context.Cancellation);
         foreach (var each in damage) await context.Io.Error.WriteLineAsync(each);
-        if (damage.Count > 0) throw new CliException($"the backup in '{folder.Path}' is damaged in {Words.Count(damage.Count, "partition")}, named above");
+        if (damage.Count > 0)
+        {
+            throw new CliException($"the backup in '{folder.Path}' is damaged in {Words.Count(damage.Count, "partition")}, named above");
+        }
+
         var contents = $"{Words.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
-        if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: a run {folder.Catalog.WhyUnfinished()}, and the next one of these topics completes it. What is there is undamaged: {contents}");
+        if (folder.Catalog.Ended is null)
+        {
+            throw new CliException(
+                $"the backup in '{folder.Path}' is not finished: a run {folder.Catalog.WhyUnfinished()}, and the next one of these topics "
+                    + $"completes it. What is there is undamaged: {contents}");
+        }
+
         context.Report(
             $"the backup in '{folder.Path}' is whole: {contents}; its last run began {folder.Catalog.Begun:yyyy-MM-dd HH:mm} UTC",
             new()
@@ -55,13 +67,16 @@ internal sealed class BackupCommand
 
     private async Task BackUpAsync(CommandContext context)
     {
-        await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // fails before creating the folder if the cluster is unreachable
+        // Fails before creating the folder if the cluster is unreachable.
+        await context.Admin.DescribeClusterAsync(ct: context.Cancellation);
         using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: true);
         var waiting = await PendingDelayedRecords.CountAsync(context.Admin, context.Cancellation);
         using var admin = context.RetryingAdmin();
         var run = new BackupRun(admin, folder, context.Io.ForBackup(), admin.Options.RequestTimeout);
-        var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
+        var topics = await run.RunAsync(
+            new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune),
+            context.Cancellation)
             .WithAdvice($"what was copied is in '{folder.Path}', and {ResumeAdvice}");
         if (context.Get(_topics) is null && !context.Get(_noSecurity))
         {
@@ -71,7 +86,9 @@ internal sealed class BackupCommand
         var kept = $"The folder keeps what it had of these, and has {Words.Count(topics.Count, "other topic")}: {run.Progress.Summary} new";
         if (run.Offline.Count > 0)
         {
-            throw new CliException($"NOT backed up, as partitions have no leader: {string.Join(", ", run.Offline)}. `actorbroker doctor` says why; then {ResumeAdvice}. {kept}");
+            throw new CliException(
+                $"NOT backed up, as partitions have no leader: {string.Join(", ", run.Offline)}. `actorbroker doctor` says why; then "
+                    + $"{ResumeAdvice}. {kept}");
         }
 
         if (run.Hidden.Count > 0)
@@ -100,7 +117,8 @@ internal sealed class BackupCommand
 
         var missing = run.HasDelayed ? 0 : await WarnOfDelayedAsync(context, topics, waiting);
         context.Report(
-            $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} new{(missing > 0 ? $"; without {Words.Count(missing.Value, "waiting record")}" : "")}",
+            $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} "
+                + $"new{(missing > 0 ? $"; without {Words.Count(missing.Value, "waiting record")}" : "")}",
             new()
             {
                 ["folder"] = folder.Path,
@@ -115,7 +133,8 @@ internal sealed class BackupCommand
     }
 
     /// <returns>The number of pending delayed records in these topics, or null if it is unknown.</returns>
-    private static async Task<long?> WarnOfDelayedAsync(CommandContext context, IReadOnlyList<BackedUpTopic> topics, PendingDelayedRecords counted)
+    private static async Task<long?> WarnOfDelayedAsync(
+        CommandContext context, IReadOnlyList<BackedUpTopic> topics, PendingDelayedRecords counted)
     {
         var waiting = counted.ByTopic;
         foreach (var topic in topics)
@@ -130,7 +149,9 @@ internal sealed class BackupCommand
 
         if (counted.Failure is { } failure && topics.Count > 0)
         {
-            await context.Io.WarnAsync($"delayed records that are not yet due are NOT in the backup, and it is not known whether there are any: {ErrorText.Of(failure)}");
+            await context.Io.WarnAsync(
+                $"delayed records that are not yet due are NOT in the backup, and it is not known whether there are any: "
+                    + $"{ErrorText.Of(failure)}");
         }
 
         return waiting is null ? null : topics.Sum(topic => waiting.GetValueOrDefault(topic.Name));

@@ -9,10 +9,15 @@ namespace ActorBroker.Cli.Commands.Backups;
 internal sealed class RestoreCommand
 {
     private readonly Argument<string> _folder = new("FOLDER") { Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX." };
-    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all in the last backup, except those that define connectors.", "NAME,PREFIX*");
-    private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
-    private readonly Option<string?> _prefix = Opt.Text("--prefix", "Prefix for the restored topics' names. Groups are then restored only with --groups.", "TEXT");
-    private readonly Option<string[]> _configs = Opt.Many("--config", "A setting for all restored topics, such as retention.ms=-1; NAME= is the cluster's default; may be repeated.", "NAME=VALUE");
+    private readonly Option<string?> _topics = Opt.Text(
+        "--topics", "Only these topics. Default: all in the last backup, except those that define connectors.", "NAME,PREFIX*");
+    private readonly Option<string?> _groups = Opt.Text(
+        "--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
+    private readonly Option<string?> _prefix = Opt.Text(
+        "--prefix", "Prefix for the restored topics' names. Groups are then restored only with --groups.", "TEXT");
+    private readonly Option<string[]> _configs = Opt.Many(
+        "--config", "A setting for all restored topics, such as retention.ms=-1; NAME= is the cluster's default; may be repeated.",
+        "NAME=VALUE");
     private readonly Option<bool> _renumber = Opt.Flag("--renumber", "Restart the offsets at 0, and translate the committed offsets.");
     private readonly Option<bool> _noSecurity = Opt.Flag("--no-security", "Leave out users, ACLs and quotas, as --topics and --prefix do.");
 
@@ -43,7 +48,11 @@ internal sealed class RestoreCommand
         var run = new RestoreRun(admin, folder, context.Io.ForBackup(), choice);
         var (topics, groups) = await run.RunAsync(context.Cancellation).WithAdvice("the same command resumes the restore");
         context.Report(
-            topics == 0 ? "nothing is left to restore" : $"restored {Words.Count(topics, "topic")}{(groups == 0 ? "" : $" and the committed offsets of {Words.Count(groups, "group")}")}: {run.Progress.Summary}",
+            topics == 0
+                ? "nothing is left to restore"
+                : $"restored "
+                    + $"{Words.Count(topics, "topic")}"
+                    + $"{(groups == 0 ? "" : $" and the committed offsets of {Words.Count(groups, "group")}")}: {run.Progress.Summary}",
             new()
             {
                 ["folder"] = folder.Path,

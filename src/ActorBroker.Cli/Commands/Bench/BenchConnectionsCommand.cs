@@ -7,7 +7,8 @@ namespace ActorBroker.Cli.Commands.Bench;
 internal sealed class BenchConnectionsCommand
 {
     private readonly BenchOptions _shared = new();
-    private readonly Option<long> _connections = Opt.Number("--connections", "Number of connections; check the open file limit.", "N", 1, 1_000_000, 500);
+    private readonly Option<long> _connections = Opt.Number(
+        "--connections", "Number of connections; check the open file limit.", "N", 1, 1_000_000, 500);
     private readonly Option<long> _opening = Opt.Number("--in-flight", "Concurrent connection attempts.", "N", 1, 10_000, 16);
     private readonly Option<long> _hold = Opt.Number("--duration", "Time to hold the connections open.", "SECONDS", 0, 86_400, 1);
     private readonly Option<long> _rate = BenchOptions.Rate(0, "New connections");
@@ -25,7 +26,9 @@ internal sealed class BenchConnectionsCommand
     {
         var count = (int)context.Get(_connections);
         var run = new ConnectionsRun(context.Admin, count, (int)context.Get(_opening), TimeSpan.FromSeconds(context.Get(_hold)));
-        var result = meter.Stop(await run.RunAsync(meter.Start(() => new Workload(context.Io.Clock, count, duration: null, context.Get(_rate))), context.Cancellation));
+        var result = meter.Stop(
+            await run.RunAsync(
+                meter.Start(() => new Workload(context.Io.Clock, count, duration: null, context.Get(_rate))), context.Cancellation));
         if (run.FirstFailure is { } failure) await context.Io.WarnAsync($"the first connection that failed: {failure}");
         return ((string?)null, result);
     });

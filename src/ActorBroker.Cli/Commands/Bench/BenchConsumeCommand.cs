@@ -31,22 +31,28 @@ internal sealed class BenchConsumeCommand
 
     private async Task RunAsync(CommandContext context)
     {
-        var settings = new ConsumeSettings((int)context.Get(_shared.Connections), (int)context.Get(_shared.InFlight), (int)context.Get(_fetchBytes), context.Get(_check));
+        var settings = new ConsumeSettings(
+            (int)context.Get(_shared.Connections), (int)context.Get(_shared.InFlight), (int)context.Get(_fetchBytes), context.Get(_check));
         TimeSpan? duration = context.Get(_duration) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
         await _shared.RepeatAsync(context, "consume", async (topic, meter) =>
         {
             if (topic.IsTemporary) await FillAsync(context, topic);
             else await CheckNotEmptyAsync(context, topic, settings);
             return meter.Stop(await new ConsumeRun(context.Admin, topic.Name, settings)
-                .RunAsync(meter.Start(() => new Workload(context.Io.Clock, records: null, duration, rate: 0)), context.Get(_records), context.Cancellation));
+                .RunAsync(
+                    meter.Start(() => new Workload(context.Io.Clock, records: null, duration, rate: 0)), context.Get(_records),
+                    context.Cancellation));
         });
     }
 
     private async Task FillAsync(CommandContext context, BenchTopic topic)
     {
-        var settings = new ProduceSettings(Acks: -1, (int)context.Get(_shared.RecordBytes), (int)context.Get(_shared.BatchBytes), Connections: 1, InFlight: 5);
+        var settings = new ProduceSettings(
+            Acks: -1, (int)context.Get(_shared.RecordBytes), (int)context.Get(_shared.BatchBytes), Connections: 1, InFlight: 5);
         await new ProduceRun(context.Admin, topic.Name, settings)
-            .RunAsync(() => new Workload(context.Io.Clock, context.Get(_records) ?? RecordsByDefault, duration: null, rate: 0), context.Cancellation);
+            .RunAsync(
+                () => new Workload(context.Io.Clock, context.Get(_records) ?? RecordsByDefault, duration: null, rate: 0),
+                context.Cancellation);
     }
 
     private static async Task CheckNotEmptyAsync(CommandContext context, BenchTopic topic, ConsumeSettings settings)
@@ -54,7 +60,8 @@ internal sealed class BenchConsumeCommand
         var positions = await new ConsumeRun(context.Admin, topic.Name, settings).PositionsAsync(context.Cancellation);
         if (positions.All(position => position.IsDone))
         {
-            throw new CliException($"topic '{topic.Name}' is empty: fill it with `actorbroker bench produce --topic {topic.Name}`, or leave --topic out");
+            throw new CliException(
+                $"topic '{topic.Name}' is empty: fill it with `actorbroker bench produce --topic {topic.Name}`, or leave --topic out");
         }
     }
 }

@@ -14,7 +14,8 @@ internal sealed class BenchLatencyCommand
         var it = new BenchLatencyCommand();
         return new Command("latency", "Measure the end-to-end latency of single records.")
         {
-            it._shared.Topic, it._shared.Keep, it._shared.Partitions, it._shared.RecordBytes, it._shared.Acks, it._shared.InFlight, it._rate,
+            it._shared.Topic, it._shared.Keep, it._shared.Partitions, it._shared.RecordBytes, it._shared.Acks, it._shared.InFlight,
+            it._rate,
             it._shared.Records, it._shared.Duration, it._shared.Runs,
             it._shared.Pid,
         }.Does(io, it.RunAsync);
@@ -24,9 +25,15 @@ internal sealed class BenchLatencyCommand
     {
         var (records, duration) = _shared.EndOf(context);
         var recordBytes = (int)context.Get(_shared.RecordBytes);
-        if (recordBytes < LatencyRun.RecordBytesMin) throw new UsageException($"--record-size {recordBytes} is too small for a marker and a timestamp: give at least {LatencyRun.RecordBytesMin}");
+        if (recordBytes < LatencyRun.RecordBytesMin)
+        {
+            throw new UsageException(
+                $"--record-size {recordBytes} is too small for a marker and a timestamp: give at least {LatencyRun.RecordBytesMin}");
+        }
+
         var settings = new LatencySettings(_shared.AcksOf(context), recordBytes, (int)context.Get(_shared.InFlight));
-        await _shared.RepeatAsync(context, "latency", async (topic, meter) => meter.Stop(await new LatencyRun(context.Admin, topic.Name, settings)
+        await _shared.RepeatAsync(
+            context, "latency", async (topic, meter) => meter.Stop(await new LatencyRun(context.Admin, topic.Name, settings)
             .RunAsync(meter.Start(() => new Workload(context.Io.Clock, records, duration, context.Get(_rate))), context.Cancellation)));
     }
 }

@@ -12,11 +12,14 @@ internal sealed class BenchOptions
 
     public Option<bool> Keep { get; } = Opt.Flag("--keep", "Do not delete the temporary topic.");
 
-    public Option<long?> Partitions { get; } = Opt.Number("--partitions", "Partitions of the temporary topic. Default: 1.", "N", 1, 100_000);
+    public Option<long?> Partitions { get; } = Opt.Number(
+        "--partitions", "Partitions of the temporary topic. Default: 1.", "N", 1, 100_000);
 
-    public Option<long> RecordBytes { get; } = Opt.Bytes("--record-size", "Size of each value; k and m for KiB and MiB.", 1, 16 * ByteSizes.MiB, ByteSizes.KiB);
+    public Option<long> RecordBytes { get; } = Opt.Bytes(
+        "--record-size", "Size of each value; k and m for KiB and MiB.", 1, 16 * ByteSizes.MiB, ByteSizes.KiB);
 
-    public Option<long> BatchBytes { get; } = Opt.Bytes("--batch-size", "Maximum batch size; a batch has at least one record.", 1, 64 * ByteSizes.MiB, 64 * ByteSizes.KiB);
+    public Option<long> BatchBytes { get; } = Opt.Bytes(
+        "--batch-size", "Maximum batch size; a batch has at least one record.", 1, 64 * ByteSizes.MiB, 64 * ByteSizes.KiB);
 
     public Option<long> InFlight { get; } = Opt.Number("--in-flight", "In-flight requests per connection.", "N", 1, 10_000, 5);
 
@@ -24,15 +27,19 @@ internal sealed class BenchOptions
 
     public Option<long?> Records { get; } = Opt.Number("--records", "End a run after this many records.", "N", 1, long.MaxValue);
 
-    public Option<long?> Duration { get; } = Opt.Number("--duration", $"Duration of a run. Default: {DefaultSeconds} s.", "SECONDS", 1, 86_400);
+    public Option<long?> Duration { get; } = Opt.Number(
+        "--duration", $"Duration of a run. Default: {DefaultSeconds} s.", "SECONDS", 1, 86_400);
 
-    public Option<string> Acks { get; } = Opt.Choice("--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
+    public Option<string> Acks { get; } = Opt.Choice(
+        "--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
 
     public Option<long> Runs { get; } = Opt.Number("--runs", "Number of runs; adds the median, minimum and maximum.", "N", 1, 1000, 1);
 
-    public Option<long?> Pid { get; } = Opt.Number("--pid", "Process ID of a local broker, to report its CPU and memory (Linux).", "N", 1, int.MaxValue);
+    public Option<long?> Pid { get; } = Opt.Number(
+        "--pid", "Process ID of a local broker, to report its CPU and memory (Linux).", "N", 1, int.MaxValue);
 
-    public static Option<long> Rate(long byDefault, string what) => Opt.Number("--rate", $"{what} a second; 0: as fast as possible.", "N", 0, 100_000_000, byDefault);
+    public static Option<long> Rate(long byDefault, string what) =>
+        Opt.Number("--rate", $"{what} a second; 0: as fast as possible.", "N", 0, 100_000_000, byDefault);
 
     public short AcksOf(CommandContext context) => context.Get(Acks) switch { "0" => 0, "1" => 1, _ => -1 };
 
@@ -45,8 +52,10 @@ internal sealed class BenchOptions
         return (records, records is null ? TimeSpan.FromSeconds(seconds ?? DefaultSeconds) : null);
     }
 
-    /// <summary>Repeats the benchmark, with a fresh temporary topic each time unless one was named. Completed runs are reported even if a later one fails.</summary>
-    public Task RepeatAsync(CommandContext context, string bench, Func<BenchTopic, BrokerMeter, Task<RunResult>> run) => RepeatAsync(context, bench, async meter =>
+    /// <summary>Repeats the benchmark, with a fresh temporary topic each time unless one was named. Completed runs are reported even if a
+    /// later one fails.</summary>
+    public Task RepeatAsync(CommandContext context, string bench, Func<BenchTopic, BrokerMeter, Task<RunResult>> run) =>
+        RepeatAsync(context, bench, async meter =>
     {
         await using var topic = await OpenTopicAsync(context);
         return (topic.Name, await run(topic, meter));
@@ -78,10 +87,15 @@ internal sealed class BenchOptions
     {
         if (context.Get(Topic) is not { } name)
         {
-            return BenchTopic.CreateAsync(context.Admin, (int)(context.Get(Partitions) ?? 1), context.Get(Keep), context.Io.Error, context.Cancellation);
+            return BenchTopic.CreateAsync(
+                context.Admin, (int)(context.Get(Partitions) ?? 1), context.Get(Keep), context.Io.Error, context.Cancellation);
         }
 
-        if (context.Get(Partitions) is not null) throw new UsageException("--partitions is for the temporary topic: leave it out with --topic");
+        if (context.Get(Partitions) is not null)
+        {
+            throw new UsageException("--partitions is for the temporary topic: leave it out with --topic");
+        }
+
         return BenchTopic.OpenAsync(context.Admin, name, context.Io.Error, context.Cancellation);
     }
 }

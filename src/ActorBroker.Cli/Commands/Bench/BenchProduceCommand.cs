@@ -11,14 +11,16 @@ internal sealed class BenchProduceCommand
     private readonly Option<long> _rate = BenchOptions.Rate(0, "Records");
 
     private readonly Option<string> _codec = Opt.Choice(
-        "--compression", "Compression codec. Batches are compressed once, before the run.", "none", [.. Enum.GetNames<CompressionCodec>().Select(name => name.ToLowerInvariant())]);
+        "--compression", "Compression codec. Batches are compressed once, before the run.", "none",
+        [.. Enum.GetNames<CompressionCodec>().Select(name => name.ToLowerInvariant())]);
 
     public static Command Create(CliIo io)
     {
         var it = new BenchProduceCommand();
         return new Command("produce", "Measure produce throughput with prebuilt batches.")
         {
-            it._shared.Topic, it._shared.Keep, it._shared.Partitions, it._shared.RecordBytes, it._shared.BatchBytes, it._codec, it._shared.Acks,
+            it._shared.Topic, it._shared.Keep, it._shared.Partitions, it._shared.RecordBytes, it._shared.BatchBytes, it._codec,
+            it._shared.Acks,
             it._shared.Connections, it._shared.InFlight, it._rate, it._shared.Records, it._shared.Duration, it._shared.Runs,
             it._shared.Pid,
         }.Does(io, it.RunAsync);
@@ -34,7 +36,8 @@ internal sealed class BenchProduceCommand
             (int)context.Get(_shared.Connections),
             (int)context.Get(_shared.InFlight),
             Enum.Parse<CompressionCodec>(context.Get(_codec), ignoreCase: true));
-        await _shared.RepeatAsync(context, "produce", async (topic, meter) => meter.Stop(await new ProduceRun(context.Admin, topic.Name, settings)
+        await _shared.RepeatAsync(
+            context, "produce", async (topic, meter) => meter.Stop(await new ProduceRun(context.Admin, topic.Name, settings)
             .RunAsync(meter.Start(() => new Workload(context.Io.Clock, records, duration, context.Get(_rate))), context.Cancellation)));
     }
 }

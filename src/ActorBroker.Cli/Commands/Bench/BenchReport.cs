@@ -12,7 +12,8 @@ internal sealed class BenchReport(string bench, IReadOnlyList<BenchReport.Row> r
     /// <param name="Topic">Null if the benchmark uses none.</param>
     public sealed record Row(string? Topic, IReadOnlyList<Measurement> Measurements);
 
-    /// <summary>Prints a row for each run and, for several runs, the median, minimum and maximum. JSON has a line for each run, and one for these statistics.</summary>
+    /// <summary>Prints a row for each run and, for several runs, the median, minimum and maximum. JSON has a line for each run, and one for
+    /// these statistics.</summary>
     public void Write(CommandContext context)
     {
         if (context.IsJson) WriteJson(context.Json);
@@ -32,7 +33,11 @@ internal sealed class BenchReport(string bench, IReadOnlyList<BenchReport.Row> r
 
     private void WriteJson(JsonLines lines)
     {
-        foreach (var (index, run) in runs.Index()) lines.Write(new([new("bench", bench), new("topic", run.Topic), new("run", index + 1), .. run.Measurements.ToMembers()]));
+        foreach (var (index, run) in runs.Index())
+        {
+            lines.Write(new([new("bench", bench), new("topic", run.Topic), new("run", index + 1), .. run.Measurements.ToMembers()]));
+        }
+
         lines.Write(new()
         {
             ["bench"] = bench,
@@ -44,5 +49,6 @@ internal sealed class BenchReport(string bench, IReadOnlyList<BenchReport.Row> r
     }
 
     private IEnumerable<Measurement> Aggregate(Func<IEnumerable<double>, double> sum) =>
-        runs[0].Measurements.Select((measurement, column) => measurement with { Value = sum(runs.Select(run => run.Measurements[column].Value)) });
+        runs[0].Measurements.Select(
+            (measurement, column) => measurement with { Value = sum(runs.Select(run => run.Measurements[column].Value)) });
 }

@@ -13,7 +13,8 @@ internal sealed class BenchSuiteCommand
         "--peer", "Broker to measure, with its local process IDs (PID+PID) for CPU and memory; repeatable. Default: --bootstrap.",
         "NAME=HOST:PORT[,PID]");
 
-    private readonly Option<string?> _loads = Opt.Text("--loads", $"Only these: {string.Join(", ", SuiteLoads.All.Select(load => load.Name))}.", "NAME,NAME");
+    private readonly Option<string?> _loads = Opt.Text(
+        "--loads", $"Only these: {string.Join(", ", SuiteLoads.All.Select(load => load.Name))}.", "NAME,NAME");
     private readonly Option<long> _runs = Opt.Number("--runs", "Runs per load; the median is shown.", "N", 1, 1000, 3);
     private readonly Option<long> _duration = Opt.Number("--duration", "Maximum duration of a run.", "SECONDS", 1, 86_400, 10);
 
@@ -25,7 +26,12 @@ internal sealed class BenchSuiteCommand
         CustomParser = result =>
         {
             var text = result.Tokens.Count == 1 ? result.Tokens[0].Value : "";
-            if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var factor) && factor is > 0 and <= 1000) return factor;
+            if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var factor)
+                && factor is > 0 and <= 1000)
+            {
+                return factor;
+            }
+
             result.AddError($"--scale {text} is not a number above 0 and up to 1000");
             return 1;
         },
@@ -42,7 +48,8 @@ internal sealed class BenchSuiteCommand
 
     private async Task RunAsync(CommandContext context)
     {
-        var loads = SuiteLoads.Named((context.Get(_loads) ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
+        var loads = SuiteLoads.Named(
+            (context.Get(_loads) ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
         var peers = new List<SuitePeer>();
         var report = new SuiteReport(loads, peers);
         var failures = 0;
@@ -52,9 +59,15 @@ internal sealed class BenchSuiteCommand
             SuitePeer? before = null;
             for (var run = 0; run < context.Get(_runs); run++)
             {
-                foreach (var (load, peer) in from numbered in loads.Index() from peer in SuiteOrder.Of(peers.Count, run + numbered.Index) select (numbered.Item, peers[peer]))
+                foreach (var (load, peer) in from numbered in loads.Index()
+                                             from peer in SuiteOrder.Of(peers.Count, run + numbered.Index)
+                                             select (numbered.Item, peers[peer]))
                 {
-                    if (context.Io.IsInteractive) await context.Io.Error.WriteLineAsync($"run {run + 1} of {context.Get(_runs)}: {load.Title}: {peer.Name}");
+                    if (context.Io.IsInteractive)
+                    {
+                        await context.Io.Error.WriteLineAsync($"run {run + 1} of {context.Get(_runs)}: {load.Title}: {peer.Name}");
+                    }
+
                     if (await MeasureAsync(context, load, peer) is { } result) report.Add(load, peer, before, result);
                     else failures++;
                     before = peer;
@@ -91,7 +104,8 @@ internal sealed class BenchSuiteCommand
     private async Task<RunResult?> MeasureAsync(CommandContext context, SuiteLoad load, SuitePeer peer)
     {
         using var meter = new BrokerMeter(peer.Processes, context.Io.Clock);
-        var stage = new SuiteRunner(peer.Admin, meter, context.Get(_scale), TimeSpan.FromSeconds(context.Get(_duration)), context.Io.Error, context.Cancellation);
+        var stage = new SuiteRunner(
+            peer.Admin, meter, context.Get(_scale), TimeSpan.FromSeconds(context.Get(_duration)), context.Io.Error, context.Cancellation);
         try
         {
             return await load.RunAsync(stage);

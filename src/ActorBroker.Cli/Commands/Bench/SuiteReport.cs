@@ -4,13 +4,15 @@ using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Commands.Bench;
 
-/// <summary>Prints the suite's results: a column of medians for each broker. JSON has a line for each run, and one with the medians for each load and broker.</summary>
+/// <summary>Prints the suite's results: a column of medians for each broker. JSON has a line for each run, and one with the medians for
+/// each load and broker.</summary>
 internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<SuitePeer> peers)
 {
     private readonly List<(SuiteLoad Load, SuitePeer Peer, SuitePeer? Before, IReadOnlyList<Measurement> Figures)> _runs = [];
 
     /// <param name="before">The broker of the preceding run, or null.</param>
-    public void Add(SuiteLoad load, SuitePeer peer, SuitePeer? before, RunResult result) => _runs.Add((load, peer, before, result.Measurements));
+    public void Add(SuiteLoad load, SuitePeer peer, SuitePeer? before, RunResult result) =>
+        _runs.Add((load, peer, before, result.Measurements));
 
     public void Write(CommandContext context)
     {
@@ -26,7 +28,10 @@ internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<
             var title = load.Title;
             foreach (var (name, head) in load.Shown)
             {
-                Measurement?[] cells = [.. peers.Select(peer => Medians(load, peer).Where(metric => metric.Name == name).Select(metric => (Measurement?)metric).FirstOrDefault())];
+                Measurement?[] cells =
+                    [.. peers.Select(
+                        peer => Medians(load, peer).Where(metric => metric.Name == name).Select(metric => (Measurement?)metric)
+                            .FirstOrDefault())];
                 if (cells.All(cell => cell is null)) continue;
                 table.Add([title, head, .. cells]);
                 title = "";
@@ -47,7 +52,10 @@ internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<
                 lines.Write(new([.. Head(), new("run", ++count), new("after", run.Before?.Name), .. run.Figures.ToMembers()]));
             }
 
-            if (count > 0) lines.Write(new([.. Head(), new("runs", count), new("median", new JsonObject(Medians(load, peer).ToMembers()))]));
+            if (count > 0)
+            {
+                lines.Write(new([.. Head(), new("runs", count), new("median", new JsonObject(Medians(load, peer).ToMembers()))]));
+            }
         }
     }
 

@@ -11,13 +11,20 @@ internal static class ClusterDecommissionCommand
     public static Command Create(CliIo io)
     {
         var node = new Argument<int>("NODE") { Description = "ID of the offline node." };
-        var accept = Opt.Flag("--accept-loss", "Accept data loss: partitions that lose their majority continue from a surviving replica, or empty.");
+        var accept = Opt.Flag(
+            "--accept-loss", "Accept data loss: partitions that lose their majority continue from a surviving replica, or empty.");
         var wait = Opt.Flag("--wait", "Wait until the node is removed.");
-        return new Command("decommission", "Rebuild a lost node's replicas elsewhere, then remove it.") { node, accept, wait }.Does(io, async context =>
+        return new Command("decommission", "Rebuild a lost node's replicas elsewhere, then remove it.") { node, accept, wait }.Does(
+            io, async context =>
         {
             var number = context.Get(node);
             var lost = await context.Admin.RemoveNodeAsync(new NodeId(number), context.Get(accept), ct: context.Cancellation);
-            if (context.Get(wait)) await WaitAsync(context, new NodeId(number)).WithAdvice($"reassignment from node {number} continues: see `actorbroker cluster describe`");
+            if (context.Get(wait))
+            {
+                await WaitAsync(context, new NodeId(number))
+                    .WithAdvice($"reassignment from node {number} continues: see `actorbroker cluster describe`");
+            }
+
             context.Report(
                 $"{(context.Get(wait) ? "removed" : "removing")} node {number}{(lost is null ? "" : $"; without it, {lost}")}",
                 new() { ["node"] = number, ["removed"] = context.Get(wait), ["lost"] = lost });
@@ -29,9 +36,11 @@ internal static class ClusterDecommissionCommand
     {
         var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
         var progress = new Progress(context.Io);
-        while (await ClusterState.ReadAsync(context.Admin, context.Cancellation) is var state && state.Cluster.Nodes.Any(other => other.Id == node))
+        while (await ClusterState.ReadAsync(context.Admin, context.Cancellation) is var state
+            && state.Cluster.Nodes.Any(other => other.Id == node))
         {
-            progress.Report($"node {node} has {Words.Count(state.Partitions.Count(each => each.Partition.Replicas.Contains(node)), "partition")} left");
+            progress.Report(
+                $"node {node} has {Words.Count(state.Partitions.Count(each => each.Partition.Replicas.Contains(node)), "partition")} left");
             await backoff.WaitAsync(context.Cancellation);
         }
 

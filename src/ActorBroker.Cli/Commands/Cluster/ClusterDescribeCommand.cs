@@ -13,7 +13,8 @@ internal static class ClusterDescribeCommand
     /// <summary>The row limit of each table of partitions.</summary>
     private const int RowsMax = 20;
 
-    public static Command Create(CliIo io) => new Command("describe", "Show the metadata quorum, unhealthy partitions and reassignments.").Does(io, async context =>
+    public static Command Create(CliIo io) =>
+        new Command("describe", "Show the metadata quorum, unhealthy partitions and reassignments.").Does(io, async context =>
     {
         var (state, quorum) = await ReadAsync(context.Admin, context.Cancellation);
         await state.WarnIfStaleAsync(context.Io);
@@ -21,7 +22,8 @@ internal static class ClusterDescribeCommand
         else WriteText(context.Output, state, quorum);
     });
 
-    /// <summary>DescribeQuorum waits for a leader. If the leader has changed or is gone by then, the state is stale and is read again.</summary>
+    /// <summary>DescribeQuorum waits for a leader. If the leader has changed or is gone by then, the state is stale and is read
+    /// again.</summary>
     private static async Task<(ClusterState State, MetadataQuorum? Quorum)> ReadAsync(BrokerAdmin admin, CancellationToken ct)
     {
         var state = await ClusterState.ReadAsync(admin, ct);
@@ -45,9 +47,21 @@ internal static class ClusterDescribeCommand
         var moving = ActiveReassignments(state, lacking);
         var leader = state.Cluster.Controller == NodeId.None ? "no metadata leader" : $"metadata leader {state.Cluster.Controller}";
         output.WriteLine($"cluster {state.Id ?? "without an id"}: {Words.Count(state.Cluster.Nodes.Length, "node")}, {leader}");
-        output.WriteLine($"{Words.Count(state.Topics.Count, "topic")}, {Words.Count(state.PartitionCount, "partition")}: {state.Offline.Count()} offline, {state.UnderReplicated.Count()} under-replicated, {moving.Length} moving");
-        if (lacking.Length > 0) output.WriteLine($"{Words.Count(lacking.Length, "partition")} cannot reach the replication factor with the available nodes: start another node");
-        if (state.Cluster.Nodes.Length > 1 && state.SingleReplicas.Count() is > 0 and var single) output.WriteLine(SingleReplicas(state, single));
+        output.WriteLine(
+            $"{Words.Count(state.Topics.Count, "topic")}, {Words.Count(state.PartitionCount, "partition")}: {state.Offline.Count()} "
+                + $"offline, {state.UnderReplicated.Count()} under-replicated, {moving.Length} moving");
+        if (lacking.Length > 0)
+        {
+            output.WriteLine(
+                $"{Words.Count(lacking.Length, "partition")} cannot reach the replication factor with the available nodes: start another "
+                    + "node");
+        }
+
+        if (state.Cluster.Nodes.Length > 1 && state.SingleReplicas.Count() is > 0 and var single)
+        {
+            output.WriteLine(SingleReplicas(state, single));
+        }
+
         if (quorum is not null)
         {
             output.WriteLine();
@@ -55,18 +69,29 @@ internal static class ClusterDescribeCommand
             var members = new TextTable("NODE", "ROLE", "LOG END", "LAG");
             foreach (var member in quorum.Members)
             {
-                members.Add(member.Node, member.Node == quorum.Leader ? "leader" : member.IsVoter ? "voter" : "observer", member.LogEnd, LagOf(quorum, member));
+                members.Add(
+                    member.Node, member.Node == quorum.Leader ? "leader" : member.IsVoter ? "voter" : "observer", member.LogEnd,
+                    LagOf(quorum, member));
             }
 
             members.WriteTo(output);
         }
 
         var offline = new TextTable("OFFLINE PARTITION", "REPLICAS");
-        foreach (var (topic, partition) in state.Offline.Take(RowsMax)) offline.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Bad), partition.Replicas);
+        foreach (var (topic, partition) in state.Offline.Take(RowsMax))
+        {
+            offline.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Bad), partition.Replicas);
+        }
+
         WriteLimited(output, offline, state.Offline.Count());
         if (AdviceFor(state) is { } advice) output.WriteLine(advice);
         var lagging = new TextTable("UNDER-REPLICATED PARTITION", "LEADER", "REPLICAS", "IN SYNC");
-        foreach (var (topic, partition) in state.UnderReplicated.Take(RowsMax)) lagging.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Warning), partition.Leader, partition.Replicas, partition.InSync);
+        foreach (var (topic, partition) in state.UnderReplicated.Take(RowsMax))
+        {
+            lagging.Add(
+                new Toned($"{topic.Name}-{partition.Number}", Tone.Warning), partition.Leader, partition.Replicas, partition.InSync);
+        }
+
         WriteLimited(output, lagging, state.UnderReplicated.Count());
         var moves = new TextTable("MOVING PARTITION", "FROM", "TO");
         foreach (var move in moving.Take(RowsMax)) moves.Add(move.Partition, move.From, move.To);
@@ -74,7 +99,8 @@ internal static class ClusterDescribeCommand
     }
 
     /// <summary>The reassignments that are running or queued, without those that wait for another node.</summary>
-    private static PartitionMove[] ActiveReassignments(ClusterState state, (TopicDescription Topic, PartitionDescription Partition)[] lacking)
+    private static PartitionMove[] ActiveReassignments(
+        ClusterState state, (TopicDescription Topic, PartitionDescription Partition)[] lacking)
     {
         var waiting = lacking.Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number)).ToHashSet();
         return [.. state.Reassignments.Where(move => !waiting.Contains(move.Partition))];
@@ -130,7 +156,13 @@ internal static class ClusterDescribeCommand
             ["brokers"] = state.Cluster.Nodes.ToJson(node => ClusterNodesCommand.ToJson(state, node)),
             ["topics"] = state.Topics.Count,
             ["partitions"] = state.PartitionCount,
-            ["offline"] = state.Offline.ToJson(each => new JsonObject { ["topic"] = each.Topic.Name, ["partition"] = each.Partition.Number, ["replicas"] = each.Partition.Replicas.ToJson() }),
+            ["offline"] = state.Offline.ToJson(
+                each => new JsonObject
+                {
+                    ["topic"] = each.Topic.Name,
+                    ["partition"] = each.Partition.Number,
+                    ["replicas"] = each.Partition.Replicas.ToJson(),
+                }),
             ["underReplicated"] = state.UnderReplicated.ToJson(each => new JsonObject
             {
                 ["topic"] = each.Topic.Name,
@@ -138,9 +170,22 @@ internal static class ClusterDescribeCommand
                 ["replicas"] = each.Partition.Replicas.ToJson(),
                 ["inSync"] = each.Partition.InSync.ToJson(),
             }),
-            ["lackingNodes"] = lacking.ToJson(each => new JsonObject { ["topic"] = each.Topic.Name, ["partition"] = each.Partition.Number, ["replicas"] = each.Partition.Replicas.ToJson() }),
+            ["lackingNodes"] = lacking.ToJson(
+                each => new JsonObject
+                {
+                    ["topic"] = each.Topic.Name,
+                    ["partition"] = each.Partition.Number,
+                    ["replicas"] = each.Partition.Replicas.ToJson(),
+                }),
             ["singleReplicas"] = state.SingleReplicas.Count(),
-            ["moves"] = ActiveReassignments(state, lacking).ToJson(move => new JsonObject { ["topic"] = move.Partition.Topic, ["partition"] = move.Partition.Partition, ["from"] = move.From.ToJson(), ["to"] = move.To.ToJson() }),
+            ["moves"] = ActiveReassignments(state, lacking).ToJson(
+                move => new JsonObject
+                {
+                    ["topic"] = move.Partition.Topic,
+                    ["partition"] = move.Partition.Partition,
+                    ["from"] = move.From.ToJson(),
+                    ["to"] = move.To.ToJson(),
+                }),
         };
         if (quorum is null) return json;
         json["epoch"] = quorum.Epoch.Value;
@@ -150,9 +195,13 @@ internal static class ClusterDescribeCommand
         return json;
     }
 
-    private static JsonObject ToJson(MetadataQuorum quorum, QuorumMember member) => new() { ["node"] = member.Node.Value, ["logEnd"] = member.LogEnd.Value, ["lag"] = LagOf(quorum, member) };
+    private static JsonObject ToJson(MetadataQuorum quorum, QuorumMember member) =>
+        new() { ["node"] = member.Node.Value, ["logEnd"] = member.LogEnd.Value, ["lag"] = LagOf(quorum, member) };
 
     /// <summary>How far the member's log end is behind the leader's.</summary>
     private static long LagOf(MetadataQuorum quorum, QuorumMember member) =>
-        Math.Max(0, (quorum.Members.FirstOrDefault(other => other.IsVoter && other.Node == quorum.Leader)?.LogEnd ?? quorum.HighWatermark).Value - member.LogEnd.Value);
+        Math.Max(
+            0,
+            (quorum.Members.FirstOrDefault(other => other.IsVoter && other.Node == quorum.Leader)?.LogEnd ?? quorum.HighWatermark).Value
+                - member.LogEnd.Value);
 }

@@ -13,12 +13,14 @@ internal static class ClusterDrainCommand
         var node = new Argument<int>("NODE") { Description = "Node ID." };
         var undo = Opt.Flag("--undo", "Return the node to service.");
         var wait = Opt.Flag("--wait", "Wait until all replicas and leaderships that can move have moved.");
-        return new Command("drain", "Move replicas and leaderships off a node, and assign it no new ones.") { node, undo, wait }.Does(io, async context =>
+        return new Command("drain", "Move replicas and leaderships off a node, and assign it no new ones.") { node, undo, wait }.Does(
+            io, async context =>
         {
             var number = context.Get(node);
             if (context.Get(undo) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --undo or --wait");
             await context.Admin.DrainNodeAsync(new NodeId(number), !context.Get(undo), ct: context.Cancellation);
-            var kept = context.Get(wait) ? await WaitAsync(context, new NodeId(number)).WithAdvice($"node {number} is still draining: see `actorbroker cluster describe`, or cancel with --undo") : 0;
+            var kept = context.Get(wait) ? await WaitAsync(context, new NodeId(number))
+                .WithAdvice($"node {number} is still draining: see `actorbroker cluster describe`, or cancel with --undo") : 0;
             var done = context.Get(undo) ? $"node {number} is back in service"
                 : !context.Get(wait) ? $"draining node {number}"
                 : kept == 0 ? $"drained node {number}: it holds no partition"
@@ -36,10 +38,12 @@ internal static class ClusterDrainCommand
         {
             var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
             NodeId[] others = [.. state.UsableNodes.Where(other => other != node)];
-            PartitionDescription[] held = [.. state.Partitions.Select(each => each.Partition).Where(partition => partition.Replicas.Contains(node))];
+            PartitionDescription[] held =
+                [.. state.Partitions.Select(each => each.Partition).Where(partition => partition.Replicas.Contains(node))];
             var led = held.Count(partition => partition.Leader == node);
             var left = state.CountOn([node]);
-            if (led == 0 && left == held.Length && held.All(partition => partition.Replicas.Length > 1 && others.All(partition.InSync.Contains)))
+            if (led == 0 && left == held.Length
+                && held.All(partition => partition.Replicas.Length > 1 && others.All(partition.InSync.Contains)))
             {
                 return held.Length;
             }

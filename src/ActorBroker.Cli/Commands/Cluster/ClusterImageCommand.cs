@@ -4,7 +4,8 @@ using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Messages;
-using Settings = System.Collections.Generic.IReadOnlyDictionary<string, System.Collections.Generic.IReadOnlyList<ActorBroker.Client.ConfigEntry>>;
+using Settings = System.Collections.Generic.IReadOnlyDictionary<
+    string, System.Collections.Generic.IReadOnlyList<ActorBroker.Client.ConfigEntry>>;
 
 namespace ActorBroker.Cli.Commands.Cluster;
 
@@ -23,7 +24,9 @@ internal static class ClusterImageCommand
 
     private static void WriteText(ByteOutput output, ClusterState state, Settings settings)
     {
-        output.WriteLine($"cluster {state.Id ?? "without an id"}, metadata leader {(state.Cluster.Controller == NodeId.None ? "none" : state.Cluster.Controller)}");
+        output.WriteLine(
+            $"cluster {state.Id ?? "without an id"}, metadata leader "
+                + $"{(state.Cluster.Controller == NodeId.None ? "none" : state.Cluster.Controller)}");
         output.WriteLine();
         ClusterNodesCommand.Table(state).WriteTo(output);
         output.WriteLine();
@@ -36,7 +39,8 @@ internal static class ClusterImageCommand
             foreach (var partition in topic.Partitions)
             {
                 partitions.Add(
-                    $"{topic.Name}-{partition.Number}", partition.Leader, partition.Epoch, partition.Replicas, partition.InSync, state.ReassignmentOf(topic.Name, partition.Number)?.To);
+                    $"{topic.Name}-{partition.Number}", partition.Leader, partition.Epoch, partition.Replicas, partition.InSync,
+                    state.ReassignmentOf(topic.Name, partition.Number)?.To);
             }
         }
 
@@ -67,5 +71,6 @@ internal static class ClusterImageCommand
 
     /// <summary>The topic's overrides.</summary>
     private static IEnumerable<KeyValuePair<string, string?>> Overrides(Settings settings, TopicDescription topic) =>
-        (settings.GetValueOrDefault(topic.Name) ?? []).Where(setting => !setting.IsDefault).Select(setting => KeyValuePair.Create(setting.Name, setting.Value));
+        (settings.GetValueOrDefault(topic.Name) ?? []).Where(setting => !setting.IsDefault)
+            .Select(setting => KeyValuePair.Create(setting.Name, setting.Value));
 }

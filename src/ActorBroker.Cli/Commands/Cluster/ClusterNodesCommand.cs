@@ -9,7 +9,8 @@ namespace ActorBroker.Cli.Commands.Cluster;
 /// <summary><c>cluster nodes</c></summary>
 internal static class ClusterNodesCommand
 {
-    public static Command Create(CliIo io) => new Command("nodes", "List the nodes. LEADS counts the partitions of topics that you may describe.").Does(io, async context =>
+    public static Command Create(CliIo io) =>
+        new Command("nodes", "List the nodes. LEADS counts the partitions of topics that you may describe.").Does(io, async context =>
     {
         var state = await ClusterState.ReadAsync(context.Admin, allowPartial: true, context.Cancellation);
         await state.WarnIfStaleAsync(context.Io);
@@ -19,7 +20,11 @@ internal static class ClusterNodesCommand
     public static TextTable Table(ClusterState state)
     {
         var table = new TextTable("NODE", "ADDRESS", "RACK", "STATUS", "LEADS");
-        foreach (var node in state.Cluster.Nodes) table.Add(node.Id, $"{node.Host}:{node.Port}", RackOf(node), Toned.State(state.StatusOf(node)), state.LedBy(node.Id));
+        foreach (var node in state.Cluster.Nodes)
+        {
+            table.Add(node.Id, $"{node.Host}:{node.Port}", RackOf(node), Toned.State(state.StatusOf(node)), state.LedBy(node.Id));
+        }
+
         return table;
     }
 

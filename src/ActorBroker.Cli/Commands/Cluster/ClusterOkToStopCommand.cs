@@ -19,7 +19,8 @@ internal static class ClusterOkToStopCommand
     {
         var node = new Argument<int>("NODE") { Description = "Node ID." };
         var wait = Opt.Flag("--wait", "Wait until the node may be stopped.");
-        var downtime = Opt.Flag("--allow-downtime", "Ignore what cannot do without any of its replicas, such as topics with fewer than three.");
+        var downtime = Opt.Flag(
+            "--allow-downtime", "Ignore what cannot do without any of its replicas, such as topics with fewer than three.");
         const string Description = "Check that all partitions and the metadata quorum stay available without a node; exit code 1 if not.";
         return new Command("ok-to-stop", Description) { node, wait, downtime }.Does(io, async context =>
         {

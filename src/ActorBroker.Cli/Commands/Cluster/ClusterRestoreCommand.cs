@@ -6,7 +6,8 @@ using ActorBroker.Objects;
 
 namespace ActorBroker.Cli.Commands.Cluster;
 
-/// <summary><c>cluster restore URL</c>. The request is written to the store, so a takeover requires write access to it, and a cluster that is configured with it.</summary>
+/// <summary><c>cluster restore URL</c>. The request is written to the store, so a takeover requires write access to it, and a cluster that
+/// is configured with it.</summary>
 internal sealed class ClusterRestoreCommand
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);

@@ -31,7 +31,11 @@ internal static class GroupsDescribeCommand
             }
 
             var committed = await context.Admin.GroupOffsetsAsync(group.GroupId, ct: context.Cancellation);
-            if (group.State == "Dead" && committed.Count == 0) throw new CliException($"group '{group.GroupId}' does not exist: see `actorbroker groups list`");
+            if (group.State == "Dead" && committed.Count == 0)
+            {
+                throw new CliException($"group '{group.GroupId}' does not exist: see `actorbroker groups list`");
+            }
+
             var progress = await ProgressAsync(context, group, committed);
             if (context.IsJson) context.Json.Write(ToJson(group, progress));
             else WriteText(context.Output, group, progress);
@@ -41,23 +45,27 @@ internal static class GroupsDescribeCommand
     private static async Task<IReadOnlyList<Progress>> ProgressAsync(
         CommandContext context, GroupDescription group, IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
     {
-        var readers = group.Members.SelectMany(member => member.Partitions, (member, partition) => (member, partition)).ToLookup(each => each.partition, each => each.member);
+        var readers = group.Members.SelectMany(member => member.Partitions, (member, partition) => (member, partition))
+            .ToLookup(each => each.partition, each => each.member);
         var progress = new List<Progress>();
-        foreach (var topic in committed.Keys.Union(readers.Select(each => each.Key)).GroupBy(partition => partition.Topic).OrderBy(topic => topic.Key, StringComparer.Ordinal))
+        foreach (var topic in committed.Keys.Union(readers.Select(each => each.Key)).GroupBy(partition => partition.Topic)
+            .OrderBy(topic => topic.Key, StringComparer.Ordinal))
         {
             var partitions = topic.Select(partition => partition.Partition).Order().ToArray();
             IReadOnlyDictionary<int, long> ends = new Dictionary<int, long>();
             try
             {
                 var led = (await context.Admin.DescribeTopicsAsync([topic.Key], ct: context.Cancellation))[0].PartitionsWithLeader();
-                ends = await context.Admin.AvailableOffsetsAsync(topic.Key, [.. partitions.Intersect(led)], OffsetSpec.Latest, context.Cancellation);
+                ends = await context.Admin.AvailableOffsetsAsync(
+                    topic.Key, [.. partitions.Intersect(led)], OffsetSpec.Latest, context.Cancellation);
             }
             catch (UnknownTopicOrPartitionException failure)
             {
                 await context.Io.WarnAsync($"{ErrorText.Of(failure)}");   // deleted since: the commits outlive the topic
             }
 
-            progress.AddRange(partitions.Select(number => (Number: number, Name: new TopicPartition(topic.Key, number))).Select(partition => new Progress(
+            progress.AddRange(
+                partitions.Select(number => (Number: number, Name: new TopicPartition(topic.Key, number))).Select(partition => new Progress(
                 topic.Key,
                 partition.Number,
                 committed.TryGetValue(partition.Name, out var offset) ? offset.Offset.Value : null,
@@ -75,20 +83,47 @@ internal static class GroupsDescribeCommand
         if (progress.Count + group.Members.Length == 0) return;
         output.WriteLine();
         var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER", "CLIENT", "HOST");
-        foreach (var at in progress) table.Add(at.Topic, at.Partition, at.Committed, at.End, new Toned(at.Lag, at.Lag > 0 ? Tone.Warning : Tone.Plain), Name(at.Member), at.Member?.ClientId, at.Member?.ClientHost);
-        foreach (var idle in group.Members.Except(progress.Select(at => at.Member))) table.Add(null, null, null, null, null, Name(idle), idle!.ClientId, idle.ClientHost);
+        foreach (var at in progress)
+        {
+            table.Add(
+                at.Topic, at.Partition, at.Committed, at.End, new Toned(at.Lag, at.Lag > 0 ? Tone.Warning : Tone.Plain), Name(at.Member),
+                at.Member?.ClientId, at.Member?.ClientHost);
+        }
+
+        foreach (var idle in group.Members.Except(progress.Select(at => at.Member)))
+        {
+            table.Add(null, null, null, null, null, Name(idle), idle!.ClientId, idle.ClientHost);
+        }
+
         table.WriteTo(output);
     }
 
     /// <summary>Prefers a static member's instance id, which the operator recognizes.</summary>
-    private static string? Name(GroupMember? member) => member is { InstanceId.Length: > 0 } ? $"{member.InstanceId} (static)" : member?.MemberId;
+    private static string? Name(GroupMember? member) =>
+        member is { InstanceId.Length: > 0 } ? $"{member.InstanceId} (static)" : member?.MemberId;
 
     private static JsonObject ToJson(GroupDescription group, IReadOnlyList<Progress> progress) => new()
     {
         ["group"] = group.GroupId,
         ["state"] = group.State,
         ["assignor"] = group.ProtocolName,
-        ["members"] = group.Members.ToJson(member => new JsonObject { ["member"] = member.MemberId, ["instance"] = member.InstanceId.Length > 0 ? member.InstanceId : null, ["client"] = member.ClientId, ["host"] = member.ClientHost }),
-        ["offsets"] = progress.ToJson(at => new JsonObject { ["topic"] = at.Topic, ["partition"] = at.Partition, ["committed"] = at.Committed, ["end"] = at.End, ["lag"] = at.Lag, ["member"] = at.Member?.MemberId }),
+        ["members"] = group.Members.ToJson(
+            member => new JsonObject
+            {
+                ["member"] = member.MemberId,
+                ["instance"] = member.InstanceId.Length > 0 ? member.InstanceId : null,
+                ["client"] = member.ClientId,
+                ["host"] = member.ClientHost,
+            }),
+        ["offsets"] = progress.ToJson(
+            at => new JsonObject
+            {
+                ["topic"] = at.Topic,
+                ["partition"] = at.Partition,
+                ["committed"] = at.Committed,
+                ["end"] = at.End,
+                ["lag"] = at.Lag,
+                ["member"] = at.Member?.MemberId,
+            }),
     };
 }

@@ -11,8 +11,14 @@ internal static class GroupsListCommand
     {
         var groups = await context.Admin.ListGroupsAsync(ct: context.Cancellation);
         var table = new TextTable("GROUP", "TYPE", "PROTOCOL", "STATE");
-        foreach (var group in groups) table.Add(group.GroupId, NullIfEmpty(group.Type), NullIfEmpty(group.ProtocolType), Toned.State(group.State));
-        context.List(table, groups, group => new() { ["group"] = group.GroupId, ["type"] = group.Type, ["protocol"] = group.ProtocolType, ["state"] = group.State });
+        foreach (var group in groups)
+        {
+            table.Add(group.GroupId, NullIfEmpty(group.Type), NullIfEmpty(group.ProtocolType), Toned.State(group.State));
+        }
+
+        context.List(
+            table, groups, group =>
+                new() { ["group"] = group.GroupId, ["type"] = group.Type, ["protocol"] = group.ProtocolType, ["state"] = group.State });
     });
 
     private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;

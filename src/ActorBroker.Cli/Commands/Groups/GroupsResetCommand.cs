@@ -25,7 +25,8 @@ internal static class GroupsResetCommand
         var by = Opt.Number("--by", "Shift by this many offsets; negative to rewind.", "N", -long.MaxValue, long.MaxValue);
         var execute = Opt.Flag("--execute", "Apply the reset. The default is a dry run.");
         var share = Opt.Flag("--share", "Create the group as a share group, if it does not exist.");
-        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, execute, share }.Does(io, async context =>
+        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, execute, share }.Does(
+            io, async context =>
         {
             var (group, shift) = (context.Get(name), (long?)context.Get(by));
             if ((context.Get(to) is null ? 0 : 1) + (context.Get(time) is null ? 0 : 1) + (shift is null ? 0 : 1) != 1)
@@ -39,14 +40,22 @@ internal static class GroupsResetCommand
             var committed = !isShare ? await context.Admin.GroupOffsetsAsync(group, ct: context.Cancellation)
                 : (await context.Admin.ShareGroupOffsetsAsync(group, ct: context.Cancellation))
                     .ToDictionary(each => each.Key, each => new CommittedOffset(each.Value.Start, LeaderEpoch.None, ""));
-            string[] wanted = context.Get(topics) is { Length: > 0 } named ? named : [.. committed.Keys.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
+            string[] wanted = context.Get(topics) is { Length: > 0 } named
+                ? named
+                : [.. committed.Keys.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
             if (wanted.Length == 0) throw new CliException($"group '{group}' has committed no offsets: name a topic with --topic");
             var steps = new List<Step>();
             foreach (var topic in wanted) steps.AddRange(await PlanAsync(context, topic, start, shift, committed));
             GroupMember[] members = [.. described?.Members ?? []];
             if (context.Get(execute) && steps.Count > 0)
             {
-                if (members.Length > 0) throw new CliException($"group '{group}' has {Words.Count(members.Length, "member")}: stop {(members.Length == 1 ? "it" : "them")} first{StaticMembersHint(members)}");
+                if (members.Length > 0)
+                {
+                    throw new CliException(
+                        $"group '{group}' has {Words.Count(members.Length, "member")}: stop {(members.Length == 1 ? "it" : "them")} "
+                            + $"first{StaticMembersHint(members)}");
+                }
+
                 var offsets = steps.ToDictionary(step => step.Partition, step => new Offset(step.To));
                 await (isShare
                     ? context.Admin.AlterShareGroupOffsetsAsync(group, offsets, ct: context.Cancellation)
@@ -64,7 +73,15 @@ internal static class GroupsResetCommand
 
             var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "NEW");
             foreach (var step in steps) table.Add(step.Partition.Topic, step.Partition.Partition, step.From, step.To);
-            context.List(table, steps, step => new JsonObject { ["topic"] = step.Partition.Topic, ["partition"] = step.Partition.Partition, ["committed"] = step.From, ["new"] = step.To });
+            context.List(
+                table, steps,
+                step => new JsonObject
+                {
+                    ["topic"] = step.Partition.Topic,
+                    ["partition"] = step.Partition.Partition,
+                    ["committed"] = step.From,
+                    ["new"] = step.To,
+                });
         });
     }
 
@@ -83,16 +100,21 @@ internal static class GroupsResetCommand
     /// <summary>Explains that static members block the reset even after they have stopped.</summary>
     private static string StaticMembersHint(GroupMember[] members)
     {
-        var names = members.Where(member => member.InstanceId.Length > 0).Select(member => member.InstanceId).Order(StringComparer.Ordinal).ToArray();
-        return names.Length == 0 ? "" : $". Static members count until their session times out, also when they are stopped: {string.Join(", ", names)}";
+        var names = members.Where(member => member.InstanceId.Length > 0).Select(member => member.InstanceId).Order(StringComparer.Ordinal)
+            .ToArray();
+        return names.Length == 0
+            ? ""
+            : $". Static members count until their session times out, also when they are stopped: {string.Join(", ", names)}";
     }
 
     /// <summary>Partitions that do not respond are left unchanged.</summary>
     private static async Task<IEnumerable<Step>> PlanAsync(
-        CommandContext context, string topic, ConsumeStart start, long? shift, IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
+        CommandContext context, string topic, ConsumeStart start, long? shift,
+        IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
     {
         var info = await context.Admin.TopicAsync(topic, context.Cancellation);
-        var ends = await context.Admin.AvailableOffsetsAsync(topic, [.. info.PartitionsWithLeader()], OffsetSpec.Latest, context.Cancellation);
+        var ends = await context.Admin.AvailableOffsetsAsync(
+            topic, [.. info.PartitionsWithLeader()], OffsetSpec.Latest, context.Cancellation);
         int[] partitions = [.. ends.Keys.Order()];
         foreach (var unresponsive in info.Numbers().Except(partitions))
         {
@@ -109,6 +131,7 @@ internal static class GroupsResetCommand
         return partitions.Where(number => committed.ContainsKey(new(topic, number)))
             .Select(number => StepTo(number, Math.Clamp(committed[new(topic, number)].Offset.Value + by, starts[number], ends[number])));
 
-        Step StepTo(int number, long offset) => new(new(topic, number), committed.TryGetValue(new(topic, number), out var before) ? before.Offset.Value : null, offset);
+        Step StepTo(int number, long offset) =>
+            new(new(topic, number), committed.TryGetValue(new(topic, number), out var before) ? before.Offset.Value : null, offset);
     }
 }

@@ -8,7 +8,11 @@ namespace ActorBroker.Cli.Commands.Quotas;
 /// <summary>The syntax of quota entities: <c>client-id=etl</c>, or <c>client-id</c> alone for the default.</summary>
 internal static class QuotaEntities
 {
-    public static Argument<string> Argument() => new("CLIENT") { Description = "user=NAME, client-id=NAME, both with a comma between them, or ip=ADDRESS; without a name: the default." };
+    public static Argument<string> Argument() =>
+        new("CLIENT")
+        {
+            Description = "user=NAME, client-id=NAME, both with a comma between them, or ip=ADDRESS; without a name: the default.",
+        };
 
     /// <summary>A comma separates only before the other entity type, because a certificate's subject contains commas.</summary>
     public static QuotaEntity[] Parse(string text)
@@ -20,10 +24,12 @@ internal static class QuotaEntities
 
     public static string Show(this IEnumerable<QuotaEntity> client) => string.Join(',', client);
 
-    public static JsonObject ToJson(this IEnumerable<QuotaEntity> client) => new(client.Select(part => KeyValuePair.Create(part.Type, (JsonNode?)part.Name)));
+    public static JsonObject ToJson(this IEnumerable<QuotaEntity> client) =>
+        new(client.Select(part => KeyValuePair.Create(part.Type, (JsonNode?)part.Name)));
 
     public static JsonObject ToJson(this IEnumerable<KeyValuePair<string, double>> limits) =>
-        new(limits.OrderBy(limit => limit.Key, StringComparer.Ordinal).Select(limit => KeyValuePair.Create(limit.Key, (JsonNode?)limit.Value)));
+        new(limits.OrderBy(limit => limit.Key, StringComparer.Ordinal)
+            .Select(limit => KeyValuePair.Create(limit.Key, (JsonNode?)limit.Value)));
 
     private static QuotaEntity ParsePart(string text) => text.Split('=', 2) is [var type, var name]
         ? new QuotaEntity(type, type == "user" ? Principals.UserOf(name) : name)

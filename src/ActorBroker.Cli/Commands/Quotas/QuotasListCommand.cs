@@ -10,7 +10,8 @@ internal static class QuotasListCommand
 {
     public static Command Create(CliIo io) => new Command("list", "List the quotas.").Does(io, async context =>
     {
-        var quotas = (await context.Admin.ListQuotasAsync(ct: context.Cancellation)).OrderBy(quota => quota.Client.Show(), StringComparer.Ordinal).ToArray();
+        var quotas = (await context.Admin.ListQuotasAsync(ct: context.Cancellation))
+            .OrderBy(quota => quota.Client.Show(), StringComparer.Ordinal).ToArray();
         var table = new TextTable("CLIENT", "LIMIT", "VALUE");
         foreach (var quota in quotas)
         {

@@ -20,10 +20,13 @@ internal static class QuotasSetCommand
         {
             var entity = QuotaEntities.Parse(context.Get(client));
             var set = Opt.Settings("limit", context.Get(limits)).ToDictionary(pair => pair.Key, pair =>
-                double.TryParse(pair.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var value) ? value : throw new UsageException($"{pair.Key}: '{pair.Value}' is not a number"));
+                double.TryParse(pair.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
+                    ? value
+                    : throw new UsageException($"{pair.Key}: '{pair.Value}' is not a number"));
             await context.Admin.AlterQuotaAsync(entity, set, ct: context.Cancellation);
+            var shown = set.Select(limit => string.Create(CultureInfo.InvariantCulture, $"{limit.Key}={limit.Value}"));
             context.Report(
-                $"quota of {entity.Show()}: {string.Join(", ", set.Select(limit => string.Create(CultureInfo.InvariantCulture, $"{limit.Key}={limit.Value}")))}",
+                $"quota of {entity.Show()}: {string.Join(", ", shown)}",
                 new() { ["client"] = entity.ToJson(), ["set"] = set.ToJson() });
         });
     }

@@ -12,16 +12,23 @@ namespace ActorBroker.Cli.Commands.Records;
 internal sealed class ConsumeCommand
 {
     private readonly Argument<string> _topic = SharedOptions.Topic();
-    private readonly Option<string?> _from = Opt.Text("--from", "Where to start: beginning (the default), end, or an offset.", "beginning|end|OFFSET");
+    private readonly Option<string?> _from = Opt.Text(
+        "--from", "Where to start: beginning (the default), end, or an offset.", "beginning|end|OFFSET");
     private readonly Option<long?> _offset = Opt.Number("--offset", "Start at this offset.", "N", 0, long.MaxValue);
-    private readonly Option<string?> _timestamp = Opt.Text("--timestamp", $"Start at the first record at or after this time. {Times.TimestampHelp}", "TIME");
+    private readonly Option<string?> _timestamp = Opt.Text(
+        "--timestamp", $"Start at the first record at or after this time. {Times.TimestampHelp}", "TIME");
     private readonly Option<long?> _partition = Opt.Number("--partition", "Read this partition only.", "N", 0, int.MaxValue);
     private readonly Option<long?> _count = Opt.Number("--count", "Stop after this many records.", "N", 0, long.MaxValue);
     private readonly Option<bool> _follow = Opt.Flag("--follow", "Wait for new records instead of stopping at the current end.");
-    private readonly Option<string?> _format = Opt.Text("--format", @"Output format: %t topic, %p partition, %o offset, %k key, %v value, %T timestamp in ms, %h headers, %s value size, %%; \n \t \r \0 \\ \xHH. Default: '%v\n'.", "PATTERN");
+    private readonly Option<string?> _format = Opt.Text(
+        "--format",
+        @"Output format: %t topic, %p partition, %o offset, %k key, %v value, %T timestamp in ms, %h headers, %s value size, %%; \n \t \r "
+            + @"\0 \\ \xHH. Default: '%v\n'.", "PATTERN");
     private readonly Option<string?> _nullText = Opt.Text("--null-value", "Text to print for a null key or value. Default: null.", "TEXT");
-    private readonly Option<string> _isolation = Opt.Choice("--isolation", "Isolation level; committed hides open and aborted transactions.", "uncommitted", "uncommitted", "committed");
-    private readonly Option<string?> _group = Opt.Text("--group", "Start at this group's committed offsets, and commit what was printed. The group must be empty.", "GROUP");
+    private readonly Option<string> _isolation = Opt.Choice(
+        "--isolation", "Isolation level; committed hides open and aborted transactions.", "uncommitted", "uncommitted", "committed");
+    private readonly Option<string?> _group = Opt.Text(
+        "--group", "Start at this group's committed offsets, and commit what was printed. The group must be empty.", "GROUP");
     private readonly Option<bool> _decode = Opt.Flag("--decode", "Print Avro, Protobuf and JSON Schema keys and values as JSON.");
     private readonly Option<string?> _registry = RegistryAccess.UrlOption();
 
@@ -30,7 +37,8 @@ internal sealed class ConsumeCommand
         var it = new ConsumeCommand();
         return new Command("consume", "Print the records of a topic.")
         {
-            it._topic, it._from, it._offset, it._timestamp, it._partition, it._count, it._follow, it._format, it._nullText, it._isolation, it._group,
+            it._topic, it._from, it._offset, it._timestamp, it._partition, it._count, it._follow, it._format, it._nullText, it._isolation,
+            it._group,
             it._decode, it._registry,
         }.Does(io, it.RunAsync);
     }
@@ -39,7 +47,11 @@ internal sealed class ConsumeCommand
     {
         var start = ConsumeStart.Parse(context.Get(_from), context.Get(_offset), context.Get(_timestamp), context.Io.Clock.GetUtcNow());
         var topic = context.Get(_topic);
-        if (context.IsJson && context.Get(_format) is not null) throw new UsageException("--json and --format are mutually exclusive: give one of them");
+        if (context.IsJson && context.Get(_format) is not null)
+        {
+            throw new UsageException("--json and --format are mutually exclusive: give one of them");
+        }
+
         IRecordWriter writer = context.IsJson
             ? new RecordJson(topic, context.Json)
             : new RecordFormat(context.Get(_format) ?? RecordFormat.Default, topic, context.Get(_nullText) ?? "null", context.Output);
@@ -62,18 +74,22 @@ internal sealed class ConsumeCommand
         await new RecordPrinter(context, consumer, topic, writer, context.Get(_count), group) { Decoder = decoder }.RunAsync();
     }
 
-    private async Task<IReadOnlyList<TopicPartitionStart>> PartitionsAsync(CommandContext context, string topic, ConsumeStart start, IsolationLevel isolation)
+    private async Task<IReadOnlyList<TopicPartitionStart>> PartitionsAsync(
+        CommandContext context, string topic, ConsumeStart start, IsolationLevel isolation)
     {
         var info = await context.Admin.TopicAsync(topic, context.Cancellation);
         int[] partitions = context.Get(_partition) is { } one ? [info.Require(one)] : [.. info.Numbers()];
-        var ends = await context.Admin.OffsetsAsync(topic, partitions, OffsetSpec.Latest with { IsolationLevel = isolation }, context.Cancellation);
+        var ends = await context.Admin.OffsetsAsync(
+            topic, partitions, OffsetSpec.Latest with { IsolationLevel = isolation }, context.Cancellation);
         var starts = await start.FindAsync(context.Admin, topic, ends, context.Cancellation);
         IReadOnlyDictionary<TopicPartition, CommittedOffset> committed = context.Get(_group) is { } group
-            ? await context.Admin.GroupOffsetsAsync(group, [.. partitions.Select(partition => new TopicPartition(topic, partition))], ct: context.Cancellation)
+            ? await context.Admin.GroupOffsetsAsync(
+                group, [.. partitions.Select(partition => new TopicPartition(topic, partition))], ct: context.Cancellation)
             : new Dictionary<TopicPartition, CommittedOffset>();
         return [.. partitions.Select(partition => new TopicPartitionStart(
             new TopicPartition(topic, partition),
-            Start.At(committed.TryGetValue(new TopicPartition(topic, partition), out var known) ? known.Offset : new Offset(starts[partition])))
+            Start.At(
+                committed.TryGetValue(new TopicPartition(topic, partition), out var known) ? known.Offset : new Offset(starts[partition])))
         {
             End = context.Get(_follow) ? null : new Offset(ends[partition]),
         })];

@@ -22,12 +22,14 @@ internal sealed record ConsumeStart(ConsumeStart.Kind From, long Value = 0)
         {
             null or "beginning" => new ConsumeStart(Kind.Beginning),
             "end" => new ConsumeStart(Kind.End),
-            _ when long.TryParse(from, NumberStyles.None, CultureInfo.InvariantCulture, out var value) => new ConsumeStart(Kind.Offset, value),
+            _ when long.TryParse(from, NumberStyles.None, CultureInfo.InvariantCulture, out var value) =>
+                new ConsumeStart(Kind.Offset, value),
             _ => throw new UsageException($"{option} '{from}' is not beginning, end or an offset from 0 on"),
         };
     }
 
-    /// <summary>The start offset of each partition. An offset out of range is clamped, or is an error if there is only one partition.</summary>
+    /// <summary>The start offset of each partition. An offset out of range is clamped, or is an error if there is only one
+    /// partition.</summary>
     /// <param name="ends">Where each partition ends now.</param>
     public async Task<IReadOnlyDictionary<int, long>> FindAsync(
         BrokerAdmin admin, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken cancellationToken)
@@ -41,12 +43,14 @@ internal sealed record ConsumeStart(ConsumeStart.Kind From, long Value = 0)
                 var starts = await admin.OffsetsAsync(topic, partitions, OffsetSpec.Earliest, cancellationToken);
                 if (partitions is [var only] && (Value < starts[only] || Value > ends[only]))
                 {
-                    throw new CliException($"partition {only} has no offset {Value}: it begins at {starts[only]} and ends before {ends[only]}");
+                    throw new CliException(
+                        $"partition {only} has no offset {Value}: it begins at {starts[only]} and ends before {ends[only]}");
                 }
 
                 return partitions.ToDictionary(partition => partition, partition => Math.Clamp(Value, starts[partition], ends[partition]));
             case Kind.Time:
-                var found = await admin.OffsetsAsync(topic, partitions, OffsetSpec.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(Value)), cancellationToken);
+                var found = await admin.OffsetsAsync(
+                    topic, partitions, OffsetSpec.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(Value)), cancellationToken);
                 return found.ToDictionary(at => at.Key, at => at.Value < 0 ? ends[at.Key] : at.Value);
             case Kind.Beginning:
             default:

@@ -8,7 +8,8 @@ namespace ActorBroker.Cli.Commands.Records;
 /// <param name="partition">The target partition, or null to partition by key, or round-robin without one.</param>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class LineProducer(
-    Producer<LineProducer.Slice, LineProducer.Slice> producer, ProduceOutcomes outcomes, string topic, int? partition, IReadOnlyList<RecordHeader> headers)
+    Producer<LineProducer.Slice, LineProducer.Slice> producer, ProduceOutcomes outcomes, string topic, int? partition,
+    IReadOnlyList<RecordHeader> headers)
 {
     private readonly Slice _key = new();
     private readonly Slice _value = new();
@@ -17,7 +18,8 @@ internal sealed class LineProducer(
     public ValueTask SendAsync(ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, CancellationToken cancellationToken)
     {
         var sender = producer.Sender;
-        sender.Send(new(topic, _key.Of(key), _value.Of(value)) { Partition = partition, Headers = headers }, outcomes, CancellationToken.None);
+        sender.Send(
+            new(topic, _key.Of(key), _value.Of(value)) { Partition = partition, Headers = headers }, outcomes, CancellationToken.None);
         return sender.Shared.Waiting == 0 ? ValueTask.CompletedTask : new ValueTask(sender.WhenNoneWaits().WaitAsync(cancellationToken));
     }
 

@@ -13,7 +13,8 @@ internal sealed class ProduceCommand
     private const long BufferBytes = 32 * ByteSizes.MiB;
     private readonly Argument<string> _topic = SharedOptions.Topic();
     private readonly Option<string?> _file = Opt.Text("--file", "Read lines from this file instead of standard input.", "FILE");
-    private readonly Option<string?> _separator = Opt.Text("--key-separator", "Split each line into key and value at this text; every line must contain it.", "TEXT");
+    private readonly Option<string?> _separator = Opt.Text(
+        "--key-separator", "Split each line into key and value at this text; every line must contain it.", "TEXT");
     private readonly Option<string?> _nullMark = Opt.Text("--null-value", "Text that stands for a null key or value.", "MARK");
     private readonly ProduceInput _input = new();
     private readonly Option<string?> _key = Opt.Text("--key", "Comma-separated fields of a CSV or JSON row that make its key.", "FIELDS");
@@ -23,20 +24,26 @@ internal sealed class ProduceCommand
     private readonly Option<string?> _keySchema = Opt.Text("--key-schema", "Like --value-schema, for keys.", "SCHEMA");
     private readonly Option<string?> _registry = RegistryAccess.UrlOption();
     private readonly Option<string[]> _headers = Opt.Many("--header", "A header of every record; may be repeated.", "NAME=VALUE");
-    private readonly Option<long?> _partition = Opt.Number("--partition", "Target partition. Default: chosen by key, or in rotation.", "N", 0, int.MaxValue);
-    private readonly Option<string> _acks = Opt.Choice("--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
+    private readonly Option<long?> _partition = Opt.Number(
+        "--partition", "Target partition. Default: chosen by key, or in rotation.", "N", 0, int.MaxValue);
+    private readonly Option<string> _acks = Opt.Choice(
+        "--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
     private readonly Option<string> _codec = Opt.Choice(
         "--compression", "Compression codec.", "none", "none", "gzip", "snappy", "lz4", "zstd");
-    private readonly Option<long> _batchBytes = Opt.Bytes("--batch-bytes", "Send a batch at this size, before compression; k and m for KiB and MiB.", 1, 64 * ByteSizes.MiB, 512 * ByteSizes.KiB);
+    private readonly Option<long> _batchBytes = Opt.Bytes(
+        "--batch-bytes", "Send a batch at this size, before compression; k and m for KiB and MiB.", 1, 64 * ByteSizes.MiB,
+        512 * ByteSizes.KiB);
     private readonly Option<long> _linger = Opt.Number("--linger", "Maximum time to wait for a batch to fill.", "MS", 0, 60_000, 5);
-    private readonly Option<long> _delivery = Opt.Number("--delivery-timeout", "Fail if a batch is not acknowledged within this time.", "SECONDS", 1, 86_400, 120);
+    private readonly Option<long> _delivery = Opt.Number(
+        "--delivery-timeout", "Fail if a batch is not acknowledged within this time.", "SECONDS", 1, 86_400, 120);
 
     public static Command Create(CliIo io)
     {
         var it = new ProduceCommand();
         var command = new Command("produce", "Produce each input line as a record.")
         {
-            it._topic, it._file, it._separator, it._nullMark, it._headers, it._partition, it._acks, it._codec, it._batchBytes, it._linger, it._delivery,
+            it._topic, it._file, it._separator, it._nullMark, it._headers, it._partition, it._acks, it._codec, it._batchBytes, it._linger,
+            it._delivery,
             it._valueSchema, it._keySchema, it._registry, it._key,
         };
         Array.ForEach(it._input.Options, command.Add);
@@ -47,7 +54,8 @@ internal sealed class ProduceCommand
     {
         var topic = context.Get(_topic);
         var parser = new RecordParser(context.Get(_separator), context.Get(_nullMark));
-        var headers = Opt.Pairs("--header", context.Get(_headers)).Select(pair => new RecordHeader(pair.Key, Encoding.UTF8.GetBytes(pair.Value))).ToList();
+        var headers = Opt.Pairs("--header", context.Get(_headers))
+            .Select(pair => new RecordHeader(pair.Key, Encoding.UTF8.GetBytes(pair.Value))).ToList();
         if (context.Get(_separator) is "") throw new UsageException("--key-separator is empty: give the text between key and value");
         await using var file = OpenFile(context.Get(_file));
         var lines = _input.Open(context, file ?? context.Io.Input);
@@ -60,7 +68,12 @@ internal sealed class ProduceCommand
         var outcomes = new ProduceOutcomes(DeliveryTimeout(context));
         await using var producer = (await starting).CreateProducer(OptionsOf(context));
         var sender = new LineProducer(producer, outcomes, topic, partition, headers);
-        if (file is null && context.Io.IsTyped) await context.Io.Error.WriteLineAsync($"each line you type is a record; {(OperatingSystem.IsWindows() ? "Ctrl-Z and Enter" : "Ctrl-D")} ends it");
+        if (file is null && context.Io.IsTyped)
+        {
+            await context.Io.Error.WriteLineAsync(
+                $"each line you type is a record; {(OperatingSystem.IsWindows() ? "Ctrl-Z and Enter" : "Ctrl-D")} ends it");
+        }
+
         try
         {
             using var progress = file is not null && context.Io.IsInteractive ? new ProduceProgress(context.Io, file.Length) : null;
@@ -94,11 +107,19 @@ internal sealed class ProduceCommand
         if (context.IsJson)
         {
             await PrintAcknowledgedAsync(context, topic, outcomes);
-            context.Json.Write(new() { ["topic"] = topic, ["records"] = outcomes.Acknowledged, ["bytes"] = lines.BytesRead, ["seconds"] = Math.Round(took, 3) });
+            context.Json.Write(
+                new()
+                {
+                    ["topic"] = topic,
+                    ["records"] = outcomes.Acknowledged,
+                    ["bytes"] = lines.BytesRead,
+                    ["seconds"] = Math.Round(took, 3),
+                });
             return;
         }
 
-        await context.Io.Error.WriteLineAsync($"{Words.Count(outcomes.Acknowledged, "record")}, {Words.Size(lines.BytesRead)} in {took:0.0} s");
+        await context.Io.Error.WriteLineAsync(
+            $"{Words.Count(outcomes.Acknowledged, "record")}, {Words.Size(lines.BytesRead)} in {took:0.0} s");
     }
 
     private void CheckKeyOptions(CommandContext context, bool hasRows)
@@ -127,13 +148,15 @@ internal sealed class ProduceCommand
         if (outcomes.Take() is not [_, ..] runs) return;
         foreach (var run in runs)
         {
-            context.Json.Write(new() { ["topic"] = topic, ["partition"] = run.Partition, ["baseOffset"] = run.BaseOffset, ["count"] = run.Records });
+            context.Json.Write(
+                new() { ["topic"] = topic, ["partition"] = run.Partition, ["baseOffset"] = run.BaseOffset, ["count"] = run.Records });
         }
 
         await context.Output.FlushAsync(CancellationToken.None);
     }
 
-    /// <summary>Checks that the topic and partition exist. The producer would auto-create the topic, and notice a missing partition only later.</summary>
+    /// <summary>Checks that the topic and partition exist. The producer would auto-create the topic, and notice a missing partition only
+    /// later.</summary>
     private async Task<int?> CheckPartitionAsync(CommandContext context, string topic)
     {
         var info = await context.Admin.TopicAsync(topic, context.Cancellation);

@@ -25,9 +25,12 @@ internal sealed class ProduceOutcomes(TimeSpan deliveryTimeout) : ISendOutcome
     {
         null => null,
         ProduceException { IsRetriable: true } late => new CliException(
-            $"topic '{late.Topic}' partition {late.Partition.Partition}: {Words.Count(_failed, "record")} not acknowledged within {deliveryTimeout.TotalSeconds} s ({ReasonOf(late, "no broker that leads it could be reached")}): raise --delivery-timeout, or look at the broker", late),
+            $"topic '{late.Topic}' partition {late.Partition.Partition}: {Words.Count(_failed, "record")} not acknowledged within "
+                + $"{deliveryTimeout.TotalSeconds} s ({ReasonOf(late, "no broker that leads it could be reached")}): raise "
+                + "--delivery-timeout, or look at the broker", late),
         ProduceException refused => new CliException(
-            $"topic '{refused.Topic}' partition {refused.Partition.Partition}: {Words.Count(_failed, "record")} not written: {ReasonOf(refused, $"{refused.Error}")}", refused),
+            $"topic '{refused.Topic}' partition {refused.Partition.Partition}: {Words.Count(_failed, "record")} not written: "
+                + $"{ReasonOf(refused, $"{refused.Error}")}", refused),
         _ => new CliException(_failure.Message, _failure),
     };
 
@@ -37,7 +40,11 @@ internal sealed class ProduceOutcomes(TimeSpan deliveryTimeout) : ISendOutcome
         {
             Acknowledged++;
             var (partition, offset) = (metadata.TopicPartition.Partition, metadata.Offset.Value);
-            if (_runs is [.., var last] && last.Partition == partition && offset == (last.BaseOffset < 0 ? -1 : last.BaseOffset + last.Records)) last.Records++;
+            if (_runs is [.., var last] && last.Partition == partition
+                && offset == (last.BaseOffset < 0 ? -1 : last.BaseOffset + last.Records))
+            {
+                last.Records++;
+            }
             else _runs.Add(new AcknowledgedRun(partition, offset));
         }
     }

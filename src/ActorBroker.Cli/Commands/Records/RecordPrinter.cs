@@ -11,7 +11,8 @@ namespace ActorBroker.Cli.Commands.Records;
 /// <summary>Prints what a consumer reads, and commits the group's offsets.</summary>
 /// <param name="countMax">Null for no limit.</param>
 /// <param name="group">Null to commit nothing.</param>
-internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ignore?> consumer, string topic, IRecordWriter writer, long? countMax, string? group)
+internal sealed class RecordPrinter(
+    CommandContext context, Consumer<Ignore?, Ignore?> consumer, string topic, IRecordWriter writer, long? countMax, string? group)
 {
     private static readonly TimeSpan CommitInterval = TimeSpan.FromSeconds(1);
     private readonly ChunkSource _chunks = consumer.Chunks(context.Cancellation);
@@ -22,7 +23,8 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
 
     private bool IsEnough => _count >= countMax;
 
-    /// <summary>Prints until the end offsets or the count are reached. Ctrl-C ends it without an error, as the normal end of <c>--follow</c>.</summary>
+    /// <summary>Prints until the end offsets or the count are reached. Ctrl-C ends it without an error, as the normal end of
+    /// <c>--follow</c>.</summary>
     public async Task RunAsync()
     {
         try
@@ -97,18 +99,21 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
         if (records.Error == BatchError.None) return;
         var number = partition.Partition.Partition;
         throw new CliException(
-            $"topic '{topic}' partition {number}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer wrote them ({records.Error}): --partition {number} --offset {batch.NextOffset} skips them");
+            $"topic '{topic}' partition {number}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their "
+                + $"producer wrote them ({records.Error}): --partition {number} --offset {batch.NextOffset} skips them");
     }
 
     private CliException Damaged(AssignedPartition partition, BatchError error) =>
-        new($"topic '{topic}' partition {partition.Partition.Partition}: the batch at offset {partition.Position} is damaged ({error}): see the broker's log");
+        new($"topic '{topic}' partition {partition.Partition.Partition}: the batch at offset {partition.Position} is damaged ({error}): "
+            + "see the broker's log");
 
     /// <summary>Checks why no records arrive, because the consumer itself retries forever.</summary>
     /// <exception cref="CliException">The topic was deleted, or a partition has no leader.</exception>
     private async Task CheckAsync()
     {
         var info = await context.Admin.TopicAsync(topic, context.Cancellation);
-        if (info.Partitions.Any(partition => partition.Leader == NodeId.None && consumer.Assignment.Contains(new TopicPartition(topic, partition.Number))))
+        if (info.Partitions.Any(
+            partition => partition.Leader == NodeId.None && consumer.Assignment.Contains(new TopicPartition(topic, partition.Number))))
         {
             throw new CliException($"topic '{topic}': a partition has no leader: see `actorbroker topics describe {topic}`");
         }
@@ -116,9 +121,16 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
 
     private async Task SeekToLogStartAsync(TopicPartition partition, Offset gone)
     {
-        var start = (await context.Admin.OffsetsAsync(topic, [partition.Partition], OffsetSpec.Earliest, context.Cancellation))[partition.Partition];
-        if (gone.Value >= start) throw new CliException($"topic '{topic}' partition {partition.Partition}: offset {gone} is beyond its end: give another --from");
-        await context.Io.WarnAsync($"topic '{topic}' partition {partition.Partition}: offsets {gone} to {start - 1} are deleted, resuming at {start}");
+        var start = (await context.Admin.OffsetsAsync(
+            topic, [partition.Partition], OffsetSpec.Earliest, context.Cancellation))[partition.Partition];
+        if (gone.Value >= start)
+        {
+            throw new CliException(
+                $"topic '{topic}' partition {partition.Partition}: offset {gone} is beyond its end: give another --from");
+        }
+
+        await context.Io.WarnAsync(
+            $"topic '{topic}' partition {partition.Partition}: offsets {gone} to {start - 1} are deleted, resuming at {start}");
         await consumer.SeekAsync(partition, new Offset(start));
     }
 
@@ -129,9 +141,11 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
             await consumer.CommitAsync();
             _committed = context.Io.Clock.GetTimestamp();
         }
-        catch (GroupException refused) when (refused.Error is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress)
+        catch (GroupException refused)
+            when (refused.Error is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress)
         {
-            throw new CliException($"group '{group}' has members: offsets can be committed from here only while it has none; choose another --group", refused);
+            throw new CliException(
+                $"group '{group}' has members: offsets can be committed from here only while it has none; choose another --group", refused);
         }
     }
 }

@@ -15,13 +15,16 @@ internal static class AclSyntax
         {
             [ResourceKind.Topic] =
             [
-                AccessOperation.Describe, AccessOperation.Create, AccessOperation.Alter, AccessOperation.Delete, AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs,
+                AccessOperation.Describe, AccessOperation.Create, AccessOperation.Alter, AccessOperation.Delete,
+                AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs,
             ],
             [ResourceKind.Group] = [AccessOperation.Describe, AccessOperation.Delete],
             [ResourceKind.TransactionalId] = [AccessOperation.Describe],
-            [ResourceKind.Cluster] = [AccessOperation.Describe, AccessOperation.Create, AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs],
+            [ResourceKind.Cluster] =
+                [AccessOperation.Describe, AccessOperation.Create, AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs],
         },
-        ["administrator"] = Enum.GetValues<ResourceKind>().Where(kind => kind != ResourceKind.Any).ToDictionary(kind => kind, _ => new[] { AccessOperation.All }),
+        ["administrator"] = Enum.GetValues<ResourceKind>().Where(kind => kind != ResourceKind.Any)
+            .ToDictionary(kind => kind, _ => new[] { AccessOperation.All }),
     };
 
     public const string Help = "reader (of topics and groups), writer (to topics, with transactional ids), operator (all but records, "
@@ -32,12 +35,15 @@ internal static class AclSyntax
 
     public static string NameOf(ResourceKind resource) => Kebab(resource.ToString());
 
-    /// <param name="resources">The resources that the user named. If there are none, the roles operator and administrator apply to all.</param>
+    /// <param name="resources">The resources that the user named. If there are none, the roles operator and administrator apply to
+    /// all.</param>
     /// <exception cref="UsageException">The role or operation is unknown, or does not apply to a resource.</exception>
-    public static IReadOnlyList<AccessRule> Read(string user, string word, IReadOnlyList<(ResourceKind Kind, string Name)> resources, string host, bool isAllowed)
+    public static IReadOnlyList<AccessRule> Read(
+        string user, string word, IReadOnlyList<(ResourceKind Kind, string Name)> resources, string host, bool isAllowed)
     {
         var operations = Roles.GetValueOrDefault(word)
-            ?? (Enum.GetValues<AccessOperation>().Where(each => each != AccessOperation.Any && NameOf(each) == word).ToArray() is [var single]
+            ?? (Enum.GetValues<AccessOperation>().Where(each => each != AccessOperation.Any && NameOf(each) == word)
+                .ToArray() is [var single]
                 ? resources.Select(resource => resource.Kind).Distinct().ToDictionary(kind => kind, _ => new[] { single })
                 : throw new UsageException($"'{word}' is not a role or an operation. Use: {Help}"));
         if (resources.Count == 0)
@@ -55,11 +61,14 @@ internal static class AclSyntax
         return
         [
             .. resources.SelectMany(resource => operations[resource.Kind], (resource, operation) => new AccessRule(
-                resource.Kind, IsPrefix(resource.Name) ? resource.Name[..^1] : resource.Name, IsPrefix(resource.Name), Principals.Parse(user), host, operation, isAllowed)),
+                resource.Kind, IsPrefix(resource.Name) ? resource.Name[..^1] : resource.Name, IsPrefix(resource.Name),
+                Principals.Parse(user), host, operation, isAllowed)),
         ];
     }
 
     private static bool IsPrefix(string name) => name.Length > 1 && name.EndsWith('*');
 
-    private static string Kebab(string name) => string.Concat(name.Select((letter, i) => char.IsUpper(letter) ? $"{(i > 0 ? "-" : "")}{char.ToLowerInvariant(letter)}" : letter.ToString()));
+    private static string Kebab(string name) =>
+        string.Concat(
+            name.Select((letter, i) => char.IsUpper(letter) ? $"{(i > 0 ? "-" : "")}{char.ToLowerInvariant(letter)}" : letter.ToString()));
 }

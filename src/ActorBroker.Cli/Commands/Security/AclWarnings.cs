@@ -8,7 +8,8 @@ internal static class AclWarnings
 {
     /// <summary>Why no request can ever match the ACL, or null.</summary>
     public static string? WhyUnmatchable(AccessRule acl) => acl.FindProblem()
-        ?? (acl is { Resource: ResourceKind.Topic, Name: not (AccessRule.Everything or "." or "..") } && TopicNameRule.ProblemWith(acl.Name) is { } why
+        ?? (acl is { Resource: ResourceKind.Topic, Name: not (AccessRule.Everything or "." or "..") }
+            && TopicNameRule.ProblemWith(acl.Name) is { } why
             ? $"no topic can match '{acl.Name}': {why}. Repeat --topic for several topics; * is a wildcard only at the end"
             : null);
 

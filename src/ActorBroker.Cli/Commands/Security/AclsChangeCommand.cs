@@ -12,7 +12,8 @@ internal static class AclsChangeCommand
     public static Command Deny(CliIo io) => Create(
         io, "deny", "Add ACLs that deny a role or operation. Deny overrides allow.", isAllowed: false, AddAsync);
 
-    public static Command Remove(CliIo io) => Create(io, "remove", "Remove allow ACLs, or deny ACLs with --denied.", isAllowed: true, async (context, acls) =>
+    public static Command Remove(CliIo io) =>
+        Create(io, "remove", "Remove allow ACLs, or deny ACLs with --denied.", isAllowed: true, async (context, acls) =>
     {
         if (await context.Admin.DeleteAclsAsync(acls, ct: context.Cancellation) == 0)
         {
@@ -31,9 +32,12 @@ internal static class AclsChangeCommand
         await AclWarnings.WriteAsync(context, acls, areNew: true);
     }
 
-    private static Command Create(CliIo io, string name, string help, bool isAllowed, Func<CommandContext, IReadOnlyList<AccessRule>, Task> change)
+    private static Command Create(
+        CliIo io, string name, string help, bool isAllowed, Func<CommandContext, IReadOnlyList<AccessRule>, Task> change)
     {
-        var user = new Argument<string>("USER") { Description = "NAME or User:NAME; '*' for all users, ANONYMOUS for unauthenticated clients." };
+        var user = new Argument<string>(
+            "USER")
+        { Description = "NAME or User:NAME; '*' for all users, ANONYMOUS for unauthenticated clients." };
         var what = new Argument<string>("WHAT") { Description = AclSyntax.Help };
         var topics = Opt.Many("--topic", "Topic name, or a prefix such as 'orders*'.", "NAME");
         var groups = Opt.Many("--group", "Consumer group name or prefix.", "NAME");
@@ -45,14 +49,18 @@ internal static class AclsChangeCommand
         if (name == "remove") command.Add(denied);
         return command.Does(io, async context =>
         {
-            var resources = Named(ResourceKind.Topic, topics).Concat(Named(ResourceKind.Group, groups)).Concat(Named(ResourceKind.TransactionalId, ids))
+            var resources = Named(ResourceKind.Topic, topics).Concat(Named(ResourceKind.Group, groups))
+                .Concat(Named(ResourceKind.TransactionalId, ids))
                 .Concat(context.Get(cluster) ? [(ResourceKind.Cluster, AccessRule.ClusterName)] : []).ToArray();
-            var acls = AclSyntax.Read(context.Get(user), context.Get(what), resources, context.Get(host) ?? AccessRule.Everything, isAllowed && !(name == "remove" && context.Get(denied)));
+            var acls = AclSyntax.Read(
+                context.Get(user), context.Get(what), resources, context.Get(host) ?? AccessRule.Everything,
+                isAllowed && !(name == "remove" && context.Get(denied)));
             await change(context, acls);
             if (context.IsJson) context.Report("", new() { [name] = acls.ToJson(acl => acl.ToString()) });
             else foreach (var acl in acls) context.Output.WriteLine($"{(name == "remove" ? "removed: " : "")}{acl}");
 
-            IEnumerable<(ResourceKind, string)> Named(ResourceKind kind, Option<string[]> option) => (context.Get(option) ?? []).Select(each => (kind, each));
+            IEnumerable<(ResourceKind, string)> Named(ResourceKind kind, Option<string[]> option) =>
+                (context.Get(option) ?? []).Select(each => (kind, each));
         });
     }
 }

@@ -14,12 +14,16 @@ internal static class AclsListCommand
         return new Command("list", "List the ACLs.") { user }.Does(io, async context =>
         {
             var principal = context.Get(user) is { } name ? Principals.Parse(name) : null;
-            var acls = (await context.Admin.ListAclsAsync(ct: context.Cancellation)).Where(acl => principal is null || acl.Principal == principal || acl.Principal == AccessRule.Everybody)
-                .OrderBy(acl => acl.Principal, StringComparer.Ordinal).ThenBy(acl => acl.Resource).ThenBy(acl => acl.Name, StringComparer.Ordinal).ThenBy(acl => acl.Operation).ToArray();
+            var acls = (await context.Admin.ListAclsAsync(ct: context.Cancellation))
+                .Where(acl => principal is null || acl.Principal == principal || acl.Principal == AccessRule.Everybody)
+                .OrderBy(acl => acl.Principal, StringComparer.Ordinal).ThenBy(acl => acl.Resource)
+                .ThenBy(acl => acl.Name, StringComparer.Ordinal).ThenBy(acl => acl.Operation).ToArray();
             var table = new TextTable("USER", "MAY", "WHAT", "FROM");
             foreach (var acl in acls)
             {
-                table.Add(Principals.Show(acl.Principal), (acl.IsAllowed ? "" : "DENY ") + AclSyntax.NameOf(acl.Operation), $"{AclSyntax.NameOf(acl.Resource)} {Pattern(acl)}", acl.Host);
+                table.Add(
+                    Principals.Show(acl.Principal), (acl.IsAllowed ? "" : "DENY ") + AclSyntax.NameOf(acl.Operation),
+                    $"{AclSyntax.NameOf(acl.Resource)} {Pattern(acl)}", acl.Host);
             }
 
             await AclWarnings.WriteAsync(context, acls, areNew: false);

@@ -9,7 +9,8 @@ internal static class Principals
     public static string UserOf(string text) =>
         text.StartsWith(AccessRule.UserPrefix, StringComparison.OrdinalIgnoreCase) ? text[AccessRule.UserPrefix.Length..] : text;
 
-    public static string Parse(string text) => text.StartsWith("Group:", StringComparison.Ordinal) ? text : AccessRule.UserPrefix + UserOf(text);
+    public static string Parse(string text) =>
+        text.StartsWith("Group:", StringComparison.Ordinal) ? text : AccessRule.UserPrefix + UserOf(text);
 
     /// <summary>The bare name where that means the same principal, otherwise all of it.</summary>
     public static string Show(string principal) => Parse(UserOf(principal)) == principal ? UserOf(principal) : principal;

@@ -30,14 +30,23 @@ internal static class SecurityInitCommand
             cluster.Write();
             if (context.IsJson)
             {
-                context.Report("", new() { ["bootstrap"] = cluster.Bootstrap, ["client"] = cluster.ClientFile, ["nodes"] = hosts.Select((_, i) => cluster.NodeFile(i + 1)).ToJson(file => file) });
+                context.Report(
+                    "",
+                    new()
+                    {
+                        ["bootstrap"] = cluster.Bootstrap,
+                        ["client"] = cluster.ClientFile,
+                        ["nodes"] = hosts.Select((_, i) => cluster.NodeFile(i + 1)).ToJson(file => file),
+                    });
                 return Task.CompletedTask;
             }
 
-            context.Output.WriteLine("Start the nodes. On other machines, copy each node's directory to the same path, owned by the service user:");
+            context.Output.WriteLine(
+                "Start the nodes. On other machines, copy each node's directory to the same path, owned by the service user:");
             for (var i = 0; i < hosts.Length; i++)
             {
-                context.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {hosts[i]}: actorbroker-node --config {cluster.NodeFile(i + 1)}"));
+                context.Output.WriteLine(
+                    string.Create(CultureInfo.InvariantCulture, $"  {hosts[i]}: actorbroker-node --config {cluster.NodeFile(i + 1)}"));
             }
 
             context.Output.WriteLine($"""

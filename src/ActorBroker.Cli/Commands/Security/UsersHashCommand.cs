@@ -8,7 +8,8 @@ namespace ActorBroker.Cli.Commands.Security;
 /// <summary><c>users hash</c></summary>
 internal static class UsersHashCommand
 {
-    public static Command Create(CliIo io) => new Command("hash", "Hash a password for broker.security.administrators.").Does(io, async context =>
+    public static Command Create(CliIo io) =>
+        new Command("hash", "Hash a password for broker.security.administrators.").Does(io, async context =>
     {
         var password = await PasswordInput.ReadAsync(io, "the administrator", context.Cancellation);
         var hash = Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));

@@ -9,7 +9,8 @@ internal static class UsersListCommand
 {
     public static Command Create(CliIo io) => new Command("list", "List the users of the cluster.").Does(io, async context =>
     {
-        var users = (await context.Admin.ListUsersAsync(ct: context.Cancellation)).OrderBy(user => user.Key, StringComparer.Ordinal).ToArray();
+        var users = (await context.Admin.ListUsersAsync(ct: context.Cancellation)).OrderBy(user => user.Key, StringComparer.Ordinal)
+            .ToArray();
         var table = new TextTable("USER", "MECHANISMS");
         foreach (var (user, mechanisms) in users) table.Add(user, string.Join(", ", mechanisms));
         context.List(table, users, user => new() { ["user"] = user.Key, ["mechanisms"] = user.Value.ToJson(name => name) });

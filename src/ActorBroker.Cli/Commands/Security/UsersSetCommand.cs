@@ -16,10 +16,13 @@ internal static class UsersSetCommand
     public static Command Create(CliIo io)
     {
         var user = User();
-        return new Command("set", "Create a user or change its password, typed or from standard input. Open connections stay.") { user }.Does(io, async context =>
+        return new Command(
+            "set", "Create a user or change its password, typed or from standard input. Open connections stay.") { user }.Does(
+                io, async context =>
         {
             var name = context.Get(user);
-            await context.Admin.SetPasswordAsync(name, await PasswordInput.ReadAsync(io, name, context.Cancellation), ct: context.Cancellation);
+            await context.Admin.SetPasswordAsync(
+                name, await PasswordInput.ReadAsync(io, name, context.Cancellation), ct: context.Cancellation);
             context.Report(
                 $"password set for user {name}; to grant permissions: actorbroker acls allow {name} …", new() { ["user"] = name });
         });

@@ -12,18 +12,22 @@ internal static class ReassignmentWait
     /// <summary>Waits until none of the partitions is being reassigned.</summary>
     /// <param name="isAtTarget">Whether a partition has reached its target.</param>
     /// <returns>The partitions that have not, because their reassignment was cancelled or replaced.</returns>
-    public static Task<PartitionDescription[]> UntilReassignedAsync(this CommandContext context, string topic, int[] partitions, Predicate<PartitionDescription> isAtTarget) =>
+    public static Task<PartitionDescription[]> UntilReassignedAsync(
+        this CommandContext context, string topic, int[] partitions, Predicate<PartitionDescription> isAtTarget) =>
         WaitAsync(context, topic, partitions, isAtTarget).WithAdvice("the reassignment continues: see `actorbroker cluster describe`, "
             + $"or cancel it with `actorbroker topics reassign {topic} --cancel`");
 
     /// <summary><c>orders-1, orders-2</c></summary>
-    public static string Names(string topic, IEnumerable<int> partitions) => string.Join(", ", partitions.Select(partition => new TopicPartition(topic, partition)));
+    public static string Names(string topic, IEnumerable<int> partitions) =>
+        string.Join(", ", partitions.Select(partition => new TopicPartition(topic, partition)));
 
-    private static async Task<PartitionDescription[]> WaitAsync(CommandContext context, string topic, int[] partitions, Predicate<PartitionDescription> isAtTarget)
+    private static async Task<PartitionDescription[]> WaitAsync(
+        CommandContext context, string topic, int[] partitions, Predicate<PartitionDescription> isAtTarget)
     {
         var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
         var progress = new Progress(context.Io);
-        while ((await context.Admin.ListReassignmentsAsync(ct: context.Cancellation)).Count(move => move.Partition.Topic == topic && partitions.Contains(move.Partition.Partition)) is > 0 and var left)
+        while ((await context.Admin.ListReassignmentsAsync(ct: context.Cancellation))
+            .Count(move => move.Partition.Topic == topic && partitions.Contains(move.Partition.Partition)) is > 0 and var left)
         {
             progress.Report($"{Words.Count(left, "partition")} of {partitions.Length} still to move");
             await backoff.WaitAsync(context.Cancellation);

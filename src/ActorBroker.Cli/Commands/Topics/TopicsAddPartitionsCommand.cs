@@ -12,7 +12,9 @@ internal static class TopicsAddPartitionsCommand
         var name = SharedOptions.Topic();
         var total = Opt.Number("--total", "New partition count, which must be higher than the current one.", "N", 1, int.MaxValue);
         total.Required = true;
-        return new Command("add-partitions", "Add partitions to a topic. This changes the partition of existing keys.") { name, total }.Does(io, async context =>
+        return new Command(
+            "add-partitions", "Add partitions to a topic. This changes the partition of existing keys.") { name, total }.Does(
+                io, async context =>
         {
             var (topic, count) = (context.Get(name), (int)context.Get(total)!.Value);
             await context.Admin.AddPartitionsAsync(topic, count, ct: context.Cancellation);

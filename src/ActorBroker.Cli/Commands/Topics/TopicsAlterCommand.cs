@@ -16,18 +16,33 @@ internal static class TopicsAlterCommand
         var deletes = Opt.Many("--delete-config", "Reset a setting to its default; may be repeated.", "NAME");
         var replicas = Opt.Number("--replication-factor", "Replicas per partition; the cluster places them.", "N", 1, short.MaxValue);
         var wait = Opt.Flag("--wait", "Wait until the replication factor is reached.");
-        return new Command("alter", "Change the settings of a topic, and its replication factor.") { name, sets, deletes, replicas, wait }.Does(io, async context =>
+        return new Command(
+            "alter", "Change the settings of a topic, and its replication factor.") { name, sets, deletes, replicas, wait }.Does(
+                io, async context =>
         {
             var topic = context.Get(name);
             string[] reset = context.Get(deletes) ?? [];
             var set = Opt.Settings("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)).ToDictionary();
-            KeyValuePair<string, string?>[] changes = [.. set.Select(pair => KeyValuePair.Create(pair.Key, (string?)pair.Value)), .. reset.Distinct().Select(each => KeyValuePair.Create(each, (string?)null))];
+            KeyValuePair<string, string?>[] changes =
+            [
+                .. set.Select(pair => KeyValuePair.Create(pair.Key, (string?)pair.Value)),
+                .. reset.Distinct().Select(each => KeyValuePair.Create(each, (string?)null)),
+            ];
             var factor = (int?)context.Get(replicas);
-            if (changes.Length == 0 && factor is null) throw new UsageException("nothing to change: give --config NAME=VALUE, --delete-config NAME or --replication-factor N");
-            if (context.Get(wait) && factor is null) throw new UsageException("there is nothing to wait for: --wait goes with --replication-factor");
+            if (changes.Length == 0 && factor is null)
+            {
+                throw new UsageException("nothing to change: give --config NAME=VALUE, --delete-config NAME or --replication-factor N");
+            }
+
+            if (context.Get(wait) && factor is null)
+            {
+                throw new UsageException("there is nothing to wait for: --wait goes with --replication-factor");
+            }
+
             if (changes.Length > 0) await context.Admin.AlterConfigsAsync(topic, set, reset, ct: context.Cancellation);
             if (factor is { } wanted) await ReplicateAsync(context, topic, wanted, context.Get(wait));
-            var sentences = changes.Select(change => change.Value is null ? $"{change.Key} back to its default" : $"{change.Key}={change.Value}");
+            var sentences = changes.Select(
+                change => change.Value is null ? $"{change.Key} back to its default" : $"{change.Key}={change.Value}");
             var json = new JsonObject { ["topic"] = topic, ["changed"] = changes.ToJson() };
             if (factor is not null) json["replicationFactor"] = factor;
             if (factor is not null)
@@ -48,7 +63,9 @@ internal static class TopicsAlterCommand
         var others = await context.UntilReassignedAsync(topic, partitions, partition => partition.Replicas.Length == factor);
         if (others.Length > 0)
         {
-            throw new CliException($"without {Words.Count(factor, "replica")}: {ReassignmentWait.Names(topic, others.Select(partition => partition.Number))}; another reassignment replaced this one");
+            throw new CliException(
+                $"without {Words.Count(factor, "replica")}: {ReassignmentWait.Names(topic, others.Select(partition => partition.Number))}; "
+                    + "another reassignment replaced this one");
         }
     }
 

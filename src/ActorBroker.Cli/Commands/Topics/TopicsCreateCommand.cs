@@ -24,7 +24,9 @@ internal static class TopicsCreateCommand
             try
             {
                 await context.Admin.CreateTopicAsync(
-                    new NewTopic(topic, (int)(context.Get(partitions) ?? AsConfigured), (int)(context.Get(replicas) ?? AsConfigured), settings), ct: context.Cancellation);
+                    new NewTopic(
+                        topic, (int)(context.Get(partitions) ?? AsConfigured), (int)(context.Get(replicas) ?? AsConfigured), settings),
+                            ct: context.Cancellation);
             }
             catch (TopicExistsException) when (context.Get(ifAbsent))
             {
@@ -33,8 +35,17 @@ internal static class TopicsCreateCommand
 
             var info = await context.Admin.AwaitTopicAsync(topic, partitionsMin: 1, context.Cancellation);
             context.Report(
-                isNew ? $"created topic {topic}: {Words.Count(info.Partitions.Length, "partition")}, replication factor {info.ReplicationFactor()}" : $"topic {topic} exists already",
-                new() { ["topic"] = topic, ["created"] = isNew, ["partitions"] = info.Partitions.Length, ["replicationFactor"] = info.ReplicationFactor() });
+                isNew
+                    ? $"created topic {topic}: {Words.Count(info.Partitions.Length, "partition")}, replication factor "
+                        + $"{info.ReplicationFactor()}"
+                    : $"topic {topic} exists already",
+                new()
+                {
+                    ["topic"] = topic,
+                    ["created"] = isNew,
+                    ["partitions"] = info.Partitions.Length,
+                    ["replicationFactor"] = info.ReplicationFactor(),
+                });
         });
     }
 }

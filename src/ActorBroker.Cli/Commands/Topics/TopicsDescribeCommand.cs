@@ -17,12 +17,14 @@ internal static class TopicsDescribeCommand
         return new Command("describe", "Show a topic: partitions, leaders, epochs, offsets, settings.") { name }.Does(io, async context =>
         {
             var topic = await context.Admin.TopicAsync(context.Get(name), context.Cancellation);
-            var starts = await context.Admin.AvailableOffsetsAsync(topic.Name, [.. topic.PartitionsWithLeader()], OffsetSpec.Earliest, context.Cancellation);
+            var starts = await context.Admin.AvailableOffsetsAsync(
+                topic.Name, [.. topic.PartitionsWithLeader()], OffsetSpec.Earliest, context.Cancellation);
             var ends = await context.Admin.AvailableOffsetsAsync(topic.Name, [.. starts.Keys], OffsetSpec.Latest, context.Cancellation);
             var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfSupportedAsync() ?? [];
             if (ends.Count < topic.PartitionsWithLeader().Count())
             {
-                await context.Io.WarnAsync("some leaders do not respond: this is the last known state, and they may be down. `actorbroker doctor` says more");
+                await context.Io.WarnAsync(
+                    "some leaders do not respond: this is the last known state, and they may be down. `actorbroker doctor` says more");
             }
 
             if (context.IsJson) context.Json.Write(ToJson(topic, starts, ends, configs));
@@ -30,7 +32,8 @@ internal static class TopicsDescribeCommand
         });
     }
 
-    private static void WriteText(ByteOutput output, TopicDescription topic, Offsets starts, Offsets ends, IReadOnlyList<ConfigEntry> configs)
+    private static void WriteText(
+        ByteOutput output, TopicDescription topic, Offsets starts, Offsets ends, IReadOnlyList<ConfigEntry> configs)
     {
         var records = ends.Sum(end => end.Value - starts[end.Key]);
         var unresponsive = topic.Partitions.Length - ends.Count;
@@ -42,7 +45,8 @@ internal static class TopicsDescribeCommand
         foreach (var partition in topic.Partitions)
         {
             table.Add(
-                partition.Number, partition.Leader, partition.Epoch, At(starts, partition), At(ends, partition), partition.Replicas, partition.InSync, partition.Offline);
+                partition.Number, partition.Leader, partition.Epoch, At(starts, partition), At(ends, partition), partition.Replicas,
+                partition.InSync, partition.Offline);
         }
 
         table.WriteTo(output);
@@ -80,7 +84,8 @@ internal static class TopicsDescribeCommand
         _ => "broker",
     };
 
-    private static long? At(Offsets offsets, PartitionDescription partition) => offsets.TryGetValue(partition.Number, out var offset) ? offset : null;
+    private static long? At(Offsets offsets, PartitionDescription partition) =>
+        offsets.TryGetValue(partition.Number, out var offset) ? offset : null;
 
     /// <summary>As Kafka's tools print it: base64 of the bytes, safe in URLs, without padding.</summary>
     private static string Id(Guid id) => Base64Url.EncodeToString(id.ToByteArray(bigEndian: true));

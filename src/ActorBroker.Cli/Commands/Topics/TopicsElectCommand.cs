@@ -24,7 +24,9 @@ internal static class TopicsElectCommand
                 var names = string.Join(", ", elected);
                 context.Report(
                     elected.Length == 0 ? "all have their leaders"
-                    : context.Get(accept) ? $"{Words.Count(elected.Length, "partition")} {(elected.Length == 1 ? "continues" : "continue")} from one surviving replica, which may lack the latest records: {names}"
+                    : context.Get(accept)
+                    ? $"{Words.Count(elected.Length, "partition")} {(elected.Length == 1 ? "continues" : "continue")} from one surviving "
+                        + $"replica, which may lack the latest records: {names}"
                     : $"elected: {names}",
                     new() { ["elected"] = elected.ToJson(name => name) });
             }
@@ -32,7 +34,9 @@ internal static class TopicsElectCommand
             if (refused.Length > 0)
             {
                 await context.Output.FlushAsync(context.Cancellation);    // unclean elections are reported even if others failed
-                throw new CliException($"{refused[0].Partition} has no new leader: {refused[0].Refusal}{(refused.Length == 1 ? "" : $"; nor have {refused.Length - 1} more")}");
+                throw new CliException(
+                    $"{refused[0].Partition} has no new leader: "
+                        + $"{refused[0].Refusal}{(refused.Length == 1 ? "" : $"; nor have {refused.Length - 1} more")}");
             }
         });
     }

@@ -16,7 +16,13 @@ internal static class TopicsListCommand
             var table = new TextTable("TOPIC", "PARTITIONS", "REPLICAS");
             foreach (var topic in topics) table.Add(topic.Name, topic.Partitions.Length, topic.ReplicationFactor());
             context.List(table, topics, topic =>
-                new() { ["topic"] = topic.Name, ["partitions"] = topic.Partitions.Length, ["replicationFactor"] = topic.ReplicationFactor(), ["internal"] = topic.IsInternal });
+                new()
+                {
+                    ["topic"] = topic.Name,
+                    ["partitions"] = topic.Partitions.Length,
+                    ["replicationFactor"] = topic.ReplicationFactor(),
+                    ["internal"] = topic.IsInternal,
+                });
         });
     }
 }

@@ -12,7 +12,8 @@ internal static class TopicsReassignCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("TOPIC[-PARTITION]") { Description = "A topic, or one partition of it." };
-        var one = Opt.Number("--partition", "Only this partition; use it when TOPIC-PARTITION is also a topic's name.", "N", 0, int.MaxValue);
+        var one = Opt.Number(
+            "--partition", "Only this partition; use it when TOPIC-PARTITION is also a topic's name.", "N", 0, int.MaxValue);
         var to = Opt.Nodes("--to", "Target nodes, one per replica. The first is the preferred leader.");
         var cancel = Opt.Flag("--cancel", "Cancel reassignments and return to automatic placement.");
         var wait = Opt.Flag("--wait", "Wait until the reassignment completes.");
@@ -21,7 +22,11 @@ internal static class TopicsReassignCommand
             var nodes = context.Get(to) is [_, ..] given ? given : null;    // an option that is not given yields an empty list
             if (nodes is null == !context.Get(cancel)) throw new UsageException("no target: give --to NODE, or --cancel");
             if (context.Get(cancel) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --cancel or --wait");
-            if (await context.Admin.ListReassignmentsAsync(ct: context.Cancellation).IfSupportedAsync() is null) throw new CliException("this broker does not support partition reassignment");
+            if (await context.Admin.ListReassignmentsAsync(ct: context.Cancellation).IfSupportedAsync() is null)
+            {
+                throw new CliException("this broker does not support partition reassignment");
+            }
+
             var (topic, partitions, hint) = await FindAsync(context, context.Get(name), (int?)context.Get(one));
             var chosen = nodes is not null
                 ? await ReassignAsync(context, topic, partitions, nodes, context.Get(wait))
@@ -47,41 +52,56 @@ internal static class TopicsReassignCommand
     /// <summary>Resolves a name to the topic of that name if it exists, and otherwise to a partition.</summary>
     /// <param name="wanted">The value of <c>--partition</c>.</param>
     /// <returns>The hint explains how to select the partition if the name is ambiguous, and is empty otherwise.</returns>
-    private static async Task<(string Topic, IReadOnlyList<PartitionDescription> Partitions, string Hint)> FindAsync(CommandContext context, string name, int? wanted)
+    private static async Task<(string Topic, IReadOnlyList<PartitionDescription> Partitions, string Hint)> FindAsync(
+        CommandContext context, string name, int? wanted)
     {
         var topics = await context.Admin.ListTopicsAsync(withInternal: true, ct: context.Cancellation);
         var dash = name.LastIndexOf('-');
         var number = -1;
-        var isPartition = wanted is null && dash > 0 && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out number);
+        var isPartition = wanted is null && dash > 0
+            && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out number);
         var other = isPartition ? topics.FirstOrDefault(topic => topic.Name == name[..dash]) : null;
         if (topics.FirstOrDefault(topic => topic.Name == name) is { } whole)
         {
             return wanted is { } chosen ? (name, [Only(whole, chosen)], "")
-                : (name, whole.Partitions, other is null || number >= other.Partitions.Length ? "" : $"; for partition {number} of topic {other.Name} say `{other.Name} --partition {number}`");
+                : (name, whole.Partitions, other is null || number >= other.Partitions.Length
+                    ? ""
+                    : $"; for partition {number} of topic {other.Name} say `{other.Name} --partition {number}`");
         }
 
-        return other is not null ? (other.Name, [Only(other, number)], "") : throw new CliException($"topic '{name}' does not exist: see `actorbroker topics list`");
+        return other is not null
+            ? (other.Name, [Only(other, number)], "")
+            : throw new CliException($"topic '{name}' does not exist: see `actorbroker topics list`");
     }
 
-    private static PartitionDescription Only(TopicDescription topic, int number) => topic.Partitions.FirstOrDefault(partition => partition.Number == number)
+    private static PartitionDescription Only(TopicDescription topic, int number) =>
+        topic.Partitions.FirstOrDefault(partition => partition.Number == number)
         ?? throw new CliException($"topic '{topic.Name}' has no partition {number}: it has {topic.Partitions.Length}");
 
-    private static async Task<int[]> ReassignAsync(CommandContext context, string topic, IReadOnlyList<PartitionDescription> partitions, NodeId[] nodes, bool mustWait)
+    private static async Task<int[]> ReassignAsync(
+        CommandContext context, string topic, IReadOnlyList<PartitionDescription> partitions, NodeId[] nodes, bool mustWait)
     {
         if (partitions.FirstOrDefault(partition => partition.Replicas.Length != nodes.Length) is { } other)
         {
-            throw new CliException($"{topic}-{other.Number} has {Words.Count(other.Replicas.Length, "replica")}, and --to names {Words.Count(nodes.Length, "node")}: "
+            throw new CliException(
+                $"{topic}-{other.Number} has {Words.Count(other.Replicas.Length, "replica")}, and --to names "
+                    + $"{Words.Count(nodes.Length, "node")}: "
                 + $"name as many, or change the number with `actorbroker topics alter {topic} --replication-factor {nodes.Length}`");
         }
 
-        var chosen = partitions.Where(partition => !partition.Replicas.SequenceEqual(nodes)).Select(partition => partition.Number).ToArray();
-        await context.Admin.ReassignPartitionsAsync(Names(topic, partitions), nodes, ct: context.Cancellation);    // also pins the partitions that are already in place
+        var chosen = partitions.Where(partition => !partition.Replicas.SequenceEqual(nodes)).Select(partition => partition.Number)
+            .ToArray();
+        // Also pins the partitions that are already in place.
+        await context.Admin.ReassignPartitionsAsync(Names(topic, partitions), nodes, ct: context.Cancellation);
         if (mustWait && chosen.Length > 0)
         {
-            var elsewhere = await context.UntilReassignedAsync(topic, chosen, partition => Array.TrueForAll(nodes, node => partition.Replicas.Contains(node)));
+            var elsewhere = await context.UntilReassignedAsync(
+                topic, chosen, partition => Array.TrueForAll(nodes, node => partition.Replicas.Contains(node)));
             if (elsewhere.Length > 0)
             {
-                throw new CliException($"not moved to {Words.Nodes(nodes)}: {ReassignmentWait.Names(topic, elsewhere.Select(partition => partition.Number))}; the reassignment was cancelled");
+                throw new CliException(
+                    $"not moved to {Words.Nodes(nodes)}: {ReassignmentWait.Names(topic, elsewhere.Select(partition => partition.Number))}; "
+                        + "the reassignment was cancelled");
             }
         }
 
@@ -91,8 +111,12 @@ internal static class TopicsReassignCommand
     private static async Task<int[]> CancelAsync(CommandContext context, string topic, IReadOnlyList<PartitionDescription> partitions)
     {
         var freed = await context.Admin.CancelReassignmentsAsync(Names(topic, partitions), ct: context.Cancellation);
-        return freed.Count > 0 ? [.. freed.Select(partition => partition.Partition)] : throw new CliException($"topic '{topic}' has no reassignment in progress and no manual placement: see `actorbroker cluster describe`");
+        return freed.Count > 0
+            ? [.. freed.Select(partition => partition.Partition)]
+            : throw new CliException(
+                $"topic '{topic}' has no reassignment in progress and no manual placement: see `actorbroker cluster describe`");
     }
 
-    private static TopicPartition[] Names(string topic, IEnumerable<PartitionDescription> partitions) => [.. partitions.Select(partition => new TopicPartition(topic, partition.Number))];
+    private static TopicPartition[] Names(string topic, IEnumerable<PartitionDescription> partitions) =>
+        [.. partitions.Select(partition => new TopicPartition(topic, partition.Number))];
 }

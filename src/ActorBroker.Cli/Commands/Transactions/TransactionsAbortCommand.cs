@@ -9,7 +9,8 @@ internal static class TransactionsAbortCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("ID") { Description = "The transactional id." };
-        return new Command("abort", "Abort a transactional ID's open transaction, and fence its producer.") { name }.Does(io, async context =>
+        return new Command("abort", "Abort a transactional ID's open transaction, and fence its producer.") { name }.Does(
+            io, async context =>
         {
             var id = context.Get(name);
             var before = await context.Admin.DescribeTransactionAsync(id, ct: context.Cancellation)

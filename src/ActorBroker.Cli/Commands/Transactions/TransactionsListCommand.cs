@@ -13,10 +13,19 @@ internal static class TransactionsListCommand
         return new Command("list", "List transactional IDs and their states.") { openFor }.Does(io, async context =>
         {
             var seconds = (long?)context.Get(openFor);
-            var found = await context.Admin.ListTransactionsAsync(seconds is { } least ? TimeSpan.FromSeconds(least) : null, ct: context.Cancellation);
+            var found = await context.Admin.ListTransactionsAsync(
+                seconds is { } least ? TimeSpan.FromSeconds(least) : null, ct: context.Cancellation);
             var table = new TextTable("TRANSACTIONAL ID", "PRODUCER", "STATE");
             foreach (var transaction in found) table.Add(transaction.TransactionalId, transaction.ProducerId, transaction.State);
-            context.List(table, found, transaction => new() { ["transactionalId"] = transaction.TransactionalId, ["producer"] = transaction.ProducerId, ["state"] = transaction.State });
+            context.List(
+                table, found,
+                transaction =>
+                    new()
+                    {
+                        ["transactionalId"] = transaction.TransactionalId,
+                        ["producer"] = transaction.ProducerId,
+                        ["state"] = transaction.State,
+                    });
         });
     }
 }

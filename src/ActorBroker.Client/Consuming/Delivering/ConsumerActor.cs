@@ -5,10 +5,12 @@ namespace ActorBroker.Client;
 
 /// <summary>
 /// A consumer as an actor: sends each record to a target as <see cref="Delivered{TKey, TValue}"/> and expects an <see cref="Ack"/> for it.
-/// At most <see cref="ConsumerActorOptions{TKey, TValue}.MaxUnacked"/> records are unacknowledged. An offset is committed only when all records before it are acknowledged.
-/// Unacknowledged records are redelivered in order when the target sends <see cref="Ready"/>, when a new actor replaces the target, and after a timeout.
+/// At most <see cref="ConsumerActorOptions{TKey, TValue}.MaxUnacked"/> records are unacknowledged. An offset is committed only when all
+/// records before it are acknowledged. Unacknowledged records are redelivered in order when the target sends <see cref="Ready"/>, when a
+/// new actor replaces the target, and after a timeout.
 /// </summary>
-/// <remarks>One second after a fatal <see cref="BrokerException"/>, the actor throws it to its supervisor; after a restart it resumes at the committed offsets. When it stops, it commits the acknowledged records and leaves its group.</remarks>
+/// <remarks>One second after a fatal <see cref="BrokerException"/>, the actor throws it to its supervisor; after a restart it resumes at
+/// the committed offsets. When it stops, it commits the acknowledged records and leaves its group.</remarks>
 public static class ConsumerActor
 {
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
@@ -46,7 +48,8 @@ public static class ConsumerActor
         }
 
         _ = ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, options.Consumer);
-        _ = (options.Consumer.KeyDeserializer ?? Deserializers.Default<TKey>(), options.Consumer.ValueDeserializer ?? Deserializers.Default<TValue>());
+        _ = (options.Consumer.KeyDeserializer ?? Deserializers.Default<TKey>(), options.Consumer.ValueDeserializer
+            ?? Deserializers.Default<TValue>());
         var ids = new DeliveryIds();
         return Akka.Actor.Props.Create(() => new DeliveryActor<TKey, TValue>(client, options, ids));
     }

@@ -14,7 +14,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 {
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Delays a fatal failure, because supervisors restart at once and the failure would repeat in a tight loop. The target may still acknowledge meanwhile.</summary>
+    /// <summary>Delays a fatal failure, because supervisors restart at once and the failure would repeat in a tight loop. The target may
+    /// still acknowledge meanwhile.</summary>
     private static readonly TimeSpan FailAfter = TimeSpan.FromSeconds(1);
 
     private readonly ConsumerActorOptions<TKey, TValue> _options;
@@ -46,7 +47,9 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             OnAssigned = null,
             OnRevoked = revoked => Task.WhenAny(self.Ask<Done>(new Revoke(me, revoked), Timeout.InfiniteTimeSpan), me._over.Task),
         };
-        var settings = ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, consumer) with { WaitsForApplication = false };
+        var settings = ConsumerSettings.Read(
+            client.System.Settings.Config, client.Settings.ClientId, consumer) with
+        { WaitsForApplication = false };
         _revokeTimeout = settings.RebalanceTimeout / 2;
         _consumer = new Consumer<TKey, TValue>(client, settings, consumer);
         if (options.Topics.IsEmpty)
@@ -109,7 +112,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     }
 
     private static void Ignore(Task task) =>
-        task.ContinueWith(static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        task.ContinueWith(
+            static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
     // ---- records
 
@@ -132,7 +136,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         }
     }
 
-    private Pulled Outcome(bool hasRecord) => hasRecord ? new Pulled(this, _records.Current, _records.CurrentOf) : new Pulled(this, null, null);
+    private Pulled Outcome(bool hasRecord) =>
+        hasRecord ? new Pulled(this, _records.Current, _records.CurrentOf) : new Pulled(this, null, null);
 
     private void OnPulled(Pulled pulled)
     {
@@ -195,12 +200,15 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     {
         if (_consumer.Forwarder is not { } forwarder)
         {
-            _logging.Warning("{0} sent Nack, and the consumer has no Retry: the record is redelivered after {1}", _options.Target, _options.RedeliverAfter);
+            _logging.Warning(
+                "{0} sent Nack, and the consumer has no Retry: the record is redelivered after {1}", _options.Target,
+                _options.RedeliverAfter);
         }
         else if (_unacked.Find(nack.DeliveryId)?.Receipt is { } receipt && _forwarding.Add(nack.DeliveryId))
         {
             var failure = nack.Exception is null ? new RecordFailure("") : RecordFailure.Of(nack.Exception);
-            forwarder.StoreAsync(receipt, string.IsNullOrEmpty(nack.Reason) ? failure : failure with { Reason = nack.Reason }, CancellationToken.None)
+            forwarder.StoreAsync(
+                receipt, string.IsNullOrEmpty(nack.Reason) ? failure : failure with { Reason = nack.Reason }, CancellationToken.None)
                 .PipeTo(Self, Self, () => new Forwarded(this, nack.DeliveryId, null), error => new Forwarded(this, nack.DeliveryId, error));
         }
     }
@@ -273,7 +281,9 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     {
         if (_target is not null && _unacked.OldestAt is { } oldest && Now - oldest >= _options.RedeliverAfter)
         {
-            _logging.Warning("{0} has not acknowledged a record for {1}: {2} are delivered again", _options.Target, _options.RedeliverAfter, _unacked.Count);
+            _logging.Warning(
+                "{0} has not acknowledged a record for {1}: {2} are delivered again", _options.Target, _options.RedeliverAfter,
+                _unacked.Count);
             Redeliver();
         }
 
@@ -300,7 +310,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         {
             _committing = positions;
             var number = ++_commits;
-            _consumer.CommitAsync(positions).PipeTo(Self, Self, () => new Committed(this, number, positions, null), error => new Committed(this, number, positions, error));
+            _consumer.CommitAsync(positions).PipeTo(
+                Self, Self, () => new Committed(this, number, positions, null), error => new Committed(this, number, positions, error));
         }
     }
 

@@ -42,7 +42,8 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
     }
 
     /// <summary>Null unless the delivery is unacknowledged.</summary>
-    public ConsumeResult<TKey, TValue>? Find(long deliveryId) => _open.TryGetValue(deliveryId, out var delivery) ? delivery.Of.Record : null;
+    public ConsumeResult<TKey, TValue>? Find(long deliveryId) =>
+        _open.TryGetValue(deliveryId, out var delivery) ? delivery.Of.Record : null;
 
     /// <summary>Returns false if it was already acknowledged, or its partition was revoked.</summary>
     public bool Acknowledge(long deliveryId)
@@ -79,7 +80,8 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
         }
     }
 
-    public bool HasAnyOf(IReadOnlyCollection<TopicPartition> partitions) => _open.Values.Any(delivery => partitions.Contains(delivery.Of.Record.TopicPartition));
+    public bool HasAnyOf(IReadOnlyCollection<TopicPartition> partitions) =>
+        _open.Values.Any(delivery => partitions.Contains(delivery.Of.Record.TopicPartition));
 
     /// <summary>Drops the state of revoked partitions. Their next owner receives the unacknowledged records.</summary>
     public void Forget(IReadOnlyCollection<TopicPartition> partitions)

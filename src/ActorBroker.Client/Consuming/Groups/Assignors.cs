@@ -41,7 +41,8 @@ internal static class Assignors
         };
     }
 
-    private static Dictionary<string, List<TopicPartition>> Range(AssignorMember[] members, IReadOnlyDictionary<string, int> partitionCounts)
+    private static Dictionary<string, List<TopicPartition>> Range(
+        AssignorMember[] members, IReadOnlyDictionary<string, int> partitionCounts)
     {
         var result = EmptyAssignment(members);
         foreach (var (topic, count) in InOrder(partitionCounts))
@@ -50,7 +51,8 @@ internal static class Assignors
             for (var (reader, next) = (0, 0); reader < readers.Length; reader++)
             {
                 var share = (count / readers.Length) + (reader < count % readers.Length ? 1 : 0);
-                result[readers[reader].MemberId].AddRange(Enumerable.Range(next, share).Select(partition => new TopicPartition(topic, partition)));
+                result[readers[reader].MemberId].AddRange(
+                    Enumerable.Range(next, share).Select(partition => new TopicPartition(topic, partition)));
                 next += share;
             }
         }
@@ -58,7 +60,8 @@ internal static class Assignors
         return result;
     }
 
-    private static Dictionary<string, List<TopicPartition>> RoundRobin(AssignorMember[] members, IReadOnlyDictionary<string, int> partitionCounts)
+    private static Dictionary<string, List<TopicPartition>> RoundRobin(
+        AssignorMember[] members, IReadOnlyDictionary<string, int> partitionCounts)
     {
         var result = EmptyAssignment(members);
         var next = 0;

@@ -7,13 +7,15 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Sends the heartbeats of the KIP-848 protocol, and executes the effects that <see cref="ConsumerMembership"/> returns. A child of the engine.</summary>
+/// <summary>Sends the heartbeats of the KIP-848 protocol, and executes the effects that <see cref="ConsumerMembership"/> returns. A child
+/// of the engine.</summary>
 internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestWait = TimeSpan.FromSeconds(1);
 
-    /// <summary>When to warn about an instance ID that is in use. By then the group has removed a killed member whose connection closed.</summary>
+    /// <summary>When to warn about an instance ID that is in use. By then the group has removed a killed member whose connection
+    /// closed.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(3);
 
     private readonly ClusterAccess _cluster;
@@ -93,7 +95,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
             {
                 _hasWarned = true;
                 _logging.Warning(
-                    "Group {0}: instance id '{1}' is in use by another member. This one waits until that member leaves or its session times out", _settings.GroupId, _settings.InstanceId);
+                    "Group {0}: instance id '{1}' is in use by another member. This one waits until that member leaves or its session "
+                        + "times out", _settings.GroupId, _settings.InstanceId);
             }
 
             ScheduleHeartbeat(Pause());    // the previous instance may have been killed, and is removed within a session timeout
@@ -133,7 +136,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     {
         var pause = _topicsPause;
         var longer = _topicsPause = _cluster.Settings.MetadataBackoff.After(pause);
-        _cluster.RefreshAsync(_topics, createMissing: false, _cluster.View.Number, _ended.Token).PipeTo(Self, Self, _ => new TopicsRefreshed(pause), _ => new TopicsRefreshed(longer));
+        _cluster.RefreshAsync(_topics, createMissing: false, _cluster.View.Number, _ended.Token)
+            .PipeTo(Self, Self, _ => new TopicsRefreshed(pause), _ => new TopicsRefreshed(longer));
     }
 
     /// <summary>Sends another heartbeat, whose response repeats the assignment.</summary>
@@ -154,7 +158,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     {
         var view = _cluster.View.Topics;
         var names = _topics.Where(view.ContainsKey).DistinctBy(name => view[name].Id).ToDictionary(name => view[name].Id);
-        return [.. partitions.Where(each => names.ContainsKey(each.TopicId)).Select(each => new TopicIdPartition(each.TopicId, new TopicPartition(names[each.TopicId], each.Partition)))];
+        return [.. partitions.Where(each => names.ContainsKey(each.TopicId))
+            .Select(each => new TopicIdPartition(each.TopicId, new TopicPartition(names[each.TopicId], each.Partition)))];
     }
 
     private void OnFailed(HeartbeatFailed failed)
@@ -200,7 +205,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost) { Only = revoke.Only });
                 break;
             case GroupEffect.ReplicaAssignment assign:
-                _logging.Debug("Group {0}: epoch {1} assigns {2} more partitions", _settings.GroupId, _membership.Epoch, assign.Partitions.Length);
+                _logging.Debug(
+                    "Group {0}: epoch {1} assigns {2} more partitions", _settings.GroupId, _membership.Epoch, assign.Partitions.Length);
                 Context.Parent.Tell(new AssignedByGroup(assign.Partitions, Identity));
                 break;
             case GroupEffect.BecomeClassic:
@@ -247,7 +253,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     {
         Timers.CancelAll();
         Become(() => Receive<LeftGroup>(left => Context.Parent.Tell(left)));
-        _cluster.AskAnyAsync<ConsumerHeartbeatReply>(_membership.Leave(), LeaveTimeout, _ended.Token).PipeTo(Self, Self, _ => new LeftGroup(), _ => new LeftGroup());
+        _cluster.AskAnyAsync<ConsumerHeartbeatReply>(_membership.Leave(), LeaveTimeout, _ended.Token)
+            .PipeTo(Self, Self, _ => new LeftGroup(), _ => new LeftGroup());
     }
 
     private static async Task WatchAsync(Task connection, IActorRef self, CancellationToken ended)

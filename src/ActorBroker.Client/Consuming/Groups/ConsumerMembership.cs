@@ -65,7 +65,8 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
             case SessionError.GroupNotFound or SessionError.UnsupportedVersion when State == ConsumerMemberState.Joining:
                 State = ConsumerMemberState.Out;
                 return GroupEffect.BecomeClassic.Instance;
-            case SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.GroupNotFound or SessionError.UnsupportedVersion:
+            case SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.GroupNotFound
+                or SessionError.UnsupportedVersion:
                 return OnSessionLost();
             default:
                 return SessionErrors.IsRetriable(response.Error) ? GroupEffect.Nothing.Instance : Fail(response);
@@ -115,7 +116,8 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
     private GroupEffect.Fail Fail(ConsumerHeartbeatReply response)
     {
         State = ConsumerMemberState.Out;
-        return new GroupEffect.Fail(new GroupException(response.Error, $"Group {settings.GroupId} rejected this member: {response.Error}, {response.Message}"));
+        return new GroupEffect.Fail(
+            new GroupException(response.Error, $"Group {settings.GroupId} rejected this member: {response.Error}, {response.Message}"));
     }
 
     private ConsumerHeartbeat BuildHeartbeat(int epoch) => new(
@@ -129,5 +131,6 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
         settings.ServerAssignor,
         [.. _owned.Select(each => (each.TopicId, each.Partition.Partition))]);
 
-    private static ImmutableArray<TopicPartition> NamesOf(ImmutableHashSet<TopicIdPartition> partitions) => [.. partitions.Select(each => each.Partition)];
+    private static ImmutableArray<TopicPartition> NamesOf(ImmutableHashSet<TopicIdPartition> partitions) =>
+        [.. partitions.Select(each => each.Partition)];
 }

@@ -7,10 +7,12 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Executes the effects of <see cref="GroupMembership"/>, the classic protocol. A child of the engine, to which it assigns and revokes partitions.</summary>
+/// <summary>Executes the effects of <see cref="GroupMembership"/>, the classic protocol. A child of the engine, to which it assigns and
+/// revokes partitions.</summary>
 internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
 {
-    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);    // if the leave fails, the session timeout removes the member
+    // If the leave fails, the session timeout removes the member.
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);
     private readonly ClusterAccess _cluster;
     private readonly ConsumerSettings _settings;
     private readonly ImmutableArray<string> _topics;
@@ -76,8 +78,11 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
                 break;
             case GroupEffect.ReplicaAssignment assign:
                 (_lastResponseAt, _pause) = (Now, TimeSpan.Zero);
-                _logging.Debug("Group {0}: generation {1} assigns {2} partitions", _settings.GroupId, _membership.Generation, assign.Partitions.Length);
-                Context.Parent.Tell(new AssignedByGroup(assign.Partitions, new GroupIdentity(_membership.Generation, _membership.MemberId)));
+                _logging.Debug(
+                    "Group {0}: generation {1} assigns {2} partitions", _settings.GroupId, _membership.Generation,
+                    assign.Partitions.Length);
+                Context.Parent.Tell(
+                    new AssignedByGroup(assign.Partitions, new GroupIdentity(_membership.Generation, _membership.MemberId)));
                 break;
             case GroupEffect.JoinLater:
                 _pause = _cluster.Settings.MetadataBackoff.After(_pause);
@@ -93,7 +98,8 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
 
     private void Ask<TReply>(ISessionRequest request, TimeSpan timeout)
         where TReply : ISessionReply =>
-        _cluster.AskAnyAsync<TReply>(request, timeout, _ended.Token).PipeTo(Self, Self, reply => reply, error => new RequestFailed(AsBrokerError(error)));
+        _cluster.AskAnyAsync<TReply>(request, timeout, _ended.Token)
+            .PipeTo(Self, Self, reply => reply, error => new RequestFailed(AsBrokerError(error)));
 
     private void OnRequestFailed(RequestFailed failed)
     {
@@ -143,7 +149,8 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         WatchTopics();
     }
 
-    /// <summary>The group leader triggers a rebalance when topics or partitions appear. Metadata refreshes periodically by itself; missing topics are refreshed here.</summary>
+    /// <summary>The group leader triggers a rebalance when topics or partitions appear. Metadata refreshes periodically by itself; missing
+    /// topics are refreshed here.</summary>
     private void WatchTopics()
     {
         if (_membership.State != GroupState.Stable || _membership.WatchedTopics.IsEmpty)
@@ -164,7 +171,8 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         if (!_isRefreshing)
         {
             _isRefreshing = true;
-            _cluster.RefreshAsync([.. _membership.WatchedTopics.Union(_topics, StringComparer.Ordinal)], createMissing: false, olderThan, _ended.Token)
+            _cluster.RefreshAsync(
+                [.. _membership.WatchedTopics.Union(_topics, StringComparer.Ordinal)], createMissing: false, olderThan, _ended.Token)
                 .PipeTo(Self, Self, _ => new TopicsFound(null), error => new TopicsFound(AsBrokerError(error)));
         }
     }
@@ -172,7 +180,8 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
     private void OnTopicsFound(TopicsFound found)
     {
         _isRefreshing = false;
-        if (_membership.State == GroupState.Counting && _membership.WatchedTopics.Any(topic => !_cluster.View.Topics.ContainsKey(topic)) && found.Error is null)
+        if (_membership.State == GroupState.Counting && _membership.WatchedTopics.Any(topic => !_cluster.View.Topics.ContainsKey(topic))
+            && found.Error is null)
         {
             RefreshTopics(-1);    // that refresh was for an earlier generation's topics
             return;
@@ -215,7 +224,8 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
 /// <summary>To the engine: add these partitions to the assignment.</summary>
 internal sealed record AssignedByGroup(ImmutableArray<TopicPartition> Partitions, GroupIdentity Identity);
 
-/// <summary>To the engine: revoke partitions. The reply is one <see cref="RevocationCompleted"/>, even if the command is repeated meanwhile.</summary>
+/// <summary>To the engine: revoke partitions. The reply is one <see cref="RevocationCompleted"/>, even if the command is repeated
+/// meanwhile.</summary>
 internal sealed record RevokeCommand(bool AreLost)
 {
     /// <summary>Null: all.</summary>

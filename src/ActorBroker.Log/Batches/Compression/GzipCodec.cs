@@ -8,10 +8,11 @@ namespace ActorBroker.Log;
 /// <summary>One gzip member (RFC 1952), by the framework's deflate.</summary>
 /// <remarks>
 /// <code>
-/// 1f 8b 08 | FLG | time 4 | XFL | OS | [extra: size 2, bytes] | [name … 00] | [comment … 00] | [header checksum 2] | deflate | CRC-32 4 | plain size 4
-/// FLG  bit 1 header checksum, 2 extra, 3 name, 4 comment
+/// 1f 8b 08 | FLG | time 4 | XFL | OS | [extra: size 2, bytes] | [name … 00] | [comment … 00] | [header checksum 2] | deflate | CRC-32 4 |
+/// plain size 4 FLG  bit 1 header checksum, 2 extra, 3 name, 4 comment
 /// </code>
-/// Little endian. The header and trailer are parsed here because the framework's reader accepts truncated streams and, unlike most clients, continues into the next member.
+/// Little endian. The header and trailer are parsed here because the framework's reader accepts truncated streams and, unlike most clients,
+/// continues into the next member.
 /// </remarks>
 internal static class GzipCodec
 {
@@ -40,7 +41,9 @@ internal static class GzipCodec
                 StreamEnd.Missing => BatchError.BadCompression,
                 StreamEnd.Early => BatchError.BytesAfterStream,
                 _ => checksum.GetCurrentHashAsUInt32() == BinaryPrimitives.ReadUInt32LittleEndian(trailer)
-                    && output.Total == BinaryPrimitives.ReadInt32LittleEndian(trailer[sizeof(uint)..]) ? BatchError.None : BatchError.WrongContent,
+                    && output.Total == BinaryPrimitives.ReadInt32LittleEndian(trailer[sizeof(uint)..])
+                        ? BatchError.None
+                        : BatchError.WrongContent,
             };
         }
         catch (Exception damaged) when (damaged is InvalidDataException or IOException)
@@ -55,7 +58,8 @@ internal static class GzipCodec
 
     /// <summary>Starts a compression stream. Finish it with <see cref="Complete"/>.</summary>
     /// <param name="level">1 (fast) to 9 (small), or −1: 6.</param>
-    public static GZipStream Compress(int level, OutputBuffer output) => new(new BufferStream(output), new ZLibCompressionOptions { CompressionLevel = level });
+    public static GZipStream Compress(int level, OutputBuffer output) =>
+        new(new BufferStream(output), new ZLibCompressionOptions { CompressionLevel = level });
 
     public static void Complete(GZipStream gzip, OutputBuffer output)
     {
@@ -72,7 +76,9 @@ internal static class GzipCodec
         var flags = input[FlagsAt];
         input = input[HeaderBytes..];
         return (flags & ReservedMask) == 0
-            && ((flags & ExtraBit) == 0 || (BinaryPrimitives.TryReadUInt16LittleEndian(input, out var extraBytes) && TrySkip(ref input, sizeof(ushort) + extraBytes)))
+            && ((flags & ExtraBit) == 0
+                || (BinaryPrimitives.TryReadUInt16LittleEndian(input, out var extraBytes)
+                    && TrySkip(ref input, sizeof(ushort) + extraBytes)))
             && ((flags & NameBit) == 0 || TrySkip(ref input, input.IndexOf((byte)0) + 1))
             && ((flags & CommentBit) == 0 || TrySkip(ref input, input.IndexOf((byte)0) + 1))
             && ((flags & HeaderChecksumBit) == 0 || TrySkip(ref input, sizeof(ushort)));
@@ -116,7 +122,8 @@ internal static class GzipCodec
         Missing,
     }
 
-    /// <summary>The decompressor's input. The decompressor does not report where the stream ended, but stops reading there, so the last byte is returned separately to detect the end.</summary>
+    /// <summary>The decompressor's input. The decompressor does not report where the stream ended, but stops reading there, so the last
+    /// byte is returned separately to detect the end.</summary>
     private sealed class DeflateSource(byte[] bytes, int length) : OneWayStream
     {
         private int _at;

@@ -5,7 +5,8 @@ using BlockCodec = K4os.Compression.LZ4.LZ4Codec;
 
 namespace ActorBroker.Log;
 
-/// <summary>One LZ4 frame, with blocks coded by K4os. Like Kafka, it supports neither dictionaries nor dependent blocks. It writes 64 KiB blocks without checksums, like the Java client.</summary>
+/// <summary>One LZ4 frame, with blocks coded by K4os. Like Kafka, it supports neither dictionaries nor dependent blocks. It writes 64 KiB
+/// blocks without checksums, like the Java client.</summary>
 /// <remarks>
 /// <code>
 /// 04 22 4d 18 | FLG | BD | [content size 8] | header checksum 1 | blocks … | 00 00 00 00 | [content checksum 4]
@@ -13,7 +14,9 @@ namespace ActorBroker.Log;
 /// BD   bits 6-4: largest block, 4 = 64 KiB … 7 = 4 MiB
 /// block  size 4 (top bit: stored plain) | bytes | [checksum 4]
 /// </code>
-/// Little endian. Checksums are xxHash32; the header uses the second byte of its hash. Kafka ignores the content size and checksum, but clients that use the C library reject a mismatch, so both are verified. The frame is parsed here because the library's reader allocates whatever block size a frame declares.
+/// Little endian. Checksums are xxHash32; the header uses the second byte of its hash. Kafka ignores the content size and checksum, but
+/// clients that use the C library reject a mismatch, so both are verified. The frame is parsed here because the library's reader allocates
+/// whatever block size a frame declares.
 /// </remarks>
 internal static class Lz4Codec
 {
@@ -31,7 +34,11 @@ internal static class Lz4Codec
 
     public static BatchError Decompress(ReadOnlySpan<byte> input, OutputBuffer output)
     {
-        if (!TryTakeUInt32(ref input, out var magic) || magic != Magic || !TryReadHeader(ref input, out var frame)) return BatchError.BadCompression;
+        if (!TryTakeUInt32(ref input, out var magic) || magic != Magic || !TryReadHeader(ref input, out var frame))
+        {
+            return BatchError.BadCompression;
+        }
+
         if (!frame.IsIndependent) return BatchError.LinkedBlocks;
         var content = frame.HasContentChecksum ? new XxHash32() : null;
         while (true)
@@ -63,12 +70,15 @@ internal static class Lz4Codec
     }
 
     /// <summary>Writes a part of a frame.</summary>
-    /// <param name="level">1 to 17, as in Kafka. The default, 9, selects fast mode; other levels select high compression, clamped to 3 to 12.</param>
+    /// <param name="level">1 to 17, as in Kafka. The default, 9, selects fast mode; other levels select high compression, clamped to 3
+    /// to 12.</param>
     /// <returns>Bytes that were used: whole blocks, unless nothing follows.</returns>
     public static int Compress(ReadOnlySpan<byte> piece, bool isFirst, bool isLast, int level, OutputBuffer output)
     {
         if (isFirst) Check.That(output.TryWrite(WrittenHeader));
-        var method = level == PayloadCodec.Lz4LevelUsual ? LZ4Level.L00_FAST : (LZ4Level)Math.Clamp(level, (int)LZ4Level.L03_HC, (int)LZ4Level.L12_MAX);
+        var method = level == PayloadCodec.Lz4LevelUsual
+            ? LZ4Level.L00_FAST
+            : (LZ4Level)Math.Clamp(level, (int)LZ4Level.L03_HC, (int)LZ4Level.L12_MAX);
         var used = isLast ? piece.Length : piece.Length - (piece.Length % WrittenBlockBytes);
         var input = piece[..used];
         while (!input.IsEmpty)
@@ -114,7 +124,8 @@ internal static class Lz4Codec
         return true;
     }
 
-    /// <summary>Decompresses one block. Near the size limit, the library cannot distinguish a corrupt block from an oversized one.</summary>
+    /// <summary>Decompresses one block. Near the size limit, the library cannot distinguish a corrupt block from an oversized
+    /// one.</summary>
     private static BatchError DecompressBlock(ReadOnlySpan<byte> block, Frame frame, OutputBuffer output)
     {
         var mayBecome = (int)Math.Min(frame.BlockBytesMax, (long)block.Length * ExpansionMax);
@@ -141,5 +152,6 @@ internal static class Lz4Codec
     }
 
     /// <param name="ContentBytes">Null if the frame does not declare it.</param>
-    private readonly record struct Frame(int BlockBytesMax, bool IsIndependent, bool HasBlockChecksum, bool HasContentChecksum, ulong? ContentBytes);
+    private readonly record struct Frame(
+        int BlockBytesMax, bool IsIndependent, bool HasBlockChecksum, bool HasContentChecksum, ulong? ContentBytes);
 }

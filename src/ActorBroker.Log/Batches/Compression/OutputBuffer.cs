@@ -2,7 +2,8 @@ using System.Buffers;
 
 namespace ActorBroker.Log;
 
-/// <summary>A pooled, bounded output buffer for a codec. Without a target it grows and becomes a lease (<see cref="ToLease"/>). With one, it flushes to the target whenever it is full.</summary>
+/// <summary>A pooled, bounded output buffer for a codec. Without a target it grows and becomes a lease (<see cref="ToLease"/>). With one,
+/// it flushes to the target whenever it is full.</summary>
 /// <remarks>Owner: one call of a codec.</remarks>
 internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 {
@@ -28,7 +29,8 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     /// <param name="bytesMax">The output limit, regardless of the size that the input declares.</param>
     /// <param name="expectedBytes">A guess at the size, to save growing.</param>
     /// <param name="target">Receives the output; <see cref="Complete"/> passes it the last chunk.</param>
-    public OutputBuffer(int bytesMax, int expectedBytes, IDecompressionSink target) : this(bytesMax, Math.Min(expectedBytes, WindowBytes)) => _target = target;
+    public OutputBuffer(int bytesMax, int expectedBytes, IDecompressionSink target)
+        : this(bytesMax, Math.Min(expectedBytes, WindowBytes)) => _target = target;
 
     /// <summary>Whether the output is streamed to a target.</summary>
     public bool IsWindow => _target is not null;
@@ -44,7 +46,8 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 
     public Span<byte> Written => _bytes.AsSpan(0, Length);
 
-    /// <summary>The free space after <see cref="Written"/>: at least what <see cref="TryReserve"/> reserved, and within the limit.</summary>
+    /// <summary>The free space after <see cref="Written"/>: at least what <see cref="TryReserve"/> reserved, and within the
+    /// limit.</summary>
     public Span<byte> Room => _bytes.AsSpan(Length, Math.Min(_bytes.Length - Length, BytesLeft));
 
     /// <summary>Reserves <paramref name="more"/> bytes. Returns false if that exceeds the limit or the target has stopped.</summary>

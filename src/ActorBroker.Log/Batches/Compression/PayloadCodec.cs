@@ -28,7 +28,8 @@ public static class PayloadCodec
         return error;
     }
 
-    /// <summary>Streams untrusted compressed bytes to a target. Memory use is independent of the content size, except for large blocks such as a raw snappy block. Never throws.</summary>
+    /// <summary>Streams untrusted compressed bytes to a target. Memory use is independent of the content size, except for large blocks such
+    /// as a raw snappy block. Never throws.</summary>
     /// <returns>An arbitrary error if the target stopped early; the target has the actual reason.</returns>
     internal static BatchError Unpack(CompressionCodec codec, ReadOnlySpan<byte> input, int bytesMax, IDecompressionSink target)
     {

@@ -12,14 +12,17 @@ internal static class SnappyCodec
     private const int XerialMagicBytes = 8;
     private const int XerialChunkBytes = 32 * ByteSizes.KiB;   // what the Java library uses
 
-    /// <summary>A copy expands 3 bytes to at most 64. A block that declares a higher ratio is rejected before memory is allocated.</summary>
+    /// <summary>A copy expands 3 bytes to at most 64. A block that declares a higher ratio is rejected before memory is
+    /// allocated.</summary>
     private const int ExpansionMax = 22;
 
-    private static ReadOnlySpan<byte> XerialHeader => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];
+    private static ReadOnlySpan<byte> XerialHeader =>
+        [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];
 
     public static BatchError Decompress(ReadOnlySpan<byte> input, OutputBuffer output)
     {
-        var copy = ArrayPool<byte>.Shared.Rent(input.Length);   // the library writes in place only what it reads from memory, not from a span
+        // The library writes in place only what it reads from memory, not from a span.
+        var copy = ArrayPool<byte>.Shared.Rent(input.Length);
         try
         {
             input.CopyTo(copy);

@@ -4,12 +4,14 @@ using ZstdSharp.Unsafe;
 
 namespace ActorBroker.Log;
 
-/// <summary>One zstd frame (RFC 8878), by ZstdSharp. Reads everything but dictionaries; content size and checksum are checked where the frame
-/// has them.</summary>
-/// <remarks>Retained output is decoded in one call and serves as the window, so none is allocated, whatever size the frame declares. Large streamed output needs the library's window of up to 128 MiB, as in Kafka; only its used part takes memory.</remarks>
+/// <summary>One zstd frame (RFC 8878), by ZstdSharp. Reads everything but dictionaries; content size and checksum are checked
+/// where the frame has them.</summary>
+/// <remarks>Retained output is decoded in one call and serves as the window, so none is allocated, whatever size the frame declares. Large
+/// streamed output needs the library's window of up to 128 MiB, as in Kafka; only its used part takes memory.</remarks>
 internal static class ZstdCodec
 {
-    /// <summary>Few batches compress better than this. Those are decoded again into a larger buffer, so memory use depends on the actual size and not on the declared one.</summary>
+    /// <summary>Few batches compress better than this. Those are decoded again into a larger buffer, so memory use depends on the actual
+    /// size and not on the declared one.</summary>
     private const int UsualExpansion = 32;
 
     private const int Growth = 4;
@@ -108,7 +110,8 @@ internal static class ZstdCodec
         }
     }
 
-    /// <summary>Writes part of a frame. The frame declares its content size, because some clients cannot read large frames without it.</summary>
+    /// <summary>Writes part of a frame. The frame declares its content size, because some clients cannot read large frames without
+    /// it.</summary>
     /// <param name="plainBytes">Of all pieces.</param>
     /// <returns>Bytes that were used: all.</returns>
     public static int Compress(ReadOnlySpan<byte> piece, bool isFirst, bool isLast, int level, int plainBytes, OutputBuffer output)

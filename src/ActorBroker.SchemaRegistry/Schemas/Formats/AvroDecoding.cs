@@ -3,7 +3,8 @@ using Avro;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Converts Avro's binary encoding to JSON. A union becomes its branch, bytes become base64, and a logical type its underlying type.</summary>
+/// <summary>Converts Avro's binary encoding to JSON. A union becomes its branch, bytes become base64, and a logical type its underlying
+/// type.</summary>
 /// <remarks>The library's reader is not used, because it trusts the lengths and the nesting in the data.</remarks>
 internal static class AvroDecoding
 {

@@ -20,7 +20,9 @@ internal sealed class AvroResolution(IReadOnlySet<(string Name, string Alias)> a
                 var branches = BranchesOf(pair.Reader);
                 effort.Spend(1 + branches.Count);
                 var read = branches.Where(branch => Matches(branch, written)).MaxBy(branch => branch.Fullname == written.Fullname);
-                var problem = read is null ? $"{written.Fullname} is not read as {string.Join(" or ", branches.Select(branch => branch.Fullname))}" : Compare(read, written, pair.Place);
+                var problem = read is null
+                    ? $"{written.Fullname} is not read as {string.Join(" or ", branches.Select(branch => branch.Fullname))}"
+                    : Compare(read, written, pair.Place);
                 if (problem is not null) return pair.Place is null ? problem : $"in field {pair.Place.Name}, {problem}";
             }
         }
@@ -32,7 +34,8 @@ internal sealed class AvroResolution(IReadOnlySet<(string Name, string Alias)> a
 
     private bool Matches(Schema reader, Schema writer) => reader.Tag == writer.Tag
         ? reader is not NamedSchema || reader.Name == writer.Name || aliases.Contains((reader.Fullname, writer.Fullname))
-        : (writer.Tag, reader.Tag) is (Kind.Int, Kind.Long) or (Kind.Int or Kind.Long, Kind.Float) or (Kind.Int or Kind.Long or Kind.Float, Kind.Double)
+        : (writer.Tag, reader.Tag) is (Kind.Int, Kind.Long) or (Kind.Int or Kind.Long, Kind.Float)
+            or (Kind.Int or Kind.Long or Kind.Float, Kind.Double)
             or (Kind.String, Kind.Bytes) or (Kind.Bytes, Kind.String);
 
     private string? Compare(Schema reader, Schema writer, Field? place)
@@ -50,7 +53,9 @@ internal sealed class AvroResolution(IReadOnlySet<(string Name, string Alias)> a
                 return $"{read.Name} has {read.Size} bytes, and {written.Size} are written";
             case (EnumSchema { Default: null } read, EnumSchema written):
                 effort.Spend(written.Count);
-                return written.Symbols.FirstOrDefault(symbol => !read.Contains(symbol)) is { } unknown ? $"{read.Name} has neither the symbol {unknown} nor a default" : null;
+                return written.Symbols.FirstOrDefault(symbol => !read.Contains(symbol)) is { } unknown
+                    ? $"{read.Name} has neither the symbol {unknown} nor a default"
+                    : null;
             case (RecordSchema read, RecordSchema written):
                 return CompareFields(read, written);
             default:
@@ -63,7 +68,10 @@ internal sealed class AvroResolution(IReadOnlySet<(string Name, string Alias)> a
         foreach (var field in reader.Fields)
         {
             effort.Spend(1 + (field.Aliases?.Count ?? 0));
-            if ((field.Aliases ?? []).Prepend(field.Name).FirstOrDefault(writer.Contains) is { } name) _open.Enqueue((field.Schema, writer[name].Schema, field));
+            if ((field.Aliases ?? []).Prepend(field.Name).FirstOrDefault(writer.Contains) is { } name)
+            {
+                _open.Enqueue((field.Schema, writer[name].Schema, field));
+            }
             else if (field.DefaultValue is null) return $"field {field.Name} of {reader.Name} is not written, and has no default";
         }
 

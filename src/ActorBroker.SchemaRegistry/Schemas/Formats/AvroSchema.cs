@@ -28,7 +28,8 @@ internal sealed class AvroSchema : IParsedSchema
 
     public string Canonical { get; }
 
-    public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) => new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
+    public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) =>
+        new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
 
     /// <exception cref="RegistryException">A default does not have its field's type.</exception>
     public void CheckDefaults(ComparisonBudget effort)
@@ -49,7 +50,9 @@ internal sealed class AvroSchema : IParsedSchema
 
     /// <summary>Rejects an undefined name. The parser accepts some, and leaves their schema null.</summary>
     private string Defined(string name, string space) =>
-        FullName(name, space) is var full && _defined.Contains(full) ? full : throw new FormatException($"there is no type {full}. Define it before its use, or name it in references.");
+        FullName(name, space) is var full && _defined.Contains(full)
+            ? full
+            : throw new FormatException($"there is no type {full}. Define it before its use, or name it in references.");
 
     private (Schema Schema, string Canonical) Parse(string text)
     {
@@ -58,11 +61,18 @@ internal sealed class AvroSchema : IParsedSchema
         return (Schema.Parse(tree is JsonValue ? new JsonArray(tree).ToJsonString() : tree.ToJsonString(), _names), canonical);
     }
 
-    /// <summary>Returns a copy with full names, because libraries write namespaces differently. Also removes logical types from the original, so that they are read as their underlying types.</summary>
+    /// <summary>Returns a copy with full names, because libraries write namespaces differently. Also removes logical types from the
+    /// original, so that they are read as their underlying types.</summary>
     private JsonNode? Qualified(JsonNode? node, string space)
     {
         if (node is JsonArray union) return new JsonArray([.. union.Select(branch => Qualified(branch, space))]);
-        if (node is not JsonObject type) return Defined(node.Text() ?? throw new FormatException($"a type is missing, or is {node.Canonical()}. Write a name, an object or a list."), space);
+        if (node is not JsonObject type)
+        {
+            return Defined(
+                node.Text() ?? throw new FormatException(
+                    $"a type is missing, or is {node.Canonical()}. Write a name, an object or a list."), space);
+        }
+
         if (type.Count == 1) return Qualified(type["type"], space);
 
         var copy = type.DeepClone().AsObject();
@@ -81,7 +91,11 @@ internal sealed class AvroSchema : IParsedSchema
         _aliases.UnionWith(aliases.Select(alias => (name, alias)));
         copy.Remove("namespace");
         (copy["name"], copy["aliases"]) = (name, string.Join(' ', aliases));
-        foreach (var (field, copied) in type["fields"].Items().Zip(copy["fields"].Items())) copied["type"] = Qualified(field["type"], space);
+        foreach (var (field, copied) in type["fields"].Items().Zip(copy["fields"].Items()))
+        {
+            copied["type"] = Qualified(field["type"], space);
+        }
+
         return copy;
     }
 }

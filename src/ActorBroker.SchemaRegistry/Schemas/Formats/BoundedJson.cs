@@ -17,7 +17,8 @@ internal sealed class BoundedJson : IDisposable
     public BoundedJson(int bytesMax)
     {
         _bytesMax = bytesMax;
-        Writer = new Utf8JsonWriter(_bytes, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
+        Writer = new Utf8JsonWriter(
+            _bytes, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
     }
 
     public Utf8JsonWriter Writer { get; }

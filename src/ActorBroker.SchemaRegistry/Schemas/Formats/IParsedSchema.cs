@@ -27,7 +27,9 @@ internal sealed class ComparisonBudget(CancellationToken ct)
         _steps += steps;
         if (_steps > StepsMax || depth > DepthMax)
         {
-            throw RegistryException.InvalidSchema($"comparing it takes more than {StepsMax} steps, or leads deeper than {DepthMax}. Simplify it, or set the subject's level to NONE.");
+            throw RegistryException.InvalidSchema(
+                $"comparing it takes more than {StepsMax} steps, or leads deeper than {DepthMax}. Simplify it, or set the subject's level "
+                    + "to NONE.");
         }
     }
 }

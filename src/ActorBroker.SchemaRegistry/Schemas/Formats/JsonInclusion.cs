@@ -3,8 +3,10 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Checks that a reader's JSON Schema accepts every value that a writer's accepts. The writer's keywords must imply each of the reader's; undecidable cases count as incompatible.</summary>
-/// <remarks>A null schema accepts everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared as text, and run only on property names.</remarks>
+/// <summary>Checks that a reader's JSON Schema accepts every value that a writer's accepts. The writer's keywords must imply each of the
+/// reader's; undecidable cases count as incompatible.</summary>
+/// <remarks>A null schema accepts everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared as text, and run only on property
+/// names.</remarks>
 /// <param name="targets">The target of each schema that has a <c>$ref</c>.</param>
 internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targets, ComparisonBudget effort)
 {
@@ -60,7 +62,8 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         if (!_assumed.TryAdd((read, written), true)) return null;
 
         effort.Spend(depth: ++_depth);
-        var mismatch = All(PartsOf(read).Select(part => Compare(part, written))) ?? All(read.Select(each => Follows(each.Key, read, written)));
+        var mismatch = All(PartsOf(read).Select(part => Compare(part, written)))
+            ?? All(read.Select(each => Follows(each.Key, read, written)));
         _depth--;
         while (mismatch is not null && _assumed.Count > before) _assumed.RemoveAt(_assumed.Count - 1);
         return mismatch;
@@ -69,7 +72,8 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
     /// <summary>The subschemas that also apply, through <c>allOf</c> and <c>$ref</c>.</summary>
     private IEnumerable<JsonNode> PartsOf(JsonObject schema) => schema["allOf"].Items().Concat(targets.GetValueOrDefault(schema).Items());
 
-    /// <summary>Checks that a reader's keyword is implied by the writer's keywords, by one of its subschemas, or by each of its alternatives.</summary>
+    /// <summary>Checks that a reader's keyword is implied by the writer's keywords, by one of its subschemas, or by each of its
+    /// alternatives.</summary>
     private Mismatch? Follows(string keyword, JsonObject reader, JsonNode writer)
     {
         if (writer.GetValueKind() == JsonValueKind.False) return null;
@@ -78,7 +82,8 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         var mismatch = FollowsDirectly(keyword, reader, written);
         if (mismatch is not null)
         {
-            var choices = new[] { written["anyOf"], written["oneOf"] }.OfType<JsonArray>().Select(list => All(list.Items().Select(choice => Follows(keyword, reader, choice))));
+            var choices = new[] { written["anyOf"], written["oneOf"] }.OfType<JsonArray>()
+                .Select(list => All(list.Items().Select(choice => Follows(keyword, reader, choice))));
             var elsewhere = Any(PartsOf(written).Select(part => Follows(keyword, reader, part)).Concat(choices), mismatch);
             if (elsewhere is null || !written.ContainsKey(keyword)) mismatch = elsewhere;    // prefer the more specific mismatch
         }
@@ -87,22 +92,23 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         return mismatch;
     }
 
-    private Mismatch? FollowsDirectly(string keyword, JsonObject reader, JsonObject writer) => !_limits.Concerns(keyword, writer) ? null : keyword switch
-    {
-        "anyOf" or "oneOf" => Any(reader[keyword].Items().Select(choice => Compare(choice, writer)), new(reader, writer, $".{keyword}")),
-        "properties" or "patternProperties" or "additionalProperties" => All(CompareProperties(keyword, reader, writer)),
-        "items" or "prefixItems" => CompareItems(reader, writer),
-        "unevaluatedProperties" when PropertiesOf(reader).Others is not null => All(CompareProperties(keyword, reader, writer)),
-        "unevaluatedItems" when UnevaluatedItems(reader) is not null => CompareItems(reader, writer),
+    private Mismatch? FollowsDirectly(string keyword, JsonObject reader, JsonObject writer) =>
+        !_limits.Concerns(keyword, writer) ? null : keyword switch
+        {
+            "anyOf" or "oneOf" => Any(reader[keyword].Items().Select(choice => Compare(choice, writer)), new(reader, writer, $".{keyword}")),
+            "properties" or "patternProperties" or "additionalProperties" => All(CompareProperties(keyword, reader, writer)),
+            "items" or "prefixItems" => CompareItems(reader, writer),
+            "unevaluatedProperties" when PropertiesOf(reader).Others is not null => All(CompareProperties(keyword, reader, writer)),
+            "unevaluatedItems" when UnevaluatedItems(reader) is not null => CompareItems(reader, writer),
 
-        // Validators ignore it without items, but Confluent's registry refuses to narrow it.
-        "additionalItems" when reader["items"] is null => Compare(reader[keyword], writer[keyword]),
-        "dependencies" or "dependentRequired" or "dependentSchemas" when reader[keyword] is JsonObject dependents =>
-            All(dependents.Select(each => CompareDependent(each.Value, (writer[keyword] as JsonObject)?[each.Key]))),
-        "propertyNames" => Compare(reader[keyword], writer[keyword]),
-        "not" when writer[keyword] is { } excluded && Compare(excluded, reader[keyword]) is null => null,
-        _ => _limits.Holds(keyword, reader, writer) ? null : new(reader, writer, $".{keyword}"),
-    };
+            // Validators ignore it without items, but Confluent's registry refuses to narrow it.
+            "additionalItems" when reader["items"] is null => Compare(reader[keyword], writer[keyword]),
+            "dependencies" or "dependentRequired" or "dependentSchemas" when reader[keyword] is JsonObject dependents =>
+                All(dependents.Select(each => CompareDependent(each.Value, (writer[keyword] as JsonObject)?[each.Key]))),
+            "propertyNames" => Compare(reader[keyword], writer[keyword]),
+            "not" when writer[keyword] is { } excluded && Compare(excluded, reader[keyword]) is null => null,
+            _ => _limits.Holds(keyword, reader, writer) ? null : new(reader, writer, $".{keyword}"),
+        };
 
     private IEnumerable<Mismatch?> CompareProperties(string keyword, JsonObject reader, JsonObject writer)
     {
@@ -119,7 +125,8 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
 
         return reader[keyword]!.AsObject()
             .SelectMany(
-                each => keyword == "properties" ? ForName(each.Key) : ForPattern(each.Key), (each, written) => Compare(each.Value, written));
+                each => keyword == "properties" ? ForName(each.Key) : ForPattern(each.Key),
+                (each, written) => Compare(each.Value, written));
 
         // A property that the writer does not declare may have any schema that its patterns or additionalProperties allow.
         IEnumerable<JsonNode?> ForName(string name) =>

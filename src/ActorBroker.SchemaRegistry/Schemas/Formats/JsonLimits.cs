@@ -35,12 +35,14 @@ internal sealed class JsonLimits(ComparisonBudget effort)
     /// <summary>Returns false if the keyword constrains a type that the writer never produces.</summary>
     public bool Concerns(string keyword, JsonObject writer) => keyword switch
     {
-        "minimum" or "maximum" or "exclusiveMinimum" or "exclusiveMaximum" or "multipleOf" => TypesOf(writer).Any(type => type is "number" or "integer"),
+        "minimum" or "maximum" or "exclusiveMinimum" or "exclusiveMaximum" or "multipleOf" =>
+            TypesOf(writer).Any(type => type is "number" or "integer"),
         "minLength" or "maxLength" or "pattern" => TypesOf(writer).Contains("string"),
         "additionalItems" or "unevaluatedItems" => TypesOf(writer).Contains("array"),
         "unevaluatedProperties" => TypesOf(writer).Contains("object"),
         "items" or "prefixItems" or "minItems" or "maxItems" or "uniqueItems" or "contains" => TypesOf(writer).Contains("array"),
-        "properties" or "patternProperties" or "additionalProperties" or "propertyNames" or "required" or "minProperties" or "maxProperties" => TypesOf(writer).Contains("object"),
+        "properties" or "patternProperties" or "additionalProperties" or "propertyNames" or "required" or "minProperties"
+            or "maxProperties" => TypesOf(writer).Contains("object"),
         _ => true,
     };
 
@@ -48,20 +50,25 @@ internal sealed class JsonLimits(ComparisonBudget effort)
     public bool Holds(string keyword, JsonObject reader, JsonObject writer) => keyword switch
     {
         "type" => !TypesOf(writer).Except(TypesOf(reader)).Any(type => type != "integer" || !TypesOf(reader).Contains("number")),
-        "enum" or "const" => ValuesOf(writer) is { } written && !written.Select(CanonicalText).Except(ValuesOf(reader)!.Select(CanonicalText)).Any(),
+        "enum" or "const" =>
+            ValuesOf(writer) is { } written && !written.Select(CanonicalText).Except(ValuesOf(reader)!.Select(CanonicalText)).Any(),
         "required" => reader[keyword].Items().ExceptBy(writer[keyword].Items().Select(CanonicalText), CanonicalText)
             .All(name => reader["properties"]?[name.Text()!] is JsonObject property && property.ContainsKey("default")),
-        "minimum" or "exclusiveMinimum" => Bound(writer, "minimum", "exclusiveMinimum", 1).CompareTo(Bound(reader, "minimum", "exclusiveMinimum", 1)) >= 0,
-        "maximum" or "exclusiveMaximum" => Bound(writer, "maximum", "exclusiveMaximum", -1).CompareTo(Bound(reader, "maximum", "exclusiveMaximum", -1)) >= 0,
+        "minimum" or "exclusiveMinimum" =>
+            Bound(writer, "minimum", "exclusiveMinimum", 1).CompareTo(Bound(reader, "minimum", "exclusiveMinimum", 1)) >= 0,
+        "maximum" or "exclusiveMaximum" =>
+            Bound(writer, "maximum", "exclusiveMaximum", -1).CompareTo(Bound(reader, "maximum", "exclusiveMaximum", -1)) >= 0,
         "minLength" or "minItems" or "minProperties" => (Number(writer[keyword]) ?? 0) >= Number(reader[keyword]),
         "maxLength" or "maxItems" or "maxProperties" => Number(writer[keyword]) <= Number(reader[keyword]),
-        "multipleOf" => IsSame(reader, writer, keyword) || (Number(writer[keyword]) / Number(reader[keyword]) is { } times && Math.Abs(times - Math.Round(times)) < times * 1e-12),
+        "multipleOf" => IsSame(reader, writer, keyword)
+            || (Number(writer[keyword]) / Number(reader[keyword]) is { } times && Math.Abs(times - Math.Round(times)) < times * 1e-12),
         "uniqueItems" => !IsTrue(reader[keyword]) || IsTrue(writer[keyword]),
         "unevaluatedProperties" => IsSame(reader, writer, keyword, "properties", "patternProperties", "additionalProperties", "allOf"),
         "unevaluatedItems" => IsSame(reader, writer, keyword, "prefixItems", "items", "allOf"),
         "if" => IsSame(reader, writer, keyword, "then", "else"),
         "contains" => IsSame(reader, writer, keyword, "minContains", "maxContains"),
-        "pattern" or "dependencies" or "dependentRequired" or "dependentSchemas" or "$dynamicRef" or "$recursiveRef" => IsSame(reader, writer, keyword),
+        "pattern" or "dependencies" or "dependentRequired" or "dependentSchemas" or "$dynamicRef" or "$recursiveRef" =>
+            IsSame(reader, writer, keyword),
         "not" => false,
         _ => true,
     };
@@ -78,7 +85,8 @@ internal sealed class JsonLimits(ComparisonBudget effort)
     }
 
     /// <summary>The values of <c>const</c> or <c>enum</c>; null if the schema has neither.</summary>
-    private static IEnumerable<JsonNode?>? ValuesOf(JsonObject schema) => schema.TryGetPropertyValue("const", out var only) ? new[] { only } : schema["enum"] as JsonArray;
+    private static IEnumerable<JsonNode?>? ValuesOf(JsonObject schema) =>
+        schema.TryGetPropertyValue("const", out var only) ? new[] { only } : schema["enum"] as JsonArray;
 
     private static string TypeOf(JsonNode? value) => value?.GetValueKind() switch
     {
@@ -92,12 +100,14 @@ internal sealed class JsonLimits(ComparisonBudget effort)
 
     private string[] TypesOf(JsonObject schema)
     {
-        string[] types = [.. schema["type"]?.Items().Select(type => type.Text()!) ?? ValuesOf(schema)?.Select(TypeOf) ?? JsonSchema.ValueTypes];
+        string[] types =
+            [.. schema["type"]?.Items().Select(type => type.Text()!) ?? ValuesOf(schema)?.Select(TypeOf) ?? JsonSchema.ValueTypes];
         effort.Spend(types.Length / JsonSchema.ValueTypes.Length);
         return types;
     }
 
-    private bool IsSame(JsonObject reader, JsonObject writer, params string[] keywords) => keywords.All(keyword => CanonicalText(reader[keyword]) == CanonicalText(writer[keyword]));
+    private bool IsSame(JsonObject reader, JsonObject writer, params string[] keywords) =>
+        keywords.All(keyword => CanonicalText(reader[keyword]) == CanonicalText(writer[keyword]));
 
     private string CanonicalText(JsonNode? value)
     {

@@ -26,7 +26,8 @@ internal sealed class JsonSchema : IParsedSchema
         {
             var reference = schema["$ref"].Text()!;
             var target = Find(At(_bases[schema], reference)) ?? (reference.StartsWith('#') ? null : Find(At(Home, reference)))
-                ?? throw new FormatException($"$ref {reference} cannot be resolved. Nothing is fetched: register its target, and name that in references.");
+                ?? throw new FormatException(
+                    $"$ref {reference} cannot be resolved. Nothing is fetched: register its target, and name that in references.");
             _targets[schema] = target;
             Visit(target, _bases.GetValueOrDefault(target.Root, Home));
         }
@@ -59,17 +60,20 @@ internal sealed class JsonSchema : IParsedSchema
         "enum" or "allOf" or "anyOf" or "oneOf" or "prefixItems" => value is JsonArray,
         "properties" or "patternProperties" or "definitions" or "$defs" or "dependentSchemas" or "dependencies" => value is JsonObject,
         "exclusiveMinimum" or "exclusiveMaximum" when IsFlag(value) => true,
-        "minimum" or "maximum" or "exclusiveMinimum" or "exclusiveMaximum" or "multipleOf" or "minLength" or "maxLength" or "minItems" or "maxItems" or "minProperties" or "maxProperties" =>
+        "minimum" or "maximum" or "exclusiveMinimum" or "exclusiveMaximum" or "multipleOf" or "minLength" or "maxLength" or "minItems"
+            or "maxItems" or "minProperties" or "maxProperties" =>
             value?.GetValueKind() == JsonValueKind.Number,
         _ => true,
     };
 
     private static IEnumerable<JsonNode?> SchemasIn(string keyword, JsonNode? value) => keyword switch
     {
-        "properties" or "patternProperties" or "definitions" or "$defs" or "dependentSchemas" => value!.AsObject().Select(each => each.Value),
+        "properties" or "patternProperties" or "definitions" or "$defs" or "dependentSchemas" =>
+            value!.AsObject().Select(each => each.Value),
         "dependencies" => value!.AsObject().Select(each => each.Value).Where(each => each is not JsonArray),
         "allOf" or "anyOf" or "oneOf" or "prefixItems" or "items" when value is JsonArray list => list,
-        "items" or "additionalItems" or "additionalProperties" or "not" or "if" or "then" or "else" or "contains" or "propertyNames" or "unevaluatedItems" or "unevaluatedProperties" => [value],
+        "items" or "additionalItems" or "additionalProperties" or "not" or "if" or "then" or "else" or "contains" or "propertyNames"
+            or "unevaluatedItems" or "unevaluatedProperties" => [value],
         _ => [],
     };
 
@@ -83,7 +87,11 @@ internal sealed class JsonSchema : IParsedSchema
     private void Visit(JsonNode? node, Uri address)
     {
         if (IsFlag(node)) return;
-        if (node is not JsonObject schema) throw new FormatException($"{node?.GetPath() ?? "null"} is not a schema. Write an object, true or false.");
+        if (node is not JsonObject schema)
+        {
+            throw new FormatException($"{node?.GetPath() ?? "null"} is not a schema. Write an object, true or false.");
+        }
+
         if (_bases.ContainsKey(schema)) return;
         if ((schema["$id"] ?? schema["id"]).Text() is { Length: > 0 } id)
         {
@@ -103,8 +111,13 @@ internal sealed class JsonSchema : IParsedSchema
 
     private JsonNode? Find(Uri address)
     {
-        if (!address.Fragment.StartsWith("#/", StringComparison.Ordinal)) return _addresses.GetValueOrDefault(address.AbsoluteUri.TrimEnd('#'));
-        return Uri.UnescapeDataString(address.Fragment).Split('/').Skip(1).Aggregate(_addresses.GetValueOrDefault(address.AbsoluteUri.Split('#')[0]), (node, step) => node switch
+        if (!address.Fragment.StartsWith("#/", StringComparison.Ordinal))
+        {
+            return _addresses.GetValueOrDefault(address.AbsoluteUri.TrimEnd('#'));
+        }
+
+        return Uri.UnescapeDataString(address.Fragment).Split('/').Skip(1)
+            .Aggregate(_addresses.GetValueOrDefault(address.AbsoluteUri.Split('#')[0]), (node, step) => node switch
         {
             JsonObject members => members[step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)],
             JsonArray items when int.TryParse(step, CultureInfo.InvariantCulture, out var index) => items.ElementAtOrDefault(index),

@@ -9,7 +9,9 @@ internal static class JsonTrees
     private const int DepthMax = 64;
 
     public static JsonNode Parse(string text) =>
-        JsonNode.Parse(text, documentOptions: new() { MaxDepth = DepthMax, AllowDuplicateProperties = false, CommentHandling = JsonCommentHandling.Skip })
+        JsonNode.Parse(
+            text,
+            documentOptions: new() { MaxDepth = DepthMax, AllowDuplicateProperties = false, CommentHandling = JsonCommentHandling.Skip })
         ?? throw new FormatException("null is not a schema.");
 
     /// <summary>Serializes without white space and with sorted property names.</summary>
@@ -19,11 +21,13 @@ internal static class JsonTrees
     public static string? Text(this JsonNode? node) => node?.GetValueKind() == JsonValueKind.String ? (string?)node : null;
 
     /// <summary>Returns the items of an array, or else the node itself.</summary>
-    public static IEnumerable<JsonNode> Items(this JsonNode? node) => node is JsonArray list ? list.OfType<JsonNode>() : node is null ? [] : [node];
+    public static IEnumerable<JsonNode> Items(this JsonNode? node) =>
+        node is JsonArray list ? list.OfType<JsonNode>() : node is null ? [] : [node];
 
     private static JsonNode? Sorted(JsonNode? node) => node switch
     {
-        JsonObject members => new JsonObject(members.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => KeyValuePair.Create(each.Key, Sorted(each.Value)))),
+        JsonObject members => new JsonObject(
+            members.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => KeyValuePair.Create(each.Key, Sorted(each.Value)))),
         JsonArray items => new JsonArray([.. items.Select(Sorted)]),
         _ => node?.DeepClone(),
     };

@@ -41,7 +41,9 @@ internal sealed partial class ProtoText
         if (count > max) throw new FormatException($"it has more than {max} {what}. Simplify it, or split it by references.");
     }
 
-    [GeneratedRegex("""//[^\r\n]*|/\*(?s:.*?)(\*/|\z)|"(?>[^"\\\r\n]|\\[^\r\n])*"|'(?>[^'\\\r\n]|\\[^\r\n])*'|[\w.+-]+|\S""", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        """//[^\r\n]*|/\*(?s:.*?)(\*/|\z)|"(?>[^"\\\r\n]|\\[^\r\n])*"|'(?>[^'\\\r\n]|\\[^\r\n])*'|[\w.+-]+|\S""",
+        RegexOptions.ExplicitCapture)]
     private static partial Regex Token();
 
     [GeneratedRegex("""\\[\\"']|["']""")]
@@ -63,7 +65,11 @@ internal sealed partial class ProtoText
                 Limit(_braces += token is "{" or "<" ? 1 : 0, BracesMax, "of { and <");
                 break;
             case "}" or "]" or ">" or ")":
-                if (!_open.TryPop(out var opened) || $"{opened}{token}" is not ("{}" or "[]" or "<>" or "()")) throw new FormatException($"{token} has no matching opening bracket.");
+                if (!_open.TryPop(out var opened) || $"{opened}{token}" is not ("{}" or "[]" or "<>" or "()"))
+                {
+                    throw new FormatException($"{token} has no matching opening bracket.");
+                }
+
                 break;
         }
 

@@ -7,10 +7,12 @@ using ProtoType = Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Converts Protobuf's binary encoding to JSON, with the field names of the .proto. A map becomes a list of entries, bytes become base64, and an unknown field is named by its number.</summary>
+/// <summary>Converts Protobuf's binary encoding to JSON, with the field names of the .proto. A map becomes a list of entries, bytes become
+/// base64, and an unknown field is named by its number.</summary>
 internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
 {
-    /// <summary>The limit for a whole payload. Values are collected before they are written, because those of a repeated field need not be adjacent.</summary>
+    /// <summary>The limit for a whole payload. Values are collected before they are written, because those of a repeated field need not be
+    /// adjacent.</summary>
     private const int ValuesMax = 200_000;
     private int _values;
 
@@ -79,7 +81,11 @@ internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
             }
 
             json.Writer.WriteStartArray();
-            foreach (var item in given.SelectMany(value => Unpacked(value, WireTypeOf(field.type))).TakeWhile(_ => !json.IsFull)) WriteValue(field, item);
+            foreach (var item in given.SelectMany(value => Unpacked(value, WireTypeOf(field.type))).TakeWhile(_ => !json.IsFull))
+            {
+                WriteValue(field, item);
+            }
+
             json.EndArray();
         }
 
@@ -94,7 +100,8 @@ internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
             case ProtoType.TypeMessage when schema.Messages.TryGetValue(field!.TypeName, out var inner):
                 WriteMessage(inner.Message, new WireBytes(value.Bytes));
                 break;
-            case ProtoType.TypeEnum when schema.Enums.GetValueOrDefault(field!.TypeName)?.Values.Find(each => each.Number == (int)number) is { } symbol:
+            case ProtoType.TypeEnum
+                when schema.Enums.GetValueOrDefault(field!.TypeName)?.Values.Find(each => each.Number == (int)number) is { } symbol:
                 json.Writer.WriteStringValue(symbol.Name);
                 break;
             case ProtoType.TypeString:

@@ -6,12 +6,17 @@ using static Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Checks the rules of "Updating a Message Type" in Protobuf's guide. The package and the messages must also remain, because records refer to them.</summary>
+/// <summary>Checks the rules of "Updating a Message Type" in Protobuf's guide. The package and the messages must also remain, because
+/// records refer to them.</summary>
 internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema writer, ComparisonBudget effort)
 {
     public string? FindProblem()
     {
-        if (reader.Own.Package != writer.Own.Package) return $"the package is '{reader.Own.Package}', and '{writer.Own.Package}' is written";
+        if (reader.Own.Package != writer.Own.Package)
+        {
+            return $"the package is '{reader.Own.Package}', and '{writer.Own.Package}' is written";
+        }
+
         foreach (var (name, (written, isOwn)) in writer.Messages.Where(each => each.Value.Message.Options?.MapEntry != true))
         {
             var problem = reader.Messages.TryGetValue(name, out var read) ? Compare(read.Message, written) : isOwn ? "it is missing" : null;
@@ -22,7 +27,8 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
     }
 
     /// <summary>Returns null outside a oneof, and for the synthetic oneof of a proto3 <c>optional</c> field.</summary>
-    private static int? OneofOf(FieldDescriptorProto field) => field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? field.OneofIndex : null;
+    private static int? OneofOf(FieldDescriptorProto field) =>
+        field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? field.OneofIndex : null;
 
     /// <summary>Returns the same text for wire-compatible types.</summary>
     private static string KindOf(FieldDescriptorProto field) => field.type switch
@@ -39,7 +45,9 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
     };
 
     private static string KindOf(FieldDescriptorProto field, ProtobufSchema schema) =>
-        schema.Messages.GetValueOrDefault(field.TypeName).Message is { Options.MapEntry: true, Fields: [var key, var value] } ? $"map from {KindOf(key)} to {KindOf(value)}" : KindOf(field);
+        schema.Messages.GetValueOrDefault(field.TypeName).Message is { Options.MapEntry: true, Fields: [var key, var value] }
+            ? $"map from {KindOf(key)} to {KindOf(value)}"
+            : KindOf(field);
 
     private string? Compare(DescriptorProto read, DescriptorProto written)
     {
@@ -54,16 +62,21 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
         // A oneof keeps only one of several fields that the writer may set together.
         var joined = read.Fields.Where(field => OneofOf(field) is not null && sent.ContainsKey(field.Number)).GroupBy(OneofOf)
             .FirstOrDefault(oneof => oneof.DistinctBy(field => OneofOf(sent[field.Number]) ?? -field.Number).Count() > 1);
-        return joined is null ? null : $"fields {string.Join(", ", joined.Select(field => field.Name))} are in a oneof, and may be written together";
+        return joined is null
+            ? null
+            : $"fields {string.Join(", ", joined.Select(field => field.Name))} are in a oneof, and may be written together";
     }
 
     private string? Compare(FieldDescriptorProto? read, FieldDescriptorProto? written) => (read, written) switch
     {
         ({ label: LabelRequired }, not { label: LabelRequired }) => "is required, and not always written",
         (_, null) => null,
-        (null, _) => written.label == LabelRequired ? "is required, and missing" : OneofOf(written) is null ? null : "is missing in its oneof",
-        _ when KindOf(read, reader) != KindOf(written, writer) => $"is read as {KindOf(read, reader)}, and written as {KindOf(written, writer)}",
-        _ when read.label == LabelRepeated != (written.label == LabelRepeated) && read.type is not (TypeString or TypeBytes or TypeMessage) => "is repeated on one side only",
+        (null, _) => written.label == LabelRequired ? "is required, and missing" : OneofOf(written) is null ? null
+            : "is missing in its oneof",
+        _ when KindOf(read, reader) != KindOf(written, writer) =>
+            $"is read as {KindOf(read, reader)}, and written as {KindOf(written, writer)}",
+        _ when read.label == LabelRepeated != (written.label == LabelRepeated)
+            && read.type is not (TypeString or TypeBytes or TypeMessage) => "is repeated on one side only",
         _ => null,
     };
 }

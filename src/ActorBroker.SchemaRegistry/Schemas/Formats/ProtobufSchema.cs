@@ -21,7 +21,11 @@ internal sealed class ProtobufSchema : IParsedSchema
     public ProtobufSchema(string text, IEnumerable<Import> imports)
     {
         foreach (var import in imports.Where(import => !IsKnown(import.Name))) Add(import.Name, import.Schema);
-        if (IsKnown(OwnName)) throw new FormatException($"a reference is called {OwnName}, as the schema itself is. Give it the name of its file.");
+        if (IsKnown(OwnName))
+        {
+            throw new FormatException($"a reference is called {OwnName}, as the schema itself is. Give it the name of its file.");
+        }
+
         Own = Add(OwnName, text);
         if (!Base64.IsValid(text)) _files.Process();
         ThrowAtError();
@@ -52,7 +56,8 @@ internal sealed class ProtobufSchema : IParsedSchema
     /// <summary>The extensions at the top of each file, by the message that they extend and their number.</summary>
     public Dictionary<(string, int), (string Name, FieldDescriptorProto Field)> Extensions { get; } = [];
 
-    public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) => new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
+    public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) =>
+        new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
 
     public string SyntaxOf(string message) => _syntaxes[message];
 
@@ -116,7 +121,8 @@ internal sealed class ProtobufSchema : IParsedSchema
     {
         if (Base64.IsValid(schema))
         {
-            var file = FileDescriptorSet.Serializer.Deserialize<FileDescriptorProto>((ReadOnlyMemory<byte>)Convert.FromBase64String(schema));
+            var file = FileDescriptorSet.Serializer.Deserialize<FileDescriptorProto>(
+                (ReadOnlyMemory<byte>)Convert.FromBase64String(schema));
             file.Name = name;
             _files.Files.Add(file);
             return file;
@@ -126,7 +132,8 @@ internal sealed class ProtobufSchema : IParsedSchema
         ProtoText.Limit(_publicImports += text.Imports.Count(import => import.IsPublic), PublicImportsMax, "public imports");
         if (text.Imports.Find(import => import.Name.AsSpan().ContainsAny('\\', '"', '\'') || !Resolve(import.Name)).Name is { } missing)
         {
-            throw new FormatException($"it imports {missing}, which is none of its references. No file is read: register it, and name it in references.");
+            throw new FormatException(
+                $"it imports {missing}, which is none of its references. No file is read: register it, and name it in references.");
         }
 
         _files.Add(name, includeInOutput: true, new StringReader(text.Safe));
@@ -155,12 +162,18 @@ internal sealed class ProtobufSchema : IParsedSchema
                 throw new FormatException($"message {name[1..]} is defined twice. Rename one.");
             }
 
-            if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count) throw new FormatException($"two fields of {name[1..]} have the same number. Change one.");
+            if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count)
+            {
+                throw new FormatException($"two fields of {name[1..]} have the same number. Change one.");
+            }
+
             foreach (var field in message.Fields.Where(field => field.JsonName == JsonNameOf(field.Name))) field.ResetJsonName();
             _syntaxes[name] = string.IsNullOrEmpty(file.Syntax) ? "proto2" : file.Syntax;
             Collect(message.NestedTypes, message.EnumTypes, name, file);
         }
 
-        static string JsonNameOf(string name) => string.Concat(name.Split('_').Select((word, i) => i == 0 || word.Length == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));
+        static string JsonNameOf(string name) =>
+            string.Concat(
+                name.Split('_').Select((word, i) => i == 0 || word.Length == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));
     }
 }

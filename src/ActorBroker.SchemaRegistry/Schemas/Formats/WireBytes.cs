@@ -16,7 +16,11 @@ internal sealed class WireBytes(ReadOnlyMemory<byte> bytes)
 
     public ReadOnlyMemory<byte> Take(long count)
     {
-        if (count < 0 || count > _rest.Length) throw new FormatException($"It does not match its schema: {count} bytes are declared, and {_rest.Length} are left.");
+        if (count < 0 || count > _rest.Length)
+        {
+            throw new FormatException($"It does not match its schema: {count} bytes are declared, and {_rest.Length} are left.");
+        }
+
         var taken = _rest[..(int)count];
         _rest = _rest[(int)count..];
         return taken;

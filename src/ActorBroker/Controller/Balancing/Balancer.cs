@@ -3,7 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Controller.Balancing;
 
-/// <summary>Plans reassignments of single-replica partitions: off draining nodes first, then from the most to the least loaded nodes. Other partitions count as load, and are handled by <see cref="ReplicaPlanner"/> and <see cref="ReplicaBalancer"/>.</summary>
+/// <summary>Plans reassignments of single-replica partitions: off draining nodes first, then from the most to the least loaded nodes. Other
+/// partitions count as load, and are handled by <see cref="ReplicaPlanner"/> and <see cref="ReplicaBalancer"/>.</summary>
 internal static class Balancer
 {
     /// <summary>The tolerated imbalance between two nodes, as a fraction of the mean. A reassignment copies a whole log.</summary>
@@ -11,11 +12,13 @@ internal static class Balancer
 
     internal readonly record struct PlannedReassignment(TopicPartition Partition, NodeId From, NodeId To);
 
-    /// <summary>The reassignments to start now. Repeated planning converges, because each balancing step goes to a node with at least two partitions fewer.</summary>
+    /// <summary>The reassignments to start now. Repeated planning converges, because each balancing step goes to a node with at least two
+    /// partitions fewer.</summary>
     /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
     /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
     /// <returns>At most one reassignment per partition, and none for a partition that has one in progress.</returns>
-    /// <remarks>Cost: one pass over the partitions; when there is something to do, one more, and one over the topics for each move.</remarks>
+    /// <remarks>Cost: one pass over the partitions; when there is something to do, one more, and one over the topics for each
+    /// move.</remarks>
     public static IReadOnlyList<PlannedReassignment> Plan(ClusterImage image, int movesMax, int movesPerNodeMax)
     {
         var draft = new Draft(image, movesMax, movesPerNodeMax);
@@ -55,7 +58,8 @@ internal static class Balancer
 
         public List<PlannedReassignment> Moves { get; } = [];
 
-        public bool HasNothingToDo => _movesLeft <= 0 || _nodes.Online.Length == 0 || (!IsDraining() && !FindPair(MeanLoad(), out _, out _));
+        public bool HasNothingToDo =>
+            _movesLeft <= 0 || _nodes.Online.Length == 0 || (!IsDraining() && !FindPair(MeanLoad(), out _, out _));
 
         private void Count(PartitionImage partition)
         {
@@ -123,7 +127,8 @@ internal static class Balancer
             }
         }
 
-        /// <summary>The mean load. An overloaded node without movable partitions is excluded, because the other nodes could never reach that mean.</summary>
+        /// <summary>The mean load. An overloaded node without movable partitions is excluded, because the other nodes could never reach
+        /// that mean.</summary>
         private double MeanLoad()
         {
             var sum = _nodes.Online.Sum(index => (long)_loads[index]);
@@ -138,7 +143,8 @@ internal static class Balancer
             return (double)sum / count;
         }
 
-        /// <summary>The most loaded source and the least loaded target, if they differ enough. The source must be above the mean and the target below it, so that no step has to be undone later.</summary>
+        /// <summary>The most loaded source and the least loaded target, if they differ enough. The source must be above the mean and the
+        /// target below it, so that no step has to be undone later.</summary>
         private bool FindPair(double level, out int from, out int to)
         {
             from = -1;
@@ -240,7 +246,8 @@ internal static class Balancer
     /// <summary>The node is drained. A node that is only shutting down keeps its replicas.</summary>
     private static bool IsDrained(NodeImage node) => node is { Status: NodeStatus.Draining, IsDrained: true };
 
-    /// <summary>The index of the online node that holds and leads the only replica; −1 if the partition must stay. A manually placed partition moves only if its node is drained or its assigned node is unknown.</summary>
+    /// <summary>The index of the online node that holds and leads the only replica; −1 if the partition must stay. A manually placed
+    /// partition moves only if its node is drained or its assigned node is unknown.</summary>
     private static int IndexIfMovable(NodeTable nodes, PartitionImage partition)
     {
         if (partition.Move is not null || partition.Replicas.Length != 1 || partition.Leader != partition.Replicas[0]) return -1;

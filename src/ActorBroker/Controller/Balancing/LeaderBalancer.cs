@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Controller.Balancing;
 
-/// <summary>Plans changes of preferred leaders to balance leadership, first per topic and then overall. Otherwise partitions created on a few nodes would be led there forever. No data is copied.</summary>
+/// <summary>Plans changes of preferred leaders to balance leadership, first per topic and then overall. Otherwise partitions created on a
+/// few nodes would be led there forever. No data is copied.</summary>
 /// <remarks>Repeated planning converges: each change improves its topic's balance, or keeps it and improves the overall balance.</remarks>
 internal static class LeaderBalancer
 {
@@ -22,7 +23,8 @@ internal static class LeaderBalancer
         }
 
         var tolerable = Math.Max(Tolerable, leads.Values.DefaultIfEmpty().Average() / 10);    // a new cluster has no node yet
-        foreach (var topic in image.Topics.Values.Where(topic => topic.Partitions.Any(IsFree)).OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        foreach (var topic in image.Topics.Values.Where(topic => topic.Partitions.Any(IsFree))
+            .OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             var inTopic = topic.Partitions.CountBy(partition => partition.Replicas[0]).ToDictionary();
             foreach (var partition in topic.Partitions.Where(IsFree))

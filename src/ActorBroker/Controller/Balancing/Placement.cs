@@ -8,12 +8,16 @@ namespace ActorBroker.Controller.Balancing;
 /// <summary>Chooses the nodes of new partitions.</summary>
 internal static class Placement
 {
-    /// <summary>Assigns the new partitions of one topic. Prefers the nodes with the fewest replicas of the topic, then the fewest overall, then the lowest id. Deterministic.</summary>
+    /// <summary>Assigns the new partitions of one topic. Prefers the nodes with the fewest replicas of the topic, then the fewest overall,
+    /// then the lowest id. Deterministic.</summary>
     /// <param name="partitions">The number of new partitions.</param>
-    /// <param name="replicas">The replication factor. Replicas go to different racks while possible; nodes without a rack count as one rack.</param>
+    /// <param name="replicas">The replication factor. Replicas go to different racks while possible; nodes without a rack count as one
+    /// rack.</param>
     /// <param name="existing">The partitions that the topic has already, as the image has them; null for a new topic.</param>
-    /// <param name="isResponsive">Unresponsive nodes are chosen last as replicas and leaders, because they would delay the partition. Null: all are responsive.</param>
-    /// <returns>The replicas of each new partition, preferred leader first; null if the factor exceeds <see cref="ClusterImage.PlaceableNodes"/>.</returns>
+    /// <param name="isResponsive">Unresponsive nodes are chosen last as replicas and leaders, because they would delay the partition. Null:
+    /// all are responsive.</param>
+    /// <returns>The replicas of each new partition, preferred leader first; null if the factor exceeds
+    /// <see cref="ClusterImage.PlaceableNodes"/>.</returns>
     /// <remarks>Cost: one pass over the image unless its totals are given, then replicas × nodes for each new partition.</remarks>
     public static ImmutableArray<ImmutableArray<NodeId>>? Assign(
         ClusterImage image, int partitions, int replicas, ImmutableArray<PartitionImage>? existing, Func<NodeId, bool>? isResponsive = null,
@@ -48,7 +52,9 @@ internal static class Placement
         private readonly bool[] _isSilent;
         private readonly List<int> _chosen = [];
 
-        public Choice(NodeTable nodes, int[] candidates, TopicTotals totals, ImmutableArray<PartitionImage> existing, Func<NodeId, bool>? isResponsive)
+        public Choice(
+            NodeTable nodes, int[] candidates, TopicTotals totals, ImmutableArray<PartitionImage> existing,
+            Func<NodeId, bool>? isResponsive)
         {
             (_nodes, _candidates) = (nodes, candidates);
             (_inTopic, _leadsInTopic) = Count(existing);
@@ -93,7 +99,8 @@ internal static class Placement
         private (bool IsSilent, bool IsRackUsed, int InTopic, int InAll) Rank(int index) =>
             (_isSilent[index], _isRackUsed[_racks[index]], _inTopic[index], _inAll[index]);
 
-        /// <summary>The replica with the fewest leaderships leads. It is chosen last, so that balancing leaders does not unbalance replicas.</summary>
+        /// <summary>The replica with the fewest leaderships leads. It is chosen last, so that balancing leaders does not unbalance
+        /// replicas.</summary>
         private void PutLeaderFirst()
         {
             var leader = _chosen.MinBy(index => (_isSilent[index], _leadsInTopic[index], _leadsInAll[index], index));

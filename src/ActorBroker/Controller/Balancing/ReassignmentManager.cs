@@ -7,7 +7,9 @@ using Akka.Event;
 namespace ActorBroker.Controller.Balancing;
 
 /// <summary>Plans partition reassignments on the metadata leader, and ensures that each one finishes or is cancelled.</summary>
-/// <remarks>After <see cref="MovesStarted"/>, the partition's leader adds the new replica to its Raft group and reports that. After <see cref="MoveFinished"/>, it removes the old replica and reports again. After <see cref="MoveCancelled"/>, it removes the new one.</remarks>
+/// <remarks>After <see cref="MovesStarted"/>, the partition's leader adds the new replica to its Raft group and reports that. After
+/// <see cref="MoveFinished"/>, it removes the old replica and reports again. After <see cref="MoveCancelled"/>, it removes the new
+/// one.</remarks>
 internal sealed class ReassignmentManager(IMetadataLeader leadership)
 {
     private static readonly TimeSpan PlanInterval = TimeSpan.FromMilliseconds(500);
@@ -28,7 +30,8 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     private ImmutableDictionary<string, TopicImage>? _scannedTopics;
     private (Guid TopicId, int Partition, PartitionMove Move)[] _inProgress = [];
 
-    /// <summary>Stores manual placements. They take priority over automatic reassignments, and last until an operator changes them.</summary>
+    /// <summary>Stores manual placements. They take priority over automatic reassignments, and last until an operator changes
+    /// them.</summary>
     public void Reassign(MovePartitions command, CommandSender sender, Func<ImmutableArray<NodeId>, string?> wrongReplicas)
     {
         var refusals = ImmutableArray.CreateBuilder<MoveRefusal?>(command.Targets.Length);
@@ -47,7 +50,8 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
 
         leadership.Propose([new PartitionsPlaced([.. placed])], reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the reassignment started.")));
+            : new ControllerRefused(
+                command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the reassignment started.")));
         Plan();
     }
 
@@ -208,14 +212,17 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         }
 
         _settled = inputs;
-        var planner = new ReplicaPlanner(image, settings, node => MustLeave(image, node), IsFailed, leadership.Settings.DefaultReplicas.In(image), isSteady);
+        var planner = new ReplicaPlanner(
+            image, settings, node => MustLeave(image, node), IsFailed, leadership.Settings.DefaultReplicas.In(image), isSteady);
         var planned = planner.Plan();
-        if (planned.Count == 0 && !planner.HasTooFew && (isSteady || image.Nodes.Values.Any(node => node is { IsDrained: true, IsOnline: true })))
+        if (planned.Count == 0 && !planner.HasTooFew
+            && (isSteady || image.Nodes.Values.Any(node => node is { IsDrained: true, IsOnline: true })))
         {
             planned.AddRange(Balancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax).Where(move => !IsFailed(move.Partition)));
             if (planned.Count == 0 && isSteady)
             {
-                planned.AddRange(ReplicaBalancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax).Where(move => !IsFailed(move.Partition)));
+                planned.AddRange(
+                    ReplicaBalancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax).Where(move => !IsFailed(move.Partition)));
                 if (planned.Count == 0)
                 {
                     BalanceLeaders(image);
@@ -247,19 +254,25 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         _settled = null;
         var summary = string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}"));
         leadership.Log.Info("Rebalancing leadership of {0} to less loaded nodes: {1}", Words.Count(changes.Count, "partition"), summary);
-        leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);    // reorder the replicas, then clear the placement
+        // Reorder the replicas, then clear the placement.
+        leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);
 
         PartitionsPlaced Placed(Func<(TopicPartition Partition, ImmutableArray<NodeId> Replicas), int[]?> nodes) =>
-            new([.. changes.Select(change => new PlacedPartition(image.Topics[change.Partition.Topic].Id, change.Partition.Partition, -1, nodes(change)))]);
+            new([.. changes.Select(
+                change => new PlacedPartition(image.Topics[change.Partition.Topic].Id, change.Partition.Partition, -1, nodes(change)))]);
     }
 
-    /// <summary>Records the replica count of partitions that shrink because no node can replace a decommissioned one, so that they grow back later.</summary>
+    /// <summary>Records the replica count of partitions that shrink because no node can replace a decommissioned one, so that they grow
+    /// back later.</summary>
     private static IEnumerable<IMetadataEvent> PendingReplicaCounts(ClusterImage image, List<Balancer.PlannedReassignment> planned)
     {
         PlacedPartition[] awaited = [.. planned
-            .Where(move => move.To == NodeId.None && image.Nodes.GetValueOrDefault(move.From)?.IsGivenUp == true && image.Partition(move.Partition)!.Placed is null)
+            .Where(
+                move => move.To == NodeId.None && image.Nodes.GetValueOrDefault(move.From)?.IsGivenUp == true
+                    && image.Partition(move.Partition)!.Placed is null)
             .Select(move => new PlacedPartition(
-                image.Topics[move.Partition.Topic].Id, move.Partition.Partition, -1, [.. image.Partition(move.Partition)!.Replicas.Select(_ => NodeId.None.Value)]))];
+                image.Topics[move.Partition.Topic].Id, move.Partition.Partition, -1,
+                [.. image.Partition(move.Partition)!.Replicas.Select(_ => NodeId.None.Value)]))];
         return awaited.Length == 0 ? [] : [new PartitionsPlaced(awaited)];
     }
 
@@ -267,9 +280,11 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     private bool MustLeave(ClusterImage image, NodeId node) =>
         image.Nodes[node] is { IsDrained: true } or { IsGivenUp: true } || IsPresumedLost(node);
 
-    private bool IsPresumedLost(NodeId node) => _offlineSince.TryGetValue(node, out var since) && leadership.Now - since >= leadership.Settings.Cluster.ReplaceDelay;
+    private bool IsPresumedLost(NodeId node) =>
+        _offlineSince.TryGetValue(node, out var since) && leadership.Now - since >= leadership.Settings.Cluster.ReplaceDelay;
 
-    /// <summary>Rebalancing waits until all nodes are online and none has changed its status for a while, because a restarting node returns soon.</summary>
+    /// <summary>Rebalancing waits until all nodes are online and none has changed its status for a while, because a restarting node returns
+    /// soon.</summary>
     private bool IsSteady(ClusterImage image)
     {
         var nodes = string.Join(' ', image.Nodes.Values.OrderBy(node => node.Id.Value).Select(node => $"{node.Id}{node.Status}"));
@@ -278,7 +293,8 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
             (_nodesSeen, _steadySince) = (nodes, leadership.Now);
         }
 
-        return leadership.Now - _steadySince >= leadership.Settings.Cluster.BalanceDelay && image.Nodes.Values.All(node => node.Status != NodeStatus.Offline);
+        return leadership.Now - _steadySince >= leadership.Settings.Cluster.BalanceDelay
+            && image.Nodes.Values.All(node => node.Status != NodeStatus.Offline);
     }
 
     private void CheckReassignments()
@@ -322,7 +338,8 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
             {
                 _offlineSince.Remove(node.Id);
             }
-            else if (!_offlineSince.TryAdd(node.Id, leadership.Now) && IsPresumedLost(node.Id) && _loggedLost.Add(node.Id) && !node.IsGivenUp)
+            else if (!_offlineSince.TryAdd(node.Id, leadership.Now) && IsPresumedLost(node.Id) && _loggedLost.Add(node.Id)
+                && !node.IsGivenUp)
             {
                 LogLostNode(image, node.Id);
             }
@@ -334,9 +351,12 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     /// <summary>Logs that the node's replicas are being reassigned, and which partitions need an operator's decision.</summary>
     private void LogLostNode(ClusterImage image, NodeId node)
     {
-        Loss[] waiting = [.. UncleanElectionPlan.Of(image, other => !image.IsOnline(other)).Where(loss => image.Partition(loss.Partition)!.IsWith(node))];
+        Loss[] waiting =
+            [.. UncleanElectionPlan.Of(image, other => !image.IsOnline(other))
+                .Where(loss => image.Partition(loss.Partition)!.IsWith(node))];
         leadership.Log.Warning(
-            "Node {0} has been offline for {1} (broker.cluster.replace-delay): reassigning its replicas{2}", node, leadership.Settings.Cluster.ReplaceDelay, waiting.Length == 0 ? ""
+            "Node {0} has been offline for {1} (broker.cluster.replace-delay): reassigning its replicas{2}", node,
+            leadership.Settings.Cluster.ReplaceDelay, waiting.Length == 0 ? ""
             : $" of partitions that have a majority without it. {Words.Count(waiting.Length, "partition")} cannot form a majority without "
                 + $"it ({UncleanElectionPlan.Names(waiting)}): start it again. If it does not come back, "
                 + $"`actorbroker cluster decommission {node}` says what is lost, and with --accept-loss recovers them");

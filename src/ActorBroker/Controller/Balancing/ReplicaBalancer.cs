@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Controller.Balancing;
 
 /// <summary>Spreads replicated partitions over racks, and evenly over nodes. <see cref="Balancer"/> moves single replicas.</summary>
-/// <remarks>Each reassignment adds a rack to a partition, or balances two nodes without losing a rack, so repeated planning terminates.</remarks>
+/// <remarks>Each reassignment adds a rack to a partition, or balances two nodes without losing a rack, so repeated planning
+/// terminates.</remarks>
 internal sealed class ReplicaBalancer
 {
     private readonly ClusterImage _image;
@@ -44,7 +45,8 @@ internal sealed class ReplicaBalancer
     public static IReadOnlyList<Balancer.PlannedReassignment> Plan(ClusterImage image, int movesMax, int movesPerNodeMax) =>
         new ReplicaBalancer(image, movesMax, movesPerNodeMax).Plan();
 
-    private bool IsEven => _nodes.Online.Length == 0 || _nodes.Online.Max(nodeIndex => _loads[nodeIndex]) - _nodes.Online.Min(nodeIndex => _loads[nodeIndex]) <= _tolerable;
+    private bool IsEven => _nodes.Online.Length == 0
+        || _nodes.Online.Max(nodeIndex => _loads[nodeIndex]) - _nodes.Online.Min(nodeIndex => _loads[nodeIndex]) <= _tolerable;
 
     private List<Balancer.PlannedReassignment> Plan()
     {
@@ -55,7 +57,8 @@ internal sealed class ReplicaBalancer
         }
 
         // Use an order that does not depend on hash codes.
-        foreach (var topic in _image.Topics.Values.Where(topic => topic.Partitions[0].Replicas.Length > 1).OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        foreach (var topic in _image.Topics.Values.Where(topic => topic.Partitions[0].Replicas.Length > 1)
+            .OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             var inTopic = _nodes.Zeros();
             foreach (var partition in topic.Partitions)
@@ -68,8 +71,11 @@ internal sealed class ReplicaBalancer
                 if (partition is { Move: null, Placed: null, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None
                     && (FindMissingRack(partition) ?? Find(partition, inTopic)) is var (from, to))
                 {
-                    moves.Add(new Balancer.PlannedReassignment(new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
-                    (_loads[from], _loads[to], inTopic[from], inTopic[to]) = (_loads[from] - 1, _loads[to] + 1, inTopic[from] - 1, inTopic[to] + 1);
+                    moves.Add(
+                        new Balancer.PlannedReassignment(
+                            new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
+                    (_loads[from], _loads[to], inTopic[from], inTopic[to]) =
+                        (_loads[from] - 1, _loads[to] + 1, inTopic[from] - 1, inTopic[to] + 1);
                     (_slots[from], _slots[to]) = (_slots[from] - 1, _slots[to] - 1);
                     if (--_movesLeft == 0)
                     {
@@ -106,8 +112,10 @@ internal sealed class ReplicaBalancer
             return null;
         }
 
-        var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.IndexOf).MaxBy(nodeIndex => _loads[nodeIndex]);
-        var to = _nodes.Online.Where(nodeIndex => IndexOfRack(partition, _nodes.Nodes[nodeIndex].Rack) < 0).MinBy(nodeIndex => _loads[nodeIndex]);
+        var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.IndexOf)
+            .MaxBy(nodeIndex => _loads[nodeIndex]);
+        var to = _nodes.Online.Where(nodeIndex => IndexOfRack(partition, _nodes.Nodes[nodeIndex].Rack) < 0)
+            .MinBy(nodeIndex => _loads[nodeIndex]);
         return _slots[from] > 0 && _slots[to] > 0 ? (from, to) : null;
     }
 
@@ -142,7 +150,8 @@ internal sealed class ReplicaBalancer
             foreach (var to in _nodes.Online)
             {
                 var rank = (IsFollower: replica != partition.Leader, Difference: _loads[from] - _loads[to]);
-                if (rank.Difference > _tolerable && rank.CompareTo(bestRank) > 0 && _slots[to] > 0 && inTopic[from] > inTopic[to] && !partition.Replicas.Contains(_nodes.Nodes[to].Id)
+                if (rank.Difference > _tolerable && rank.CompareTo(bestRank) > 0 && _slots[to] > 0 && inTopic[from] > inTopic[to]
+                    && !partition.Replicas.Contains(_nodes.Nodes[to].Id)
                     && KeepsRacksApart(partition, from, to))
                 {
                     (best, bestRank) = ((from, to), rank);

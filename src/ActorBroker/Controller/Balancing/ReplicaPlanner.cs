@@ -4,13 +4,17 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Controller.Balancing;
 
-/// <summary>Plans the next replica additions, replacements and removals. Manual placements come first. Then it moves replicated partitions off drained or lost nodes, and grows internal topics to the default replication factor. The <see cref="Balancer"/> moves single replicas off drained nodes.</summary>
+/// <summary>Plans the next replica additions, replacements and removals. Manual placements come first. Then it moves replicated partitions
+/// off drained or lost nodes, and grows internal topics to the default replication factor. The <see cref="Balancer"/> moves single replicas
+/// off drained nodes.</summary>
 /// <param name="mustLeave">Whether a node must lose its replicas of replicated partitions.</param>
 /// <param name="isHeld">Whether a partition must not start a reassignment now.</param>
 /// <param name="internalReplicas">The target replication factor of internal topics.</param>
-/// <param name="mayBegin">Whether single-replica internal partitions may start to grow. One that has started always continues, because two replicas are less available than one.</param>
+/// <param name="mayBegin">Whether single-replica internal partitions may start to grow. One that has started always continues, because two
+/// replicas are less available than one.</param>
 internal sealed class ReplicaPlanner(
-    ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isHeld, int internalReplicas, bool mayBegin)
+    ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isHeld, int internalReplicas,
+    bool mayBegin)
 {
     private readonly HashSet<NodeId> _leaving = [.. image.Nodes.Keys.Where(node => mustLeave(node))];
     private readonly Dictionary<NodeId, int> _busy = [];
@@ -22,13 +26,15 @@ internal sealed class ReplicaPlanner(
     /// <summary>Some internal partitions still need more replicas. Rebalancing waits until they have them.</summary>
     public bool HasTooFew { get; private set; }
 
-    /// <returns>At most one reassignment per partition, and none for a partition that has one. All count toward the cluster's limit; automatic ones also obey the per-node limit.</returns>
+    /// <returns>At most one reassignment per partition, and none for a partition that has one. All count toward the cluster's limit;
+    /// automatic ones also obey the per-node limit.</returns>
     /// <remarks>Cost: one pass over the partitions; when something is to be done, one more, and one when a node has to be chosen.</remarks>
     public List<Balancer.PlannedReassignment> Plan()
     {
         var free = limits.MovesMax;
         var isDue = _leaving.Count > 0;
-        foreach (var (topic, partition) in image.Topics.Values.SelectMany(topic => topic.Partitions, (topic, partition) => (topic, partition)))
+        foreach (var (topic, partition) in image.Topics.Values.SelectMany(
+            topic => topic.Partitions, (topic, partition) => (topic, partition)))
         {
             if (partition.Move is { } move)
             {
@@ -102,7 +108,8 @@ internal sealed class ReplicaPlanner(
     private static bool IsInternal(TopicImage topic) => topic.IsInternal || ReservedNames.Has(ResourceKind.Topic, topic.Name);
 
     /// <summary>Internal topics grow automatically, because an operator who adds nodes would overlook them.</summary>
-    private bool IsTooFew(TopicImage topic, PartitionImage partition) => IsInternal(topic) && partition.Placed is null && partition.Replicas.Length < internalReplicas
+    private bool IsTooFew(TopicImage topic, PartitionImage partition) =>
+        IsInternal(topic) && partition.Placed is null && partition.Replicas.Length < internalReplicas
         && (mayBegin || partition.Replicas.Length > 1);
 
     private void Add(PartitionImage partition, TopicPartition name)
@@ -159,7 +166,8 @@ internal sealed class ReplicaPlanner(
     private NodeId? Choose(PartitionImage partition, NodeId leaving, Predicate<NodeId> mayTake)
     {
         var loads = _loads ??= Loads();
-        var racks = partition.Replicas.Where(replica => replica != leaving).Select(replica => image.Nodes.GetValueOrDefault(replica)?.Rack).ToHashSet();
+        var racks = partition.Replicas.Where(replica => replica != leaving).Select(replica => image.Nodes.GetValueOrDefault(replica)?.Rack)
+            .ToHashSet();
         var (best, hasFreeRack) = (-1, false);
         foreach (var place in _nodes.Online)
         {

@@ -130,7 +130,8 @@ internal sealed class CommandExecutor(
         }
     }
 
-    /// <summary>The receipts are complete only when the records of earlier terms are applied, and placement needs to know the live nodes.</summary>
+    /// <summary>The receipts are complete only when the records of earlier terms are applied, and placement needs to know the live
+    /// nodes.</summary>
     private bool MustHold(IControllerCommand command) => (command is not DescribeQuorum && metadata.State.Image.Version < _inheritedEnd)
         || (command is CreateTopic or CreatePartitions && now() - _began < LivenessKnownAfter && metadata.Replica.Followers.Count > 0);
 

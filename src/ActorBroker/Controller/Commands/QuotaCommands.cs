@@ -11,7 +11,8 @@ internal sealed class QuotaCommands(IMetadataLeader leadership)
     public void Change(ChangeQuota command, CommandSender sender)
     {
         var problem = command.Entity.FindProblem()
-            ?? command.Changes.Select(change => QuotaKey.ProblemOf(command.Entity, change.Key, change.Value)).FirstOrDefault(wrong => wrong is not null);
+            ?? command.Changes.Select(change => QuotaKey.ProblemOf(command.Entity, change.Key, change.Value))
+                .FirstOrDefault(wrong => wrong is not null);
         if (problem is not null)
         {
             Refuse(ControllerError.InvalidQuota, problem);
@@ -24,16 +25,22 @@ internal sealed class QuotaCommands(IMetadataLeader leadership)
         var since = isNewKind ? MetadataState.WiderValuesSince : MetadataState.QuotasSince;
         if (leadership.Peers.FindOlderNode(image, leadership.Settings.Node.Id, since) is { } node)
         {
-            Refuse(ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such quotas, or has not connected yet: upgrade all nodes first, and try again.");
+            Refuse(
+                ControllerError.NotAvailable,
+                $"Node {node} runs a version of the broker without such quotas, or has not connected yet: upgrade all nodes first, and try "
+                    + "again.");
             return;
         }
 
         var entity = command.Entity.Normalized();
         var before = image.Quotas.GetValueOrDefault(entity, ImmutableDictionary<string, double>.Empty);
-        var limits = command.Changes.Aggregate(before, (limits, change) => change.Value is { } limit ? limits.SetItem(change.Key, limit) : limits.Remove(change.Key));
+        var limits = command.Changes.Aggregate(
+            before, (limits, change) => change.Value is { } limit ? limits.SetItem(change.Key, limit) : limits.Remove(change.Key));
         if (before.IsEmpty && !limits.IsEmpty && image.Quotas.Count >= QuotasMax)
         {
-            Refuse(ControllerError.InvalidQuota, $"There are {QuotasMax} quotas already, the limit: remove some, or let clients share the default.");
+            Refuse(
+                ControllerError.InvalidQuota,
+                $"There are {QuotasMax} quotas already, the limit: remove some, or let clients share the default.");
             return;
         }
 
@@ -45,7 +52,8 @@ internal sealed class QuotaCommands(IMetadataLeader leadership)
 
         leadership.Propose([new QuotaConfigured(entity, limits.ToDictionary())], isCommitted => leadership.Reply(sender, isCommitted
             ? new QuotaChanged(command.Id)
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the quota was changed.")));
+            : new ControllerRefused(
+                command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the quota was changed.")));
 
         void Refuse(ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(command.Id, error, message));
     }

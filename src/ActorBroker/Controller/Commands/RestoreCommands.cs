@@ -47,7 +47,8 @@ internal static class RestoreCommands
         foreach (var topic in command.Topics.Where(topic => leader.Tip.Image.Topic(topic.Id) is null))
         {
             var isTaken = state.Image.Topic(topic.Name) is not null;
-            if (isTaken || Placement.Assign(state.Image, topic.Partitions, topic.Replicas, null, leader.IsResponsive, totals) is not { } placed)
+            if (isTaken || Placement.Assign(
+                state.Image, topic.Partitions, topic.Replicas, null, leader.IsResponsive, totals) is not { } placed)
             {
                 leader.Reply(sender, isTaken
                     ? new ControllerRefused(command.Id, ControllerError.TopicExists, $"a client has created topic {topic.Name}: delete it")

@@ -27,10 +27,14 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
         }
 
         var events = command.Changes.GroupBy(change => change.User).Select(user => new UserConfigured(
-            user.Key, [.. user.Aggregate(image.Users.GetValueOrDefault(user.Key)?.Credentials ?? [], (known, change) => With(known, change))])).ToArray();
+            user.Key,
+            [.. user.Aggregate(image.Users.GetValueOrDefault(user.Key)?.Credentials ?? [], (known, change) => With(known, change))]))
+                .ToArray();
         if (image.Users.Count + events.Count(user => user.Credentials.Length > 0 && !image.Users.ContainsKey(user.Name)) > UsersMax)
         {
-            Refuse(sender, command.Id, ControllerError.InvalidUser, $"The limit is {UsersMax} users: remove some, or let them authenticate with tokens or certificates.");
+            Refuse(
+                sender, command.Id, ControllerError.InvalidUser,
+                $"The limit is {UsersMax} users: remove some, or let them authenticate with tokens or certificates.");
             return;
         }
 
@@ -51,7 +55,9 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
         var changed = new AccessChanged([.. added], [.. removed]);
         if (rules.Count + changed.Added.Length - changed.Removed.Length > RulesMax)
         {
-            Refuse(sender, command.Id, ControllerError.InvalidRule, $"The limit is {RulesMax} ACLs: use prefixes of names instead of many names.");
+            Refuse(
+                sender, command.Id, ControllerError.InvalidRule,
+                $"The limit is {RulesMax} ACLs: use prefixes of names instead of many names.");
             return;
         }
 
@@ -60,7 +66,8 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
     }
 
     private static ImmutableArray<ScramCredential> With(ImmutableArray<ScramCredential> known, PasswordChange change) =>
-        [.. known.Where(each => each.Mechanism != change.Mechanism), .. change.Credential is { } credential ? [credential] : Array.Empty<ScramCredential>()];
+        [.. known.Where(each => each.Mechanism != change.Mechanism),
+            .. change.Credential is { } credential ? [credential] : Array.Empty<ScramCredential>()];
 
     private static (ControllerError Error, string Message)? ProblemOf(ClusterImage image, PasswordChange change) =>
         change.User.Length == 0 ? (ControllerError.InvalidUser, "the user name is empty")
@@ -78,7 +85,10 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
     {
         if (leadership.Peers.FindOlderNode(leadership.Tip.Image, leadership.Settings.Node.Id, since) is { } node)
         {
-            Refuse(sender, id, ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such users or ACLs, or has not connected yet: upgrade all nodes first, and try again.");
+            Refuse(
+                sender, id, ControllerError.NotAvailable,
+                $"Node {node} runs a version of the broker without such users or ACLs, or has not connected yet: upgrade all nodes first, "
+                    + "and try again.");
         }
         else if (events.Length == 0)
         {
@@ -88,9 +98,12 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
         {
             leadership.Propose(events, isCommitted => leadership.Reply(sender, isCommitted
                 ? new SecurityChanged(id)
-                : new ControllerRefused(id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the change to users or ACLs was applied.")));
+                : new ControllerRefused(
+                    id, ControllerError.NotAvailable,
+                    "The metadata leader has changed; check whether the change to users or ACLs was applied.")));
         }
     }
 
-    private void Refuse(CommandSender sender, RequestId id, ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(id, error, message));
+    private void Refuse(CommandSender sender, RequestId id, ControllerError error, string message) =>
+        leadership.Reply(sender, new ControllerRefused(id, error, message));
 }

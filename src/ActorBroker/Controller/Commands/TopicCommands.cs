@@ -13,7 +13,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 {
     private const int ProducerIdsPerReservation = 1000;
 
-    /// <summary>The only value of each setting that nodes before <see cref="MetadataState.TopicDefaultsSince"/> accept; null if they lack the setting.</summary>
+    /// <summary>The only value of each setting that nodes before <see cref="MetadataState.TopicDefaultsSince"/> accept; null if they lack
+    /// the setting.</summary>
     private static readonly Dictionary<string, string?> LegacyFixedValues = new(StringComparer.Ordinal)
     {
         ["cleanup.policy"] = "delete",
@@ -53,7 +54,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        var created = new TopicCreated(Settings.NewId(), command.Name, command.IsInternal, replicas, command.Configs.ToDictionary(), leadership.Tip.DeletedEpochsEnd);
+        var created = new TopicCreated(
+            Settings.NewId(), command.Name, command.IsInternal, replicas, command.Configs.ToDictionary(), leadership.Tip.DeletedEpochsEnd);
         var topic = MetadataState.ImageOf(created);
         if (command.ValidateOnly)
         {
@@ -63,7 +65,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         var totals = Totals;
         Propose([created, .. Placed(topic, 0, command.Assignment)], topic, sender, command.Id, () =>
-            leadership.Log.Info("Topic {0} created with {1} partitions of {2} replicas, id {3}", topic.Name, partitions, replicas[0].Length, topic.Id));
+            leadership.Log.Info(
+                "Topic {0} created with {1} partitions of {2} replicas, id {3}", topic.Name, partitions, replicas[0].Length, topic.Id));
         if (Tip.Topic(topic.Id) is not null)
         {
             totals.Add(topic, Tip);
@@ -108,7 +111,9 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         if (topic.IsInternal)
         {
-            Refuse(sender, command.Id, ControllerError.InvalidTopicName, $"Topic {topic.Name}: the partition count of an internal topic cannot be changed.");
+            Refuse(
+                sender, command.Id, ControllerError.InvalidTopicName,
+                $"Topic {topic.Name}: the partition count of an internal topic cannot be changed.");
             return;
         }
 
@@ -116,7 +121,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (added <= 0 || command.PartitionsTotal > Settings.PartitionsMax)
         {
             Refuse(sender, command.Id, ControllerError.InvalidPartitions,
-                $"Topic {topic.Name} has {topic.Partitions.Length} partitions and cannot have {command.PartitionsTotal}: the count can only increase, to at most {Settings.PartitionsMax}.");
+                $"Topic {topic.Name} has {topic.Partitions.Length} partitions and cannot have {command.PartitionsTotal}: the count can "
+                    + $"only increase, to at most {Settings.PartitionsMax}.");
             return;
         }
 
@@ -126,11 +132,13 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        var factor = topic.Partitions[0] is { Placed: { } placed } ? placed.Length : topic.Partitions[0].Replicas.Length;    // the current or target replica count of the existing partitions
-        if (command.Assignment.Length > 0 && (command.Assignment.Length != added || WrongAssignment(command.Assignment, factor) is not null))
+        // The current or target replica count of the existing partitions.
+        var factor = topic.Partitions[0] is { Placed: { } placed } ? placed.Length : topic.Partitions[0].Replicas.Length;
+        if (command.Assignment.Length > 0
+            && (command.Assignment.Length != added || WrongAssignment(command.Assignment, factor) is not null))
         {
-            Refuse(sender, command.Id, ControllerError.InvalidAssignment,
-                $"Topic {topic.Name}: {WrongAssignment(command.Assignment, factor) ?? $"{command.Assignment.Length} assignments for {added} new partitions."}");
+            var problem = WrongAssignment(command.Assignment, factor) ?? $"{command.Assignment.Length} assignments for {added} new partitions.";
+            Refuse(sender, command.Id, ControllerError.InvalidAssignment, $"Topic {topic.Name}: {problem}");
             return;
         }
 
@@ -168,7 +176,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         var wrong = SettingChange.Apply(topic.Configs.RemoveRange(replaced), command.Changes, defaults, out var configs)
             ?? defaults.Validate(configs) ?? WrongDelivery(topic.Name, topic.Configs, configs)
             ?? StoreRules.WhyNotChange(Settings, Tip, isForAll ? null : topic, configs);
-        if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
+        if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy
+            && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
         {
             var why = topic.Name == TopicNames.ClusterEvents
                 ? "its records have no keys"
@@ -197,7 +206,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         Propose([new TopicConfigured(topic.Name, configs.ToDictionary())], topic with { Configs = configs }, sender, command.Id);
     }
 
-    /// <summary>The validation error of the delay and retry settings, or null. A retry topic without its dead-letter topic can still be changed.</summary>
+    /// <summary>The validation error of the delay and retry settings, or null. A retry topic without its dead-letter topic can still be
+    /// changed.</summary>
     private string? WrongDelivery(string name, ImmutableDictionary<string, string> before, ImmutableDictionary<string, string> configs) =>
         name.Length == 0 || TopicNames.IsInternal(name) ? DeliverySettings.WhyNotForAll(configs)
         : RetryPartner.RetryTopicOf(name, Tip) is { } retry && Settings.Defaults.With(Tip.TopicDefaults).With(configs).IsCompacted
@@ -224,7 +234,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     }
 
     private string? UpgradeProblem(int version) => version > 0 && leadership.Peers.FindOlderNode(Tip, Settings.Node.Id, version) is { } node
-        ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not connected yet: upgrade all nodes first, and try again."
+        ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not connected yet: upgrade all nodes "
+            + "first, and try again."
         : null;
 
     private NodeId? FindNodeWithoutTransactions() => leadership.Peers.FindOlderNode(Tip, Settings.Node.Id, MetadataState.TransactionsSince);
@@ -285,12 +296,15 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         if (Totals.FindCollision(command.Name) is { } other)
         {
-            return (ControllerError.InvalidTopicName, $"Topic {command.Name} differs from topic {other} only in '.' and '_': metrics could not tell them apart.");
+            return (ControllerError.InvalidTopicName,
+                $"Topic {command.Name} differs from topic {other} only in '.' and '_': metrics could not tell them apart.");
         }
 
         if (partitions < 1 || partitions > Settings.PartitionsMax)
         {
-            return (ControllerError.InvalidPartitions, $"Topic {command.Name}: {partitions} partitions; the allowed range is 1 to {Settings.PartitionsMax} (broker.topics.partitions-max).");
+            return (ControllerError.InvalidPartitions,
+                $"Topic {command.Name}: {partitions} partitions; the allowed range is 1 to {Settings.PartitionsMax} "
+                    + "(broker.topics.partitions-max).");
         }
 
         if (!command.IsInternal && TooManyInAll(partitions) is { } tooMany)
@@ -301,7 +315,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (command.ReplicationFactor is 0 or < -1)
         {
             return (ControllerError.InvalidReplicationFactor,
-                $"Topic {command.Name}: replication factor {command.ReplicationFactor}; it must be at least 1, or -1 for the cluster's default.");
+                $"Topic {command.Name}: replication factor {command.ReplicationFactor}; it must be at least 1, or -1 for the cluster's "
+                    + "default.");
         }
 
         if (command.Assignment.Length > 0 && WrongAssignment(command.Assignment, command.Assignment[0].Length) is { } wrong)
@@ -315,7 +330,9 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
             : UpgradeProblem(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
             : command.Name == TopicNames.TransactionState && FindNodeWithoutTransactions() is { } node
-                ? (ControllerError.NotAvailable, $"Node {node} runs an older version of the broker, which has no transactions, or has not connected yet: upgrade all nodes first.")
+                ? (ControllerError.NotAvailable,
+                    $"Node {node} runs an older version of the broker, which has no transactions, or has not connected yet: upgrade all "
+                        + "nodes first.")
             : null;
     }
 
@@ -364,7 +381,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     /// <param name="changed">The topic after the change.</param>
     /// <param name="onCommitted">Called when it is committed.</param>
-    private void Propose(IReadOnlyList<IMetadataEvent> changes, TopicImage changed, CommandSender sender, RequestId id, Action? onCommitted = null) =>
+    private void Propose(
+        IReadOnlyList<IMetadataEvent> changes, TopicImage changed, CommandSender sender, RequestId id, Action? onCommitted = null) =>
         leadership.Propose(changes, isCommitted =>
         {
             if (isCommitted)
@@ -416,7 +434,9 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     }
 
     private void ReplyOutcomeUnknown(CommandSender sender, RequestId id, string topic) =>
-        Refuse(sender, id, ControllerError.NotAvailable, $"Topic {topic}: the metadata leader has changed; check whether the change was made.");
+        Refuse(
+            sender, id, ControllerError.NotAvailable,
+            $"Topic {topic}: the metadata leader has changed; check whether the change was made.");
 
     private void Refuse(CommandSender sender, RequestId id, ControllerError error, string message) =>
         leadership.Reply(sender, new ControllerRefused(id, error, message));

@@ -31,7 +31,8 @@ internal sealed class InSyncReports(NodeId node)
         || image.Topic(last.TopicId)?.Partition(last.Partition) is not { } partition || partition.Epoch.Value != last.Epoch
         || partition.HasOutOfSync([.. last.Nodes.Select(id => new NodeId(id))], image);
 
-    /// <summary>Retracts the report that a partition has no leader: a replica that opens late leads in the epoch that was reported.</summary>
+    /// <summary>Retracts the report that a partition has no leader: a replica that opens late leads in the epoch that was
+    /// reported.</summary>
     public void OnElected(LeaderElected elected)
     {
         if (_reports.TryGetValue((elected.TopicId, elected.Partition.Partition), out var lag) && lag.OutOfSync.Contains(node))
@@ -63,7 +64,8 @@ internal sealed class InSyncReports(NodeId node)
             }
             else if (lag.Correction(image, partition, sessions) is { } outOfSync)
             {
-                changes.Add(new LaggingReplicas(key.Topic, key.Partition, lag.Epoch.Value, [.. outOfSync.Select(replica => replica.Value)]));
+                changes.Add(
+                    new LaggingReplicas(key.Topic, key.Partition, lag.Epoch.Value, [.. outOfSync.Select(replica => replica.Value)]));
                 if (changes.Count == PartitionsMax)
                 {
                     break;

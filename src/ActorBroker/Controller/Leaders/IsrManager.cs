@@ -56,7 +56,8 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
             return;    // the sender reports again when it has seen the reset
         }
 
-        var knowsLeaderless = leadership.Peers.FindOlderNode(Image, leadership.Settings.Node.Id, MetadataState.LostLeadershipsSince) is null;
+        var knowsLeaderless = leadership.Peers.FindOlderNode(
+            Image, leadership.Settings.Node.Id, MetadataState.LostLeadershipsSince) is null;
         List<LaggingReplicas> changes = [];
         foreach (var lagging in report.Change.Partitions)
         {

@@ -5,7 +5,8 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Controller.Leaders;
 
-/// <summary>The elections won on this node that the image lacks. They are reported to the metadata leader in batches until the image shows them.</summary>
+/// <summary>The elections won on this node that the image lacks. They are reported to the metadata leader in batches until the image shows
+/// them.</summary>
 /// <remarks>Owner: the controller.</remarks>
 internal sealed class LeaderReports(NodeId node)
 {
@@ -69,7 +70,8 @@ internal sealed class LeaderReports(NodeId node)
     }
 
     /// <summary>Also true if the image has a later epoch.</summary>
-    private bool IsKnown(PartitionImage partition, LeaderEpoch epoch) => partition.Epoch > epoch || (partition.Epoch == epoch && partition.Leader == node);
+    private bool IsKnown(PartitionImage partition, LeaderEpoch epoch) =>
+        partition.Epoch > epoch || (partition.Epoch == epoch && partition.Leader == node);
 
     private LeadersElected? Report(IEnumerable<(Guid Topic, int Partition)> keys)
     {

@@ -4,7 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller.Leaders;
 
-/// <summary>Runs the preferred leader elections that were requested from this node, and replies when they finish. Without a request, a non-preferred leader transfers leadership back after 30 seconds.</summary>
+/// <summary>Runs the preferred leader elections that were requested from this node, and replies when they finish. Without a request, a
+/// non-preferred leader transfers leadership back after 30 seconds.</summary>
 /// <remarks>Owner: the controller of a node.</remarks>
 /// <param name="send">Sends to a node's controller.</param>
 internal sealed class PreferredElections(Action<NodeId, PreferLeader> send, Action<IActorRef, IReply> deliver)
@@ -18,7 +19,8 @@ internal sealed class PreferredElections(Action<NodeId, PreferLeader> send, Acti
     {
         foreach (var name in command.Partitions)
         {
-            if (image.Topic(name.Topic) is { } topic && topic.Partition(name.Partition) is { } partition && !HasPreferredLeader(image, name) && image.IsOnline(partition.Leader))
+            if (image.Topic(name.Topic) is { } topic && topic.Partition(name.Partition) is { } partition && !HasPreferredLeader(image, name)
+                && image.IsOnline(partition.Leader))
             {
                 send(partition.Leader, new PreferLeader(topic.Id, name.Partition, image.PreferredLeaderOf(partition).Value));
             }
@@ -40,10 +42,13 @@ internal sealed class PreferredElections(Action<NodeId, PreferLeader> send, Acti
         }
     }
 
-    private static bool HasPreferredLeader(ClusterImage image, TopicPartition name) => image.Partition(name) is { } partition && partition.Leader == image.PreferredLeaderOf(partition);
+    private static bool HasPreferredLeader(ClusterImage image, TopicPartition name) =>
+        image.Partition(name) is { } partition && partition.Leader == image.PreferredLeaderOf(partition);
 
     private static MoveRefusal? RefusalOf(ClusterImage image, TopicPartition name) =>
         image.Partition(name) is not { } partition ? new MoveRefusal(ControllerError.UnknownPartition, $"There is no partition {name}.")
         : HasPreferredLeader(image, name) ? null
-        : new MoveRefusal(ControllerError.PreferredLeaderMissing, $"node {image.PreferredLeaderOf(partition)} has not become the leader within {ElectionTimeout.TotalSeconds} s");
+        : new MoveRefusal(
+            ControllerError.PreferredLeaderMissing,
+            $"node {image.PreferredLeaderOf(partition)} has not become the leader within {ElectionTimeout.TotalSeconds} s");
 }

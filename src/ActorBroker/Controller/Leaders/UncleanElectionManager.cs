@@ -5,7 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Controller.Leaders;
 
-/// <summary>Executes unclean leader elections and decommissions on the metadata leader. No other component of a running cluster discards replicas.</summary>
+/// <summary>Executes unclean leader elections and decommissions on the metadata leader. No other component of a running cluster discards
+/// replicas.</summary>
 internal sealed class UncleanElectionManager(IMetadataLeader leadership)
 {
     /// <summary>Elects the best reachable replica of each partition that has lost its majority.</summary>
@@ -28,9 +29,11 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         }
 
         leadership.Log.Warning("Dropping unreachable replicas at an operator's request: {0}", UncleanElectionPlan.TextOf(losses));
-        leadership.Propose([new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)])], reply, isCommitted => leadership.Reply(sender, isCommitted
+        leadership.Propose(
+            [new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)])], reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the partitions have leaders.")));
+            : new ControllerRefused(
+                command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the partitions have leaders.")));
     }
 
     /// <summary>Decommissions an offline node: its replicas are reassigned, and then it is removed.</summary>
@@ -45,7 +48,10 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
 
         if (node.IsOnline)
         {
-            Refuse(ControllerError.NodeIsOnline, $"Node {node.Id} is online: drain it, and stop it. If it holds nothing by then it is removed automatically; otherwise remove it then.");
+            Refuse(
+                ControllerError.NodeIsOnline,
+                $"Node {node.Id} is online: drain it, and stop it. If it holds nothing by then it is removed automatically; otherwise "
+                    + "remove it then.");
             return;
         }
 
@@ -55,15 +61,21 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
             return;
         }
 
-        var losses = UncleanElectionPlan.Of(image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true });
-        if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)    // losing only the event history needs no consent
+        var losses = UncleanElectionPlan.Of(
+            image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true });
+        // Losing only the event history needs no consent.
+        if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)
         {
-            Refuse(ControllerError.DataWouldBeLost, $"Without node {node.Id}, {UncleanElectionPlan.TextOf(losses)}. Start it again, or accept that (--accept-loss).");
+            Refuse(
+                ControllerError.DataWouldBeLost,
+                $"Without node {node.Id}, {UncleanElectionPlan.TextOf(losses)}. Start it again, or accept that (--accept-loss).");
             return;
         }
 
-        leadership.Log.Warning("Node {0} is removed{1}", node.Id, losses.Count == 0 ? "" : $", and its data discarded: {UncleanElectionPlan.TextOf(losses)}");
-        List<IMetadataEvent> events = [new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving, IsGivenUp: true)];
+        leadership.Log.Warning(
+            "Node {0} is removed{1}", node.Id, losses.Count == 0 ? "" : $", and its data discarded: {UncleanElectionPlan.TextOf(losses)}");
+        List<IMetadataEvent> events =
+            [new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving, IsGivenUp: true)];
         if (losses.Count > 0)
         {
             events.Add(new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)]));
@@ -72,7 +84,8 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         var reply = new NodeChanged(command.Id, node.Id, NodeStatus.Offline, losses.Count == 0 ? null : UncleanElectionPlan.TextOf(losses));
         leadership.Propose(events, reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the node is still there.")));
+            : new ControllerRefused(
+                command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the node is still there.")));
 
         void Refuse(ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(command.Id, error, message));
     }
@@ -99,7 +112,8 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         if (image.Topic(TopicNames.ClusterEvents) is { Partitions: [{ MayHaveLostRecords: true } partition, ..] } topic
             && UncleanElectionPlan.OfEmptied(image, topic, partition, out _) is { } loss)
         {
-            leadership.Log.Warning("The event history may have lost records with its replicas, and continues on node {0}", loss.Remaining.Node);
+            leadership.Log.Warning(
+                "The event history may have lost records with its replicas, and continues on node {0}", loss.Remaining.Node);
             leadership.Propose([new ReplicasGivenUp([loss.Remaining])]);
         }
     }
@@ -116,7 +130,8 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
             if (UncleanElectionPlan.OfEmptied(image, topic, partition, out var absent) is not { } accepted)
             {
                 return new MoveRefusal(
-                    ControllerError.NoReplicaLeft, $"node {absent} has its most complete replica, and is offline: start or decommission it");
+                    ControllerError.NoReplicaLeft,
+                    $"node {absent} has its most complete replica, and is offline: start or decommission it");
             }
 
             losses.Add(accepted);
@@ -126,13 +141,17 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         if (UncleanElectionPlan.Of(image, topic, partition, node => !image.IsOnline(node)) is not { } loss)
         {
             return partition.IsLeaderless
-                ? new MoveRefusal(ControllerError.NoReplicaLeft, "the nodes of most of its replicas are online, but have lost its data. Stop those that came back empty, and try again")
-                : new MoveRefusal(ControllerError.LeaderIsThere, "most of its replicas are online, and have a leader or elect one by themselves");
+                ? new MoveRefusal(
+                    ControllerError.NoReplicaLeft,
+                    "the nodes of most of its replicas are online, but have lost its data. Stop those that came back empty, and try again")
+                : new MoveRefusal(
+                    ControllerError.LeaderIsThere, "most of its replicas are online, and have a leader or elect one by themselves");
         }
 
         if (loss.RestartsEmpty)
         {
-            return new MoveRefusal(ControllerError.NoReplicaLeft, $"none of its replicas, on nodes {string.Join(", ", partition.Replicas)}, can be reached");
+            return new MoveRefusal(
+                ControllerError.NoReplicaLeft, $"none of its replicas, on nodes {string.Join(", ", partition.Replicas)}, can be reached");
         }
 
         losses.Add(loss);
@@ -140,7 +159,8 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
     }
 
     /// <summary>Nodes of an older version would not understand what is written to the metadata log.</summary>
-    private string? UpgradeProblem() => leadership.Peers.FindOlderNode(leadership.Tip.Image, leadership.Settings.Node.Id, MetadataState.GivenUpSince) is { } node
+    private string? UpgradeProblem() =>
+        leadership.Peers.FindOlderNode(leadership.Tip.Image, leadership.Settings.Node.Id, MetadataState.GivenUpSince) is { } node
         ? $"Node {node} runs an older version of the broker, or has not connected yet: upgrade all nodes first, and try again."
         : null;
 }

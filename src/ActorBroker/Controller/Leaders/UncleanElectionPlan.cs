@@ -56,13 +56,16 @@ internal static class UncleanElectionPlan
         return image.IsOnline(absent) ? new Loss(new TopicPartition(topic.Name, partition.Number), remaining, RestartsEmpty: false) : null;
     }
 
-    /// <summary>Describes the losses to the operator: the partitions that continue from one replica, and those that restart empty.</summary>
+    /// <summary>Describes the losses to the operator: the partitions that continue from one replica, and those that restart
+    /// empty.</summary>
     public static string TextOf(IReadOnlyList<Loss> losses)
     {
         var parts = losses.ToLookup(loss => loss.RestartsEmpty);
         return string.Join(", ", new[]
         {
-            Part([.. parts[false]], "continue from one surviving replica, which may lack the latest records", "continues from one surviving replica, which may lack the latest records"),
+            Part(
+                [.. parts[false]], "continue from one surviving replica, which may lack the latest records",
+                "continues from one surviving replica, which may lack the latest records"),
             Part([.. parts[true]], "restart empty", "restarts empty"),
         }.OfType<string>());
 

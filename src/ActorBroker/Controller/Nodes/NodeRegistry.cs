@@ -80,7 +80,9 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                 // A node repeats its request until it gets the response, so log only changes.
                 if (known is not { IsOnline: true } || known.AkkaAddress != command.AkkaAddress)
                 {
-                    leadership.Log.Info("Node {0} {1} at {2}, Kafka clients at {3}:{4}", id, known is null ? "joined" : "is back", command.AkkaAddress, command.Host, command.Port);
+                    leadership.Log.Info(
+                        "Node {0} {1} at {2}, Kafka clients at {3}:{4}", id, known is null ? "joined" : "is back", command.AkkaAddress,
+                        command.Host, command.Port);
                 }
 
                 Accept(client, incarnation, command.FolderId);
@@ -112,7 +114,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         if (command.IsDraining && !image.Nodes.Values.Any(other => other.Id != node.Id && other.Status == NodeStatus.Online))
         {
             leadership.Reply(sender, new ControllerRefused(
-                command.Id, ControllerError.NoOtherNode, $"Node {node.Id} cannot be drained: no other node is online to take its replicas."));
+                command.Id, ControllerError.NoOtherNode,
+                $"Node {node.Id} cannot be drained: no other node is online to take its replicas."));
             return;
         }
 
@@ -122,16 +125,19 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             return;
         }
 
-        leadership.Propose([new NodeStatusChanged(node.Id.Value, node.IsOnline, command.IsDraining, node.IsLeaving, node.IsGivenUp)], isCommitted =>
+        leadership.Propose(
+            [new NodeStatusChanged(node.Id.Value, node.IsOnline, command.IsDraining, node.IsLeaving, node.IsGivenUp)], isCommitted =>
         {
             if (isCommitted && leadership.Committed.Nodes.TryGetValue(command.Node, out var changed))
             {
-                leadership.Log.Info("Node {0} {1}", node.Id, command.IsDraining ? "is drained: its partitions are being reassigned" : "is back in service");
+                leadership.Log.Info(
+                    "Node {0} {1}", node.Id, command.IsDraining ? "is drained: its partitions are being reassigned" : "is back in service");
                 leadership.Reply(sender, new NodeChanged(command.Id, node.Id, changed.Status));
             }
             else
             {
-                leadership.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; try again."));
+                leadership.Reply(
+                    sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; try again."));
             }
         });
     }
@@ -209,7 +215,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             {
                 var (stopped, held) = StoppedWithout(node.Id);
                 leadership.Log.Warning(
-                    "Node {0} at {1} cannot be reached: {2} partitions are offline until a majority of their replicas is back, {3} are under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
+                    "Node {0} at {1} cannot be reached: {2} partitions are offline until a majority of their replicas is back, {3} are "
+                        + "under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
                 events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving));
             }
             else if (isAlive && !node.IsOnline && !node.IsLeaving)
@@ -233,7 +240,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     private (int Stopped, int Held) StoppedWithout(NodeId node)
     {
         var image = leadership.Tip.Image;
-        var held = image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node)).ToArray();
+        var held = image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node))
+            .ToArray();
         return (held.Count(partition => partition.Replicas.Count(IsAvailable) * 2 <= partition.Replicas.Length), held.Length);
 
         bool IsAvailable(NodeId other) => other != node && image.Nodes.TryGetValue(other, out var found)
@@ -278,7 +286,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             : new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, IsLeaving: true)]);
     }
 
-    /// <summary>The incarnation of a node that is not in the image. With an empty data directory it has lost its Raft state, so it must not reuse an incarnation that is still in the metadata quorum.</summary>
+    /// <summary>The incarnation of a node that is not in the image. With an empty data directory it has lost its Raft state, so it must not
+    /// reuse an incarnation that is still in the metadata quorum.</summary>
     private int IncarnationOfUnknownNode(RegisterNode command)
     {
         if (command.ClusterId != Guid.Empty)

@@ -19,7 +19,8 @@ internal interface IMetadataLogHost
     /// <summary>Fetches, then calls <see cref="MetadataLog.SnapshotFetched"/>.</summary>
     void FetchSnapshot(ReplicaId leader, long endOffset);
 
-    /// <summary>Writes off the actor's thread, then calls <see cref="MetadataLog.SnapshotStored"/> or <see cref="MetadataLog.SnapshotNotStored"/>.</summary>
+    /// <summary>Writes off the actor's thread, then calls <see cref="MetadataLog.SnapshotStored"/> or
+    /// <see cref="MetadataLog.SnapshotNotStored"/>.</summary>
     void WriteSnapshot(MetadataSnapshot snapshot);
 
     /// <summary>More records are committed and applied.</summary>
@@ -33,7 +34,8 @@ internal interface IMetadataLogHost
 }
 
 /// <summary>This node's metadata log and its state machine: the committed state and, on the leader, the proposed state.</summary>
-/// <remarks>Owner: the controller; not thread-safe. The replica's callbacks are queued and handled in order after its call returns, so a commit callback may propose at once.</remarks>
+/// <remarks>Owner: the controller; not thread-safe. The replica's callbacks are queued and handled in order after its call returns, so a
+/// commit callback may propose at once.</remarks>
 internal sealed class MetadataLog : IReplicatedLogHost
 {
     /// <summary>A record can change thousands of partitions. This many changes count as one more record toward the next snapshot,
@@ -365,7 +367,8 @@ internal sealed class MetadataLog : IReplicatedLogHost
         if (_applied - _replica.Start + (_partitionChanges / PartitionChangesPerRecord) >= _recordsPerSnapshot && !_isWritingSnapshot)
         {
             (_isWritingSnapshot, _partitionChanges) = (true, 0);
-            _host.WriteSnapshot(new MetadataSnapshot(_applied, [.. _store.Epochs().Where(epoch => epoch.StartOffset < _applied)], State.ToSnapshot()));
+            _host.WriteSnapshot(
+                new MetadataSnapshot(_applied, [.. _store.Epochs().Where(epoch => epoch.StartOffset < _applied)], State.ToSnapshot()));
         }
     }
 }

@@ -68,7 +68,8 @@ internal static class MetadataRecords
                     events.Add((IMetadataEvent)StateSerializer.Read(each[0].GetString() ?? "", each[1]));
                 }
             }
-            catch (Exception other) when (other is InvalidOperationException or IndexOutOfRangeException or ArgumentException or InvalidCastException)
+            catch (Exception other)
+                when (other is InvalidOperationException or IndexOutOfRangeException or ArgumentException or InvalidCastException)
             {
                 throw new JsonException($"a metadata record is not a list of [manifest, event]: {other.Message}", other);
             }

@@ -7,7 +7,8 @@ using ActorBroker.Storage;
 namespace ActorBroker.Controller.Replication;
 
 /// <summary>This node's metadata on disk: an ordinary partition log, and a snapshot that replaces the records before its start.</summary>
-/// <remarks>Owner: the controller. Every method throws <see cref="LogIOException"/> on a disk error. The durable state is then unknown, and the controller stops.</remarks>
+/// <remarks>Owner: the controller. Every method throws <see cref="LogIOException"/> on a disk error. The durable state is then unknown, and
+/// the controller stops.</remarks>
 internal sealed class MetadataStore : IDisposable
 {
     private static readonly LogSettings Settings = LogSettings.Default with
@@ -59,7 +60,8 @@ internal sealed class MetadataStore : IDisposable
     }
 
     /// <summary>The snapshot's state, or the empty state. The log's records are applied on top of it.</summary>
-    public MetadataState StateAtStart() => Snapshot is { } snapshot ? MetadataState.From(snapshot.State, snapshot.EndOffset) : MetadataState.Empty;
+    public MetadataState StateAtStart() =>
+        Snapshot is { } snapshot ? MetadataState.From(snapshot.State, snapshot.EndOffset) : MetadataState.Empty;
 
     /// <summary>The events of each record in [from, end), with the offset after that record.</summary>
     /// <exception cref="LogCorruptException">A record does not hold valid events.</exception>
@@ -81,7 +83,10 @@ internal sealed class MetadataStore : IDisposable
 
     /// <summary>Appends a record without Raft. Only valid while no replica uses the log.</summary>
     public void Append(IReadOnlyList<IMetadataEvent> events, LeaderEpoch epoch) =>
-        Check.That(Log.Append(MetadataRecords.Batch(events, _storage.Clock.GetUtcNow().ToUnixTimeMilliseconds()), epoch).Verdict == AppendVerdict.Appended);
+        Check.That(
+            Log.Append(
+                MetadataRecords.Batch(events, _storage.Clock.GetUtcNow().ToUnixTimeMilliseconds()), epoch).Verdict
+                    == AppendVerdict.Appended);
 
     /// <summary>Adopts a snapshot that is on disk, and deletes the records before it.</summary>
     /// <param name="snapshot">Covers only committed records.</param>
@@ -96,7 +101,8 @@ internal sealed class MetadataStore : IDisposable
         Log.DeleteBefore(new Offset(snapshot.EndOffset));
     }
 
-    /// <summary>Moves the log start to the snapshot's end. A crash may have come between writing the snapshot and truncating the log.</summary>
+    /// <summary>Moves the log start to the snapshot's end. A crash may have come between writing the snapshot and truncating the
+    /// log.</summary>
     private void BeginAt(MetadataSnapshot snapshot)
     {
         if (IsContinuation(snapshot))
@@ -109,7 +115,8 @@ internal sealed class MetadataStore : IDisposable
         }
     }
 
-    /// <summary>Whether the log continues the snapshot; otherwise the snapshot has replaced it. Two logs with the same epoch at the same offset are identical up to there (Raft §5.3).</summary>
+    /// <summary>Whether the log continues the snapshot; otherwise the snapshot has replaced it. Two logs with the same epoch at the same
+    /// offset are identical up to there (Raft §5.3).</summary>
     private bool IsContinuation(MetadataSnapshot snapshot)
     {
         var last = snapshot.Epochs.IsEmpty ? LeaderEpoch.None : new LeaderEpoch(snapshot.Epochs[^1].Epoch);
@@ -183,7 +190,8 @@ internal sealed class MetadataStore : IDisposable
         catch (JsonException cause)
         {
             var (file, position) = Log.PlaceOf(batch.BaseOffset);
-            throw new LogCorruptException(file, position, $"the metadata record at offset {batch.BaseOffset} cannot be read: {cause.Message}");
+            throw new LogCorruptException(
+                file, position, $"the metadata record at offset {batch.BaseOffset} cannot be read: {cause.Message}");
         }
     }
 }

@@ -49,7 +49,8 @@ internal sealed class SnapshotWriterActor : ReceiveActor
         }
         catch (LogIOException cause)
         {
-            _log.Warning("Could not save the other nodes' addresses; after a restart this node knows only its configured seeds: {0}", cause.Message);
+            _log.Warning(
+                "Could not save the other nodes' addresses; after a restart this node knows only its configured seeds: {0}", cause.Message);
         }
     }
 }

@@ -20,7 +20,8 @@ internal sealed class QuorumManager(IMetadataLeader leadership)
     {
         var image = leadership.Committed;
         var membership = replica.Membership;
-        var wanted = image.Nodes.Values.OrderBy(node => node.Id.Value).Select(node => new ReplicaId(node.Id.Value, node.Incarnation)).ToArray();
+        var wanted = image.Nodes.Values.OrderBy(node => node.Id.Value).Select(node => new ReplicaId(node.Id.Value, node.Incarnation))
+            .ToArray();
         foreach (var learner in membership.Learners)
         {
             if (!wanted.Contains(learner))
@@ -56,15 +57,18 @@ internal sealed class QuorumManager(IMetadataLeader leadership)
         .Select(follower => (ReplicaId?)follower.Id)
         .FirstOrDefault();
 
-    /// <summary>Whether the remaining nodes benefit from removing or replacing a vote. A stopping voter of three keeps its vote: the other two are needed anyway, and if one of them is lost meanwhile, the third restores the majority when it returns.</summary>
+    /// <summary>Whether the remaining nodes benefit from removing or replacing a vote. A stopping voter of three keeps its vote: the other
+    /// two are needed anyway, and if one of them is lost meanwhile, the third restores the majority when it returns.</summary>
     public static bool IsOneVoteTooMany(Raft.Membership membership, ClusterImage image)
     {
         var (votes, present) = (membership.Voters.Length, membership.Voters.Count(voter => IsAvailable(image, voter)));
         return present > 0    // otherwise all are shutting down
-            && present < votes && (votes % 2 == 0 || present < Quorum.Of(votes) || membership.Learners.Any(learner => IsAvailable(image, learner)));
+            && present < votes
+            && (votes % 2 == 0 || present < Quorum.Of(votes) || membership.Learners.Any(learner => IsAvailable(image, learner)));
     }
 
-    /// <summary>Whether the quorum is short of voters and this node is to become one, or still counts the node's lost data directory.</summary>
+    /// <summary>Whether the quorum is short of voters and this node is to become one, or still counts the node's lost data
+    /// directory.</summary>
     public static bool AwaitsVote(NodeId node, Raft.Membership membership, ClusterImage image)
     {
         var incarnation = image.Nodes.GetValueOrDefault(node)?.Incarnation;
@@ -106,7 +110,8 @@ internal sealed class QuorumManager(IMetadataLeader leadership)
             {
                 _missingSince.Remove(voter.Node);
             }
-            else if (_missingSince.TryAdd(voter.Node, leadership.Now) is false && leadership.Now - _missingSince[voter.Node] >= ReplacedAfter
+            else if (_missingSince.TryAdd(voter.Node, leadership.Now) is false
+                && leadership.Now - _missingSince[voter.Node] >= ReplacedAfter
                 && Candidate(replica, membership, image) is not null)
             {
                 _missingSince.Remove(voter.Node);
@@ -124,12 +129,14 @@ internal sealed class QuorumManager(IMetadataLeader leadership)
 
     /// <summary>A learner that has caught up, from the rack with the fewest voters.</summary>
     private static ReplicaId? Candidate(ReplicatedLog replica, Raft.Membership membership, ClusterImage image) => replica.Followers
-        .Where(follower => membership.IsLearner(follower.Id) && IsAvailable(image, follower.Id) && follower.State == ProgressState.Replicate)
+        .Where(
+            follower => membership.IsLearner(follower.Id) && IsAvailable(image, follower.Id) && follower.State == ProgressState.Replicate)
         .Select(follower => follower.Id)
         .OrderBy(new VoterRacks(membership, image).VotersInRackOf)
         .Cast<ReplicaId?>()
         .FirstOrDefault();
 
     private static bool IsAvailable(ClusterImage image, ReplicaId replica) =>
-        image.Nodes.TryGetValue(new NodeId(replica.Node), out var node) && node.Incarnation == replica.Incarnation && node.IsOnline && !node.IsLeaving;
+        image.Nodes.TryGetValue(new NodeId(replica.Node), out var node) && node.Incarnation == replica.Incarnation && node.IsOnline
+            && !node.IsLeaving;
 }

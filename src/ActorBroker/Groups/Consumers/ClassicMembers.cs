@@ -4,7 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Serves the classic-protocol members of a <see cref="ConsumerGroup"/> during a rolling migration. Their generation is the member epoch, the group has no leader, and they must rejoin to revoke or receive partitions.</summary>
+/// <summary>Serves the classic-protocol members of a <see cref="ConsumerGroup"/> during a rolling migration. Their generation is the member
+/// epoch, the group has no leader, and they must rejoin to revoke or receive partitions.</summary>
 /// <remarks>Stateless. Owner: the consumer group manager.</remarks>
 internal sealed class ClassicMembers(GroupSettings settings)
 {
@@ -25,11 +26,13 @@ internal sealed class ClassicMembers(GroupSettings settings)
         }
 
         var profile = new MemberProfile(
-            command.InstanceId, parsed.RackId, command.ClientId, command.ClientHost, parsed.Subscription, command.RebalanceTimeout, Assignor: null,
+            command.InstanceId, parsed.RackId, command.ClientId, command.ClientHost, parsed.Subscription, command.RebalanceTimeout,
+            Assignor: null,
             new ClassicProfile(command.SessionTimeout, command.Protocols));
         var member = group.Update(memberId, profile, parsed.Owned, topics, now);
         group.Outbox.Add((client, new JoinedGroup(
-            command.Id, GroupError.None, member.Epoch, ConsumerSubscription.ProtocolType, command.Protocols[0].Name, LeaderId: "", member.Id, [])));
+            command.Id, GroupError.None, member.Epoch, ConsumerSubscription.ProtocolType, command.Protocols[0].Name, LeaderId: "",
+            member.Id, [])));
     }
 
     public static void Sync(ConsumerGroup group, SyncGroup command, IActorRef client, long now)
@@ -69,7 +72,8 @@ internal sealed class ClassicMembers(GroupSettings settings)
             if (group.NeedsReconciliation(member))
             {
                 error = GroupError.RebalanceInProgress;
-                member.RevocationDeadline = Math.Min(member.RevocationDeadline, now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds);
+                member.RevocationDeadline = Math.Min(
+                    member.RevocationDeadline, now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds);
             }
         }
 
@@ -77,7 +81,8 @@ internal sealed class ClassicMembers(GroupSettings settings)
     }
 
     public static void Leave(ConsumerGroup group, LeaveGroup command, IActorRef client, long now) =>
-        group.Outbox.Add((client, new LeftGroup(command.Id, GroupError.None, [.. command.Members.Select(member => Leave(group, member, now))])));
+        group.Outbox.Add(
+            (client, new LeftGroup(command.Id, GroupError.None, [.. command.Members.Select(member => Leave(group, member, now))])));
 
     /// <summary>The group as DescribeGroups reports it.</summary>
     public static GroupDescribed Describe(ConsumerGroup group, RequestId id)
@@ -92,7 +97,8 @@ internal sealed class ClassicMembers(GroupSettings settings)
         return new GroupDescribed(id, GroupError.None, state.ToString(), ConsumerSubscription.ProtocolType, group.Assignor,
             [.. group.Members.Select(member => new DescribedMember(
                 member.Id, member.Profile.InstanceId, member.Profile.ClientId, member.Profile.ClientHost,
-                ClassicProtocolCodec.WriteSubscription(member, group.TopicNames), ClassicProtocolCodec.WriteAssignment(member.Assigned, group.TopicNames)))]);
+                ClassicProtocolCodec.WriteSubscription(member, group.TopicNames),
+                ClassicProtocolCodec.WriteAssignment(member.Assigned, group.TopicNames)))]);
     }
 
     private static GroupError Leave(ConsumerGroup group, LeavingMember leaving, long now)
@@ -112,7 +118,8 @@ internal sealed class ClassicMembers(GroupSettings settings)
         return GroupError.None;
     }
 
-    private GroupError Refusal(ConsumerGroup group, JoinGroup join, ClusterImage image, out (Subscription Subscription, PartitionSet Owned, string? RackId) parsed)
+    private GroupError Refusal(
+        ConsumerGroup group, JoinGroup join, ClusterImage image, out (Subscription Subscription, PartitionSet Owned, string? RackId) parsed)
     {
         parsed = default;
         if (join.SessionTimeout < settings.SessionTimeoutMin || join.SessionTimeout > settings.SessionTimeoutMax)
@@ -127,7 +134,8 @@ internal sealed class ClassicMembers(GroupSettings settings)
         }
 
         // The classic members need a common assignor for when the last member of the new protocol leaves.
-        var others = group.Members.Where(member => member.Id != join.MemberId).Select(member => member.Profile.Classic).OfType<ClassicProfile>().ToArray();
+        var others = group.Members.Where(member => member.Id != join.MemberId).Select(member => member.Profile.Classic)
+            .OfType<ClassicProfile>().ToArray();
         if (!join.Protocols.Any(protocol => others.All(other => other.Supports(protocol.Name))))
         {
             return GroupError.InconsistentProtocol;

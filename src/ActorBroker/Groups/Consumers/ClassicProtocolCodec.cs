@@ -18,7 +18,8 @@ internal static class ClassicProtocolCodec
         var reader = Body(metadata, out var version);
         var read = ConsumerProtocolSubscription.Read(ref reader, version);
         return reader.Error != WireError.None ? null
-            : (Subscription.To(read.Topics), Identified(read.OwnedPartitions.Select(topic => (topic.Topic, topic.Partitions)), image), read.RackId);
+            : (Subscription.To(read.Topics), Identified(read.OwnedPartitions.Select(topic => (topic.Topic, topic.Partitions)), image),
+                read.RackId);
     }
 
     /// <returns>Null if the bytes are not an assignment. Zero bytes are an empty assignment.</returns>
@@ -31,7 +32,9 @@ internal static class ClassicProtocolCodec
 
         var reader = Body(assignment, out var version);
         var read = ConsumerProtocolAssignment.Read(ref reader, version);
-        return reader.Error != WireError.None ? null : Identified(read.AssignedPartitions.Select(topic => (topic.Topic, topic.Partitions)), image);
+        return reader.Error != WireError.None
+            ? null
+            : Identified(read.AssignedPartitions.Select(topic => (topic.Topic, topic.Partitions)), image);
     }
 
     /// <param name="metadata">The member's subscription, whose version is used; null uses the newest version.</param>
@@ -49,7 +52,8 @@ internal static class ClassicProtocolCodec
         {
             AssignedPartitions =
             [
-                .. Named(assigned, names).Select(topic => new ConsumerProtocolAssignment.TopicPartition { Topic = topic.Name, Partitions = topic.Numbers }),
+                .. Named(assigned, names)
+                    .Select(topic => new ConsumerProtocolAssignment.TopicPartition { Topic = topic.Name, Partitions = topic.Numbers }),
             ],
         }.Write(writer, version);
         return writer.ToArray();
@@ -64,7 +68,8 @@ internal static class ClassicProtocolCodec
             Topics = [.. member.Profile.Subscription.Names],
             OwnedPartitions =
             [
-                .. Named(member.Assigned, names).Select(topic => new ConsumerProtocolSubscription.TopicPartition { Topic = topic.Name, Partitions = topic.Numbers }),
+                .. Named(member.Assigned, names)
+                    .Select(topic => new ConsumerProtocolSubscription.TopicPartition { Topic = topic.Name, Partitions = topic.Numbers }),
             ],
             GenerationId = member.Epoch,
             RackId = member.Profile.RackId,
@@ -80,7 +85,11 @@ internal static class ClassicProtocolCodec
 
     /// <summary>Topics that are gone are left out.</summary>
     private static PartitionSet Identified(IEnumerable<(string Topic, List<int> Partitions)> topics, ClusterImage image) =>
-        PartitionSet.Of(topics.SelectMany(topic => image.Topic(topic.Topic) is { } known ? topic.Partitions.Select(number => new GroupPartition(known.Id, number)) : []));
+        PartitionSet.Of(
+            topics.SelectMany(
+                topic => image.Topic(topic.Topic) is { } known
+                    ? topic.Partitions.Select(number => new GroupPartition(known.Id, number))
+                    : []));
 
     private static IEnumerable<(string Name, List<int> Numbers)> Named(PartitionSet partitions, IReadOnlyDictionary<Guid, string> names) =>
         partitions.ByTopic().Where(topic => names.ContainsKey(topic.TopicId)).Select(topic => (names[topic.TopicId], topic.Numbers));

@@ -9,7 +9,9 @@ namespace ActorBroker.Groups.Consumers;
 /// One group of the new consumer protocol (KIP-848), as a state machine without clock, disk or actors: heartbeats, topics and the
 /// time come in, replies go to <see cref="Outbox"/>, and what is to be stored before they are sent to <see cref="Unsaved"/>.
 /// </summary>
-/// <remarks>The group epoch is bumped by each change of members, subscriptions or topics. The target epoch is the group epoch of the last assignment. A member's epoch is the target epoch that it has reached. Members reconcile independently: each revokes its excess partitions, then receives those that others have released. Owner: the group's coordinator. Times are monotonic milliseconds.</remarks>
+/// <remarks>The group epoch is bumped by each change of members, subscriptions or topics. The target epoch is the group epoch of the last
+/// assignment. A member's epoch is the target epoch that it has reached. Members reconcile independently: each revokes its excess
+/// partitions, then receives those that others have released. Owner: the group's coordinator. Times are monotonic milliseconds.</remarks>
 internal sealed class ConsumerGroup(string id, GroupSettings settings)
 {
     private readonly Dictionary<string, ConsumerMember> _members = [];
@@ -32,7 +34,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     /// <summary>The subscribed topics as of the last assignment.</summary>
     public ImmutableArray<TopicShape> Topics { get; private set; } = [];
 
-    public IReadOnlyDictionary<Guid, string> TopicNames => Topics.DistinctBy(topic => topic.Id).ToDictionary(topic => topic.Id, topic => topic.Name);
+    public IReadOnlyDictionary<Guid, string> TopicNames =>
+        Topics.DistinctBy(topic => topic.Id).ToDictionary(topic => topic.Id, topic => topic.Name);
 
     /// <summary>The names of the subscribed topics; empty if the group has no members.</summary>
     public ImmutableHashSet<string> SubscribedTopics => _members.Count == 0 ? [] : [.. Topics.Select(topic => topic.Name)];
@@ -75,7 +78,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
     public ConsumerMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
 
-    public ConsumerMember? FindStatic(string? instanceId) => instanceId is not null && _staticIds.TryGetValue(instanceId, out var memberId) ? Find(memberId) : null;
+    public ConsumerMember? FindStatic(string? instanceId) =>
+        instanceId is not null && _staticIds.TryGetValue(instanceId, out var memberId) ? Find(memberId) : null;
 
     public void Heartbeat(ConsumerHeartbeat command, IActorRef client, ITopicView topics, long now)
     {
@@ -93,7 +97,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         if (command.Epoch < ConsumerHeartbeat.Join)
         {
             Leave(Find(command.MemberId)!, command.Epoch == ConsumerHeartbeat.LeaveTemporarily, now);
-            Outbox.Add((client, new ConsumerHeartbeatResponded(command.Id, GroupError.None, null, command.MemberId, command.Epoch, TimeSpan.Zero, null)));
+            Outbox.Add(
+                (client, new ConsumerHeartbeatResponded(
+                    command.Id, GroupError.None, null, command.MemberId, command.Epoch, TimeSpan.Zero, null)));
             return;
         }
 
@@ -131,7 +137,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         if (member.Profile != profile)
         {
             var before = member.Profile;
-            var isSame = !ReferenceEquals(before, MemberProfile.Unknown) && before.Subscription.Equals(profile.Subscription) && before.Assignor == profile.Assignor;
+            var isSame = !ReferenceEquals(before, MemberProfile.Unknown) && before.Subscription.Equals(profile.Subscription)
+                && before.Assignor == profile.Assignor;
             SetProfile(member, profile);
             Unsaved.Add(GroupRecord.Member, member.Id);
             if (!isSame)
@@ -165,17 +172,20 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     public GroupError CheckCommit(CommitOffsets commit) =>
         commit.IsOfOlderProducer || (commit.Generation < 0 && _members.Count == 0)
             ? GroupError.None
-            : CheckEpoch(commit.MemberId, commit.Generation) is var error && error == GroupError.StaleEpoch && commit.Transaction is not null
+            : CheckEpoch(commit.MemberId, commit.Generation) is var error && error == GroupError.StaleEpoch
+                && commit.Transaction is not null
                 ? GroupError.IllegalGeneration    // producers do not know the stale epoch error
                 : error;
 
     /// <summary>Validates the member ID and epoch of an offset fetch, if it has them.</summary>
-    public GroupError CheckFetch(FetchOffsets fetch) => fetch is { MemberId: "", MemberEpoch: < 0 } ? GroupError.None : CheckEpoch(fetch.MemberId, fetch.MemberEpoch);
+    public GroupError CheckFetch(FetchOffsets fetch) =>
+        fetch is { MemberId: "", MemberEpoch: < 0 } ? GroupError.None : CheckEpoch(fetch.MemberId, fetch.MemberEpoch);
 
     /// <summary>Whether a member has a new epoch to reach, or partitions to revoke or receive.</summary>
     public bool NeedsReconciliation(ConsumerMember member) =>
         member.Epoch < Epoch || member.State == MemberState.Unrevoked
-        || (member.State == MemberState.Unreleased && member.Target.Without(member.Assigned).Any(partition => _holders.IsFree(partition, member.Id)));
+        || (member.State == MemberState.Unreleased
+            && member.Target.Without(member.Assigned).Any(partition => _holders.IsFree(partition, member.Id)));
 
     /// <summary>Re-resolves the subscriptions after a change of topics, pattern matches or ACLs.</summary>
     public void Refresh(ITopicView topics)
@@ -197,7 +207,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>Removes members whose session or rebalance timeout has expired. A disconnected member is treated as having left; a static one temporarily.</summary>
+    /// <summary>Removes members whose session or rebalance timeout has expired. A disconnected member is treated as having left; a static
+    /// one temporarily.</summary>
     public void Tick(long now)
     {
         List<ConsumerMember>? dead = null;
@@ -218,7 +229,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             }
             else if (member.RevocationDeadline <= now)
             {
-                Leave(member, isTemporary: false, now, $"did not revoke partitions within {EventRecorder.Seconds(member.Profile.RebalanceTimeout)} (max.poll.interval.ms)");
+                Leave(
+                    member, isTemporary: false, now,
+                    $"did not revoke partitions within {EventRecorder.Seconds(member.Profile.RebalanceTimeout)} (max.poll.interval.ms)");
             }
             else
             {
@@ -300,7 +313,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>Starts serving the loaded group. Members get a full session, however long loading took. Members that are bound to a connection lost it with the previous coordinator, and must reconnect soon.</summary>
+    /// <summary>Starts serving the loaded group. Members get a full session, however long loading took. Members that are bound to a
+    /// connection lost it with the previous coordinator, and must reconnect soon.</summary>
     public void Resume(long now)
     {
         foreach (var member in _members.Values.Where(member => ReferenceEquals(member.Profile, MemberProfile.Unknown)).ToArray())
@@ -317,7 +331,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
                 member.ReconnectDeadline = member.IsAway ? long.MaxValue : now + (2 * (long)Timing.HeartbeatIntervalMax.TotalMilliseconds);
             }
 
-            member.RevocationDeadline = member is { State: MemberState.Unrevoked, IsAway: false } ? now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds : long.MaxValue;
+            member.RevocationDeadline = member is { State: MemberState.Unrevoked, IsAway: false }
+                ? now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds
+                : long.MaxValue;
         }
     }
 
@@ -325,7 +341,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     {
         if (command.Assignor is { } assignor && !settings.Consumers.Assignors.Contains(assignor))
         {
-            return (GroupError.UnsupportedAssignor, $"assignor {assignor} is not supported: use one of {string.Join(", ", settings.Consumers.Assignors)}");
+            return (GroupError.UnsupportedAssignor,
+                $"assignor {assignor} is not supported: use one of {string.Join(", ", settings.Consumers.Assignors)}");
         }
 
         var member = Find(command.MemberId);
@@ -333,7 +350,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         if (command.InstanceId is { } instance && (known is null ? command.Epoch != ConsumerHeartbeat.Join : known != member))
         {
             return known is null ? (GroupError.UnknownMember, $"instance id {instance} is not in the group")
-                : command.Epoch != ConsumerHeartbeat.Join ? (GroupError.FencedInstance, $"instance id {instance} belongs to member {known.Id} now")
+                : command.Epoch != ConsumerHeartbeat.Join
+                ? (GroupError.FencedInstance, $"instance id {instance} belongs to member {known.Id} now")
                 : known.IsAway || known.Profile.Classic is not null ? null
                 : (GroupError.UnreleasedInstance, $"instance id {instance} is in use by member {known.Id}");
         }
@@ -341,7 +359,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         if (member is null)
         {
             return command.Epoch != ConsumerHeartbeat.Join ? (GroupError.UnknownMember, $"member {command.MemberId} is not in the group")
-                : _members.Count >= settings.MembersMax ? (GroupError.GroupFull, $"the group has {settings.MembersMax} members already (broker.groups.members-max)")
+                : _members.Count >= settings.MembersMax
+                ? (GroupError.GroupFull, $"the group has {settings.MembersMax} members already (broker.groups.members-max)")
                 : null;
         }
 
@@ -361,7 +380,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     {
         var subscription = command.Topics is null && command.Pattern is null && before is { Subscription.Pattern: null }
             ? before.Subscription
-            : Subscription.To(command.Topics ?? before?.Subscription.Names ?? [], command.Pattern ?? before?.Subscription.Pattern, command.Reader);
+            : Subscription.To(
+                command.Topics ?? before?.Subscription.Names ?? [], command.Pattern ?? before?.Subscription.Pattern, command.Reader);
         return new MemberProfile(
             command.InstanceId ?? before?.InstanceId,
             command.RackId ?? before?.RackId,
@@ -471,7 +491,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         History?.ClearCauses();
         ConsumerMember[] members = [.. _members.Values];
         var targets = PartitionAssignors.Find(Assignor)!.Assign(
-            [.. members.Select(member => new AssignmentCandidate(member.Id, member.Profile.InstanceId, resolved[member.Profile.Subscription], member.Target))]);
+            [.. members.Select(
+                member => new AssignmentCandidate(
+                    member.Id, member.Profile.InstanceId, resolved[member.Profile.Subscription], member.Target))]);
         foreach (var (member, target) in members.Zip(targets))
         {
             if (!member.Target.Equals(target))
@@ -494,7 +516,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     }
 
     private static ImmutableArray<TopicShape> ShapesOf(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) =>
-        resolved.Count == 1 ? resolved.Values.First() : [.. resolved.Values.SelectMany(topics => topics).Distinct().OrderBy(topic => topic.Name, StringComparer.Ordinal)];
+        resolved.Count == 1
+            ? resolved.Values.First()
+            : [.. resolved.Values.SelectMany(topics => topics).Distinct().OrderBy(topic => topic.Name, StringComparer.Ordinal)];
 
     /// <summary>Moves a member towards its target assignment. Cheap if it has already reached it.</summary>
     private void Reconcile(ConsumerMember member, PartitionSet? owned, long now)
@@ -517,7 +541,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
         var missing = member.Target.Without(kept);
         var free = missing.Where(partition => _holders.IsFree(partition, member.Id));
-        Transition(member, TargetEpoch, free.Count == missing.Count ? MemberState.Stable : MemberState.Unreleased, kept.With(free), PartitionSet.Empty);
+        Transition(
+            member, TargetEpoch, free.Count == missing.Count ? MemberState.Stable : MemberState.Unreleased, kept.With(free),
+            PartitionSet.Empty);
 
         bool OwnsAnyOf(PartitionSet partitions) => owned is null || owned.Overlaps(partitions);
     }
@@ -565,7 +591,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     }
 
     private string ChangeOfTopics(ImmutableArray<TopicShape> topics) =>
-        topics.Except(Topics).FirstOrDefault() is { Name: not null } news ? $"topic {news.Name} has {Words.Count(news.Partitions, "partition")} now"
+        topics.Except(Topics).FirstOrDefault() is { Name: not null } news
+            ? $"topic {news.Name} has {Words.Count(news.Partitions, "partition")} now"
         : Topics.Except(topics).FirstOrDefault() is { Name: not null } gone ? $"topic {gone.Name} was deleted, or may not be read any more"
         : "the permissions of its members have changed";
 

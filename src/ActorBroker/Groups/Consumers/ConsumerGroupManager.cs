@@ -6,7 +6,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Serves a coordinator's KIP-848 groups: applies commands, writes the changes, and then sends the responses. Each group has one write in flight; further changes are batched into the next.</summary>
+/// <summary>Serves a coordinator's KIP-848 groups: applies commands, writes the changes, and then sends the responses. Each group has one
+/// write in flight; further changes are batched into the next.</summary>
 /// <remarks>Owner: the coordinator. Used only after loading.</remarks>
 internal sealed class ConsumerGroupManager(
     GroupSettings settings, GroupTable table, StateLog log, GroupTransitions transitions, IClusterMetadata metadata,
@@ -160,10 +161,12 @@ internal sealed class ConsumerGroupManager(
         return true;
     }
 
-    public void Describe(DescribeConsumerGroup command, IActorRef client) => client.Tell(table.Consumers.Find(command.GroupId) is not { } group
+    public void Describe(DescribeConsumerGroup command, IActorRef client) =>
+        client.Tell(table.Consumers.Find(command.GroupId) is not { } group
         ? ConsumerGroupDescribed.Refused(command.Id, GroupError.GroupNotFound)
         : new ConsumerGroupDescribed(command.Id, GroupError.None, group.State, group.Epoch, group.TargetEpoch, group.Assignor,
-            [.. group.Members.Select(member => new DescribedConsumer(member.Id, member.Epoch, member.Profile, member.Assigned, member.Target))]));
+            [.. group.Members.Select(
+                member => new DescribedConsumer(member.Id, member.Epoch, member.Profile, member.Assigned, member.Target))]));
 
     /// <summary>Expires members, applies topic and ACL changes, and retries failed writes.</summary>
     public void Tick()
@@ -206,7 +209,8 @@ internal sealed class ConsumerGroupManager(
 
     /// <summary>The keys of the group-level records, for deleting an empty group.</summary>
     public IEnumerable<byte[]> KeysOf(string group) => table.Consumers.Find(group) is null ? []
-        : new[] { GroupRecord.Epoch, GroupRecord.Topics, GroupRecord.TargetEpoch }.Select(record => ConsumerGroupRecords.Of(group, null, record, "").Key);
+        : new[] { GroupRecord.Epoch, GroupRecord.Topics, GroupRecord.TargetEpoch }.Select(
+            record => ConsumerGroupRecords.Of(group, null, record, "").Key);
 
     /// <summary>Such a group cannot be deleted yet: the log may still hold records of members that have left.</summary>
     public bool HasUnsavedChanges(string groupId) => table.Consumers.Find(groupId) is { } group && !IsSaved(group);
@@ -260,7 +264,8 @@ internal sealed class ConsumerGroupManager(
 
     private bool IsSaved(ConsumerGroup group) => group.Unsaved.Count == 0 && !_saving.Contains(group.Id);
 
-    /// <summary>Converts the group to the classic protocol. It is stored without members until they have rebalanced, because a new coordinator would load them as stable.</summary>
+    /// <summary>Converts the group to the classic protocol. It is stored without members until they have rebalanced, because a new
+    /// coordinator would load them as stable.</summary>
     private void MakeClassic(ConsumerGroup group)
     {
         var empty = new Group(group.Id, settings);

@@ -25,7 +25,8 @@ internal sealed record ConsumerHeartbeat(
     string? Assignor,
     PartitionSet? Owned) : IGroupCommand
 {
-    /// <summary>The member leaves if its connection closes and it does not reconnect promptly; a static member leaves temporarily.</summary>
+    /// <summary>The member leaves if its connection closes and it does not reconnect promptly; a static member leaves
+    /// temporarily.</summary>
     public bool EndsWithConnection { get; init; }
 
     /// <inheritdoc cref="Subscription.Reader"/>
@@ -39,7 +40,8 @@ internal sealed record ConsumerHeartbeat(
     public const int LeaveTemporarily = ConsumerMember.AwayEpoch;
 
     /// <summary>Whether this is a full heartbeat, whose response must include the assignment.</summary>
-    public bool IsFull => Epoch == Join || (RebalanceTimeout is not null && (Topics is not null || Pattern is not null) && Owned is not null);
+    public bool IsFull =>
+        Epoch == Join || (RebalanceTimeout is not null && (Topics is not null || Pattern is not null) && Owned is not null);
 }
 
 /// <summary>Reply to <see cref="ConsumerHeartbeat"/>.</summary>
@@ -52,7 +54,8 @@ internal sealed record ConsumerHeartbeatResponded(
     /// <summary>The member has to revoke partitions, and changed its subscription with this heartbeat.</summary>
     public bool RevokesForSubscription { get; init; }
 
-    public static ConsumerHeartbeatResponded Refused(RequestId id, GroupError error, string message) => new(id, error, message, "", 0, TimeSpan.Zero, null);
+    public static ConsumerHeartbeatResponded Refused(RequestId id, GroupError error, string message) =>
+        new(id, error, message, "", 0, TimeSpan.Zero, null);
 }
 
 /// <summary>Command: describe a group of the new protocol. The reply is <see cref="ConsumerGroupDescribed"/>.</summary>
@@ -63,7 +66,8 @@ internal sealed record DescribedConsumer(string MemberId, int Epoch, MemberProfi
 
 /// <summary>Reply to <see cref="DescribeConsumerGroup"/>.</summary>
 internal sealed record ConsumerGroupDescribed(
-    RequestId Id, GroupError Error, string State, int Epoch, int TargetEpoch, string Assignor, ImmutableArray<DescribedConsumer> Members) : IReply
+    RequestId Id, GroupError Error, string State, int Epoch, int TargetEpoch, string Assignor, ImmutableArray<DescribedConsumer> Members)
+        : IReply
 {
     public static ConsumerGroupDescribed Refused(RequestId id, GroupError error) => new(id, error, "", 0, 0, "", []);
 }

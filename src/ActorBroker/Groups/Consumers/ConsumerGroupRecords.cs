@@ -5,7 +5,8 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>The records of KIP-848 groups in <c>__consumer_offsets</c>, in Kafka's formats. The key version is the record type (<see cref="GroupRecord"/>). The time at which a group became empty is a custom tagged field, which other readers skip.</summary>
+/// <summary>The records of KIP-848 groups in <c>__consumer_offsets</c>, in Kafka's formats. The key version is the record type
+/// (<see cref="GroupRecord"/>). The time at which a group became empty is a custom tagged field, which other readers skip.</summary>
 internal static class ConsumerGroupRecords
 {
     private const short ValueVersion = 0;
@@ -128,7 +129,8 @@ internal static class ConsumerGroupRecords
             case GroupRecord.Target:
                 new ConsumerGroupTargetAssignmentMemberValue
                 {
-                    TopicPartitions = [.. member.Target.ByTopic().Select(topic => new ConsumerGroupTargetAssignmentMemberValue.TopicPartition
+                    TopicPartitions =
+                        [.. member.Target.ByTopic().Select(topic => new ConsumerGroupTargetAssignmentMemberValue.TopicPartition
                     {
                         TopicId = topic.TopicId,
                         Partitions = topic.Numbers,
@@ -202,24 +204,29 @@ internal static class ConsumerGroupRecords
     };
 
     private static Action<ConsumerGroup> Restore(ConsumerGroupPartitionMetadataValue value) =>
-        group => group.Restore(topics: [.. value.Topics.Select(topic => new TopicShape(topic.TopicName, topic.TopicId, topic.NumPartitions))]);
+        group => group.Restore(
+            topics: [.. value.Topics.Select(topic => new TopicShape(topic.TopicName, topic.TopicId, topic.NumPartitions))]);
 
-    private static Action<ConsumerGroup> Restore(ConsumerGroupTargetAssignmentMetadataValue value) => group => group.Restore(targetEpoch: value.AssignmentEpoch);
+    private static Action<ConsumerGroup> Restore(ConsumerGroupTargetAssignmentMetadataValue value) =>
+        group => group.Restore(targetEpoch: value.AssignmentEpoch);
 
-    private static Action<ConsumerGroup> Restore(string memberId, ConsumerGroupMemberMetadataValue value) => group => group.RestoreProfile(memberId, new MemberProfile(
+    private static Action<ConsumerGroup> Restore(string memberId, ConsumerGroupMemberMetadataValue value) =>
+        group => group.RestoreProfile(memberId, new MemberProfile(
         value.InstanceId,
         value.RackId,
         value.ClientId,
         value.ClientHost,
-        Subscription.To(value.SubscribedTopicNames, value.SubscribedTopicRegex, value.ReaderPrincipal.Length > 0 ? new AclSubject(value.ReaderPrincipal, value.ReaderHost) : null),
+        Subscription.To(
+            value.SubscribedTopicNames, value.SubscribedTopicRegex,
+            value.ReaderPrincipal.Length > 0 ? new AclSubject(value.ReaderPrincipal, value.ReaderHost) : null),
         TimeSpan.FromMilliseconds(value.RebalanceTimeoutMs),
         value.ServerAssignor,
         value.ClassicMemberMetadata is not { } classic ? null : new ClassicProfile(
             TimeSpan.FromMilliseconds(classic.SessionTimeoutMs),
             [.. classic.SupportedProtocols.Select(protocol => new GroupProtocol(protocol.Name, protocol.Metadata.ToArray()))]))
-    {
-        EndsWithConnection = value.EndsWithConnection,
-    });
+        {
+            EndsWithConnection = value.EndsWithConnection,
+        });
 
     private static Action<ConsumerGroup> Restore(string memberId, ConsumerGroupTargetAssignmentMemberValue value) => group =>
         group.RestoreMember(memberId).Target = PartitionSet.Of(
@@ -236,7 +243,9 @@ internal static class ConsumerGroupRecords
     };
 
     private static List<ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions> Stored(PartitionSet partitions) =>
-        [.. partitions.ByTopic().Select(topic => new ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions { TopicId = topic.TopicId, Partitions = topic.Numbers })];
+        [.. partitions.ByTopic().Select(
+            topic =>
+                new ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions { TopicId = topic.TopicId, Partitions = topic.Numbers })];
 
     private static PartitionSet Read(List<ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions> topics) =>
         PartitionSet.Of(topics.SelectMany(topic => topic.Partitions.Select(number => new GroupPartition(topic.TopicId, number))));

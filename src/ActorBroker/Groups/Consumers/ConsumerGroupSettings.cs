@@ -6,7 +6,8 @@ namespace ActorBroker.Groups.Consumers;
 
 /// <summary>broker.groups.consumer.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="Assignors">The assignors that members may request. The first is the default.</param>
-public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSpan HeartbeatIntervalMax, TimeSpan SessionTimeout, ImmutableArray<string> Assignors)
+public sealed record ConsumerGroupSettings(
+    TimeSpan HeartbeatIntervalMin, TimeSpan HeartbeatIntervalMax, TimeSpan SessionTimeout, ImmutableArray<string> Assignors)
 {
     /// <summary>The target heartbeat rate of a group, while its interval is within the limits.</summary>
     private const int HeartbeatsPerSecond = 100;
@@ -53,5 +54,6 @@ public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSp
 
     private static TimeSpan? Milliseconds(int? value) => value is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
 
-    private static TimeSpan Clamp(TimeSpan value, TimeSpan min, TimeSpan max) => value > max ? max : value > min ? value : min < max ? min : max;
+    private static TimeSpan Clamp(TimeSpan value, TimeSpan min, TimeSpan max) =>
+        value > max ? max : value > min ? value : min < max ? min : max;
 }

@@ -25,7 +25,8 @@ internal static class GroupConversion
             }
 
             group.RestoreProfile(member.Id, new MemberProfile(
-                member.InstanceId, parsed.RackId, member.ClientId, member.ClientHost, parsed.Subscription, member.RebalanceTimeout, Assignor: null,
+                member.InstanceId, parsed.RackId, member.ClientId, member.ClientHost, parsed.Subscription, member.RebalanceTimeout,
+                Assignor: null,
                 new ClassicProfile(member.SessionTimeout, member.Protocols)));
             var restored = group.RestoreMember(member.Id);
             (restored.Epoch, restored.Assigned, restored.Target) = (classic.Generation, assigned, assigned);
@@ -41,15 +42,20 @@ internal static class GroupConversion
     public static void ToClassic(ConsumerGroup group, Group classic, long now)
     {
         var members = group.Members.Select(member => (Member: member, Classic: member.Profile.Classic!)).ToArray();
-        var common = members.Length == 0 ? null : members[0].Classic.Protocols.First(protocol => members.All(member => member.Classic.Supports(protocol.Name))).Name;
+        var common = members.Length == 0
+            ? null
+            : members[0].Classic.Protocols.First(protocol => members.All(member => member.Classic.Supports(protocol.Name))).Name;
 
         // A member with an older epoch has to rejoin.
         var generation = members.Length == 0 ? group.Epoch : members.Max(member => member.Member.Epoch);
         classic.Restore(generation, ConsumerSubscription.ProtocolType, common, members.FirstOrDefault().Member?.Id, members.Select(each => (
             new JoinGroup(
-                default, group.Id, each.Member.Id, each.Member.Profile.InstanceId, each.Member.Profile.ClientId, each.Member.Profile.ClientHost,
-                ConsumerSubscription.ProtocolType, each.Classic.Protocols, each.Classic.SessionTimeout, each.Member.Profile.RebalanceTimeout, MustKnowMemberId: false),
-            ClassicProtocolCodec.WriteAssignment(each.Member.Assigned, group.TopicNames, each.Classic.Protocols[0].Metadata))), group.EmptySince);
+                default, group.Id, each.Member.Id, each.Member.Profile.InstanceId, each.Member.Profile.ClientId,
+                each.Member.Profile.ClientHost,
+                ConsumerSubscription.ProtocolType, each.Classic.Protocols, each.Classic.SessionTimeout,
+                each.Member.Profile.RebalanceTimeout, MustKnowMemberId: false),
+            ClassicProtocolCodec.WriteAssignment(each.Member.Assigned, group.TopicNames, each.Classic.Protocols[0].Metadata))),
+                group.EmptySince);
         if (members.Length > 0)
         {
             classic.Resume(now);

@@ -1,6 +1,7 @@
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>The owner of each partition in a <see cref="ConsumerGroup"/>. A member remains the owner until it acknowledges the revocation.</summary>
+/// <summary>The owner of each partition in a <see cref="ConsumerGroup"/>. A member remains the owner until it acknowledges the
+/// revocation.</summary>
 /// <remarks>Owner: the group.</remarks>
 internal sealed class PartitionHolders
 {

@@ -5,7 +5,8 @@ namespace ActorBroker.Groups.Consumers;
 /// <summary>A partition in a <see cref="ConsumerGroup"/>, identified by topic ID so that a recreated topic is distinct.</summary>
 internal readonly record struct GroupPartition(Guid TopicId, int Number) : IComparable<GroupPartition>
 {
-    public int CompareTo(GroupPartition other) => TopicId.CompareTo(other.TopicId) is not 0 and var order ? order : Number.CompareTo(other.Number);
+    public int CompareTo(GroupPartition other) =>
+        TopicId.CompareTo(other.TopicId) is not 0 and var order ? order : Number.CompareTo(other.Number);
 }
 
 /// <summary>An immutable sorted set of partitions.</summary>
@@ -69,7 +70,8 @@ internal sealed class PartitionSet : IReadOnlyCollection<GroupPartition>, IEquat
         }
     }
 
-    public bool Equals(PartitionSet? other) => ReferenceEquals(this, other) || (other is not null && _sorted.AsSpan().SequenceEqual(other._sorted));
+    public bool Equals(PartitionSet? other) =>
+        ReferenceEquals(this, other) || (other is not null && _sorted.AsSpan().SequenceEqual(other._sorted));
 
     public override bool Equals(object? obj) => Equals(obj as PartitionSet);
 

@@ -20,9 +20,12 @@ internal sealed record Subscription(ImmutableArray<string> Names, string? Patter
         };
 
     public bool Equals(Subscription? other) =>
-        ReferenceEquals(this, other) || (other is not null && Pattern == other.Pattern && Reader == other.Reader && Names.AsSpan().SequenceEqual(other.Names.AsSpan()));
+        ReferenceEquals(this, other)
+            || (other is not null && Pattern == other.Pattern && Reader == other.Reader
+                && Names.AsSpan().SequenceEqual(other.Names.AsSpan()));
 
-    public override int GetHashCode() => HashCode.Combine(Names.Length, Names.IsEmpty ? "" : Names[0], Names.IsEmpty ? "" : Names[^1], Pattern, Reader);
+    public override int GetHashCode() =>
+        HashCode.Combine(Names.Length, Names.IsEmpty ? "" : Names[0], Names.IsEmpty ? "" : Names[^1], Pattern, Reader);
 }
 
 /// <summary>The distinct subscriptions of a group's members. Usually all members share one.</summary>
@@ -45,12 +48,15 @@ internal sealed class Subscriptions
     }
 
     /// <summary>Resolves each subscription to its current topics.</summary>
-    public Dictionary<Subscription, ImmutableArray<TopicShape>> Resolve(ITopicView topics) => _members.Keys.ToDictionary(each => each, topics.TopicsOf);
+    public Dictionary<Subscription, ImmutableArray<TopicShape>> Resolve(ITopicView topics) =>
+        _members.Keys.ToDictionary(each => each, topics.TopicsOf);
 
     /// <summary>Records the resolved subscriptions that the last assignment used.</summary>
     public void MarkAssigned(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) => _lastAssigned = resolved;
 
     /// <summary>Whether a member's authorized topics may have changed since that assignment, even if the group's topics have not.</summary>
     public bool HaveAuthorizedTopicsChanged(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) =>
-        resolved.Any(each => each.Key.Reader is not null && !(_lastAssigned.TryGetValue(each.Key, out var before) && before.SequenceEqual(each.Value)));
+        resolved.Any(
+            each => each.Key.Reader is not null
+                && !(_lastAssigned.TryGetValue(each.Key, out var before) && before.SequenceEqual(each.Value)));
 }

@@ -4,7 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Matches topic names against patterns in small steps, so that a slow pattern blocks neither the coordinator nor other patterns.</summary>
+/// <summary>Matches topic names against patterns in small steps, so that a slow pattern blocks neither the coordinator nor other
+/// patterns.</summary>
 internal sealed class TopicMatcherActor : ReceiveActor
 {
     private const int NamesAtOnce = 32;
@@ -31,7 +32,8 @@ internal sealed class TopicMatcherActor : ReceiveActor
         var next = comparison with
         {
             From = comparison.From + NamesAtOnce,
-            Fitting = comparison.Fitting.AddRange(names.Skip(comparison.From).Take(NamesAtOnce).Where(name => comparison.Pattern.IsMatch(name))),
+            Fitting = comparison.Fitting.AddRange(
+                names.Skip(comparison.From).Take(NamesAtOnce).Where(name => comparison.Pattern.IsMatch(name))),
         };
         if (next.From < names.Length)
         {
@@ -46,7 +48,8 @@ internal sealed class TopicMatcherActor : ReceiveActor
     private sealed record Comparison(IActorRef Client, Regex Pattern, MatchTopics Command, int From, ImmutableArray<string> Fitting);
 }
 
-/// <summary>Command to <see cref="TopicMatcherActor"/>: match these names. The reply is <see cref="TopicsMatched"/>; an invalid pattern matches nothing.</summary>
+/// <summary>Command to <see cref="TopicMatcherActor"/>: match these names. The reply is <see cref="TopicsMatched"/>; an invalid pattern
+/// matches nothing.</summary>
 internal sealed record MatchTopics(string Pattern, ImmutableArray<string> Names);
 
 /// <summary>Reply to <see cref="MatchTopics"/>: the matching names.</summary>

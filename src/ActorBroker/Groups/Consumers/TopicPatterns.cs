@@ -4,7 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Caches the topics that match each subscribed pattern. A separate actor matches each name once, because patterns can be slow.</summary>
+/// <summary>Caches the topics that match each subscribed pattern. A separate actor matches each name once, because patterns can be
+/// slow.</summary>
 /// <remarks>Owner: a coordinator, which passes in that actor's replies.</remarks>
 /// <param name="matcher">A <see cref="TopicMatcherActor"/>, which replies to the coordinator.</param>
 internal sealed class TopicPatterns(IActorRef matcher, IActorRef coordinator)

@@ -10,7 +10,8 @@ internal sealed class TopicView(ClusterImage image, TopicPatterns patterns) : IT
     [
         .. subscription.Names.Select(image.Topic)
             .Concat((subscription.Pattern is { } pattern ? patterns.TopicsMatching(pattern) : [])
-                .Where(name => subscription.Reader?.MayRead(name, image.Access) != false).Select(image.Topic).Where(topic => topic is { IsInternal: false }))
+                .Where(name => subscription.Reader?.MayRead(name, image.Access) != false).Select(image.Topic)
+                .Where(topic => topic is { IsInternal: false }))
             .OfType<TopicImage>()
             .Select(topic => new TopicShape(topic.Name, topic.Id, topic.Partitions.Length))
             .Distinct()

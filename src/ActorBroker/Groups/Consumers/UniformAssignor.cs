@@ -90,7 +90,8 @@ internal sealed class UniformAssignor : IPartitionAssignor
             }
         }
 
-        /// <summary>Moves partitions from the most to the least loaded members. With different subscriptions, a move in one topic can enable one in another, so it runs a bounded number of rounds.</summary>
+        /// <summary>Moves partitions from the most to the least loaded members. With different subscriptions, a move in one topic can
+        /// enable one in another, so it runs a bounded number of rounds.</summary>
         public void Balance()
         {
             var hasMoved = true;

@@ -51,9 +51,12 @@ internal sealed record ShareGroupSetting(
             (c, v) => c with { BackoffMaxMs = v }, c => c.BackoffMaxMs),
         Either(ShareSettingNames.Ordering, "none", "key", "With key, a record waits until the earlier ones with its key are finished.",
             (c, v) => c with { OrdersByKey = v }, c => c.OrdersByKey),
-        new(ShareSettingNames.DeadLetterTopic, TopicSettingType.Text, $"empty, or a topic name that does not begin with {InternalNames.Prefix}",
+        new(ShareSettingNames.DeadLetterTopic, TopicSettingType.Text,
+            $"empty, or a topic name that does not begin with {InternalNames.Prefix}",
             "The topic for rejected and exhausted records. Empty: they are dropped.",
-            (c, v) => v.Length == 0 || (TopicNames.Validate(v) is null && !InternalNames.HasPrefix(v)) ? c with { DeadLetterTopic = v } : null,
+            (c, v) => v.Length == 0 || (TopicNames.Validate(v) is null && !InternalNames.HasPrefix(v))
+                ? c with { DeadLetterTopic = v }
+                : null,
             c => c.DeadLetterTopic),
         Either(ShareSettingNames.DeadLetterCopy, "false", "true", "Whether a dead letter contains the record, or only refers to it.",
             (c, v) => c with { CopiesDeadLetters = v }, c => c.CopiesDeadLetters),

@@ -48,5 +48,6 @@ internal sealed class PendingAcks
         }
     }
 
-    private readonly record struct Waiting(IActorRef Producer, RequestId Id, Offset BaseOffset, Offset End, long LogAppendTime, bool IsDuplicate);
+    private readonly record struct Waiting(
+        IActorRef Producer, RequestId Id, Offset BaseOffset, Offset End, long LogAppendTime, bool IsDuplicate);
 }

@@ -5,7 +5,8 @@ using ActorBroker.Partitions.States;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>The open trace spans of a leader's records: <c>append</c> until they are written, then <c>replicate</c> until they are committed.</summary>
+/// <summary>The open trace spans of a leader's records: <c>append</c> until they are written, then <c>replicate</c> until they are
+/// committed.</summary>
 /// <remarks>Owner: the <see cref="LeaderRequestHandler"/>, which creates it only if a trace listener is attached.</remarks>
 internal sealed class TracedAppends(PartitionContext identity)
 {
@@ -19,7 +20,8 @@ internal sealed class TracedAppends(PartitionContext identity)
     public void Staged(BatchLease batch)
     {
         var view = BatchView.Of(batch);
-        if (_appending.Count + _replicating.Count < OpenMax && RecordTraces.Begin("append", identity.Node, identity.Name, view, Offset.Zero) is { } spans)
+        if (_appending.Count + _replicating.Count < OpenMax
+            && RecordTraces.Begin("append", identity.Node, identity.Name, view, Offset.Zero) is { } spans)
         {
             foreach (var span in spans)
             {
@@ -33,7 +35,8 @@ internal sealed class TracedAppends(PartitionContext identity)
         while (_appending.TryPeek(out var first) && first.End <= written)
         {
             RecordTraces.End(_appending.Dequeue().Span);
-            if (replicas > 1 && RecordTraces.Begin("replicate", ActivityKind.Internal, identity.Node, identity.Name, first.Span.Context) is { } span)
+            if (replicas > 1
+                && RecordTraces.Begin("replicate", ActivityKind.Internal, identity.Node, identity.Name, first.Span.Context) is { } span)
             {
                 _replicating.Enqueue((span.SetTag("actorbroker.replicas", replicas), first.End));
             }

@@ -4,7 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>Holds the appends of producers without an open transaction here, until the coordinator confirms that their transaction includes this partition (KIP-890). A batch that arrives after its transaction ended would otherwise start a hanging transaction.</summary>
+/// <summary>Holds the appends of producers without an open transaction here, until the coordinator confirms that their transaction includes
+/// this partition (KIP-890). A batch that arrives after its transaction ended would otherwise start a hanging transaction.</summary>
 /// <remarks>Owner: a partition's <see cref="LeaderRequestHandler"/>.</remarks>
 /// <param name="self">Receives the coordinator's responses.</param>
 internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, PartitionContext identity, IActorRef self)
@@ -79,7 +80,8 @@ internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, Par
         return all;
     }
 
-    private void RequestCheck(Start start) => identity.Coordinators.Tell(new CheckTransaction(identity.Name, start.Transaction, epoch), self);
+    private void RequestCheck(Start start) =>
+        identity.Coordinators.Tell(new CheckTransaction(identity.Name, start.Transaction, epoch), self);
 
     private sealed class Start(BatchTransaction transaction)
     {

@@ -2,7 +2,9 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>Refuses, once, the batch of an unknown producer that does not start at sequence 0. An expired producer may continue. But a new producer's first batch may still be in flight to the previous leader, unseen by <see cref="Sessions.ProducerSequences"/>, and could never be written after its second. The refusal makes the client retry its batches in order.</summary>
+/// <summary>Refuses, once, the batch of an unknown producer that does not start at sequence 0. An expired producer may continue. But a new
+/// producer's first batch may still be in flight to the previous leader, unseen by <see cref="Sessions.ProducerSequences"/>, and could
+/// never be written after its second. The refusal makes the client retry its batches in order.</summary>
 /// <remarks>Owner: the leader of a replicated partition.</remarks>
 internal sealed class UnknownProducers(PartitionLog log, TimeProvider clock)
 {

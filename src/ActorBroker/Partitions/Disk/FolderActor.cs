@@ -12,7 +12,8 @@ internal sealed record DeleteFolder(TopicPartition Partition);
 /// <summary>Reply: the folder is gone, or the log says why not.</summary>
 internal sealed record FolderDeleted(TopicPartition Partition);
 
-/// <summary>Does the partition host's disk work on the I/O dispatcher: deletes the folders of passivated partitions without opening their logs, and measures free space.</summary>
+/// <summary>Does the partition host's disk work on the I/O dispatcher: deletes the folders of passivated partitions without opening their
+/// logs, and measures free space.</summary>
 internal sealed class FolderActor : ReceiveActor
 {
     public FolderActor(NodeStorage storage)

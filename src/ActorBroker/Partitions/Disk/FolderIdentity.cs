@@ -4,7 +4,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Partitions.Disk;
 
-/// <summary>Ties a partition's folder to the id of its topic, so that data of a deleted topic never shows up in a new one of the same name.</summary>
+/// <summary>Ties a partition's folder to the id of its topic, so that data of a deleted topic never shows up in a new one of the same
+/// name.</summary>
 internal static class FolderIdentity
 {
     /// <summary>Kafka's name for the same file.</summary>

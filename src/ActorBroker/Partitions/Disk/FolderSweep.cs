@@ -24,18 +24,22 @@ internal static class FolderSweep
         }
     }
 
-    /// <summary>Deletes the data of partitions that a current image assigns to other nodes, or whose topic was deleted. Data that this cluster never assigned to the node is kept and logged: it was copied in, or the metadata was lost.</summary>
+    /// <summary>Deletes the data of partitions that a current image assigns to other nodes, or whose topic was deleted. Data that this
+    /// cluster never assigned to the node is kept and logged: it was copied in, or the metadata was lost.</summary>
     /// <param name="storedIds">The journal's persistence IDs, if they were just read.</param>
     public static void Run(NodeStorage storage, ClusterImage image, NodeId node, ILoggingAdapter log, IEnumerable<string>? storedIds = null)
     {
         var own = image.Topics.Values
-            .SelectMany(topic => topic.Partitions.Where(partition => partition.IsWith(node)), (topic, partition) => (Name: new TopicPartition(topic.Name, partition.Number), topic.Id))
+            .SelectMany(
+                topic => topic.Partitions.Where(partition => partition.IsWith(node)),
+                (topic, partition) => (Name: new TopicPartition(topic.Name, partition.Number), topic.Id))
             .ToDictionary(each => PartitionFolder.NameOf(each.Name), each => each.Id);
         var before = storedIds is null ? HardStates.TopicsOfFolders(storage) : HardStates.TopicsOfFolders(storedIds);
         foreach (var name in storage.Files.ListFolders(storage.PartitionsFolder))
         {
             var hadTopic = before.GetValueOrDefault(name);
-            if (PartitionFolder.NumberOf(name) is not (>= 0 and var number) || (own.TryGetValue(name, out var topic) && (hadTopic == topic || hadTopic == default)))
+            if (PartitionFolder.NumberOf(name) is not (>= 0 and var number)
+                || (own.TryGetValue(name, out var topic) && (hadTopic == topic || hadTopic == default)))
             {
                 continue;
             }
@@ -51,7 +55,8 @@ internal static class FolderSweep
         }
     }
 
-    private static void SweepFolder(ILogFiles files, string folder, int number, Guid wanted, Guid had, ClusterImage image, ILoggingAdapter log)
+    private static void SweepFolder(
+        ILogFiles files, string folder, int number, Guid wanted, Guid had, ClusterImage image, ILoggingAdapter log)
     {
         var id = FolderIdentity.Read(files, folder);
         if (id is null && !HasRecords(files, folder))

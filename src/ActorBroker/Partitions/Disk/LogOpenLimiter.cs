@@ -3,7 +3,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Disk;
 
-/// <summary>Limits how many partitions open or delete their files at once. Thousands would starve the node of disk time and threads, and delay the metadata heartbeats.</summary>
+/// <summary>Limits how many partitions open or delete their files at once. Thousands would starve the node of disk time and threads, and
+/// delay the metadata heartbeats.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class LogOpenLimiter(int max)
 {

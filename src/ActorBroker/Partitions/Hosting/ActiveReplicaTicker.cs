@@ -7,7 +7,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Hosting;
 
-/// <summary>Drives this node's active replicas that have peers: sends them ticks and peer liveness, and transfers their leadership at shutdown. Quiesced groups get no ticks.</summary>
+/// <summary>Drives this node's active replicas that have peers: sends them ticks and peer liveness, and transfers their leadership at
+/// shutdown. Quiesced groups get no ticks.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 /// <param name="self">This node.</param>
 /// <param name="watch">The node's <see cref="PeerLivenessActor"/>.</param>

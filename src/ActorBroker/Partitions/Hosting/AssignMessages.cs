@@ -6,7 +6,8 @@ using ActorBroker.Partitions.Passivation;
 
 namespace ActorBroker.Partitions.Hosting;
 
-/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it has read its hard state and waits for <see cref="ReplicaAssignment"/>. A restarted actor sends it too, so that it never acts on a stale assignment.</summary>
+/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it has read its hard state and waits for
+/// <see cref="ReplicaAssignment"/>. A restarted actor sends it too, so that it never acts on a stale assignment.</summary>
 internal sealed record PartitionRecovered;
 
 /// <summary>Command to a <see cref="PartitionActor"/>: its current assignment in the metadata. Idempotent.</summary>
@@ -14,7 +15,8 @@ internal sealed record PartitionRecovered;
 /// <param name="Move">The reassignment in progress, if any.</param>
 /// <param name="IsFirstEpoch">The partition is still in its initial epoch, as far as is known.</param>
 /// <param name="Passivated">The log at passivation. Its term resumes if the disk still matches. Null starts a new term.</param>
-internal sealed record ReplicaAssignment(LeaderEpoch EpochMin, PartitionMove? Move, bool IsFirstEpoch = false, PassivatedLog? Passivated = null)
+internal sealed record ReplicaAssignment(
+    LeaderEpoch EpochMin, PartitionMove? Move, bool IsFirstEpoch = false, PassivatedLog? Passivated = null)
 {
     /// <summary>The role of a passivated replica with peers. It resumes if the journal and the log still match.</summary>
     public SuspendedRole? Suspended { get; init; }
@@ -22,7 +24,8 @@ internal sealed record ReplicaAssignment(LeaderEpoch EpochMin, PartitionMove? Mo
     /// <summary>The nodes that hold the partition.</summary>
     public ImmutableArray<NodeId> Replicas { get; init; } = [];
 
-    /// <summary>The initial leader, while <see cref="IsFirstEpoch"/>. It is not always the first replica, because leader balancing reorders the replicas.</summary>
+    /// <summary>The initial leader, while <see cref="IsFirstEpoch"/>. It is not always the first replica, because leader balancing reorders
+    /// the replicas.</summary>
     public NodeId FirstLeader { get; init; } = NodeId.None;
 
     /// <summary>See <see cref="ClusterImage.PreferredLeaderOf"/>.</summary>

@@ -9,7 +9,8 @@ internal static class Assignments
 {
     private const int InternalSegmentBytesMax = 16 * ByteSizes.MiB;
 
-    /// <summary>Internal topics, except the event history, are always compacted. Their segments are small, because a coordinator reads the whole log before it starts.</summary>
+    /// <summary>Internal topics, except the event history, are always compacted. Their segments are small, because a coordinator reads the
+    /// whole log before it starts.</summary>
     public static TopicSettings SettingsOf(TopicImage topic, TopicSettings defaults)
     {
         var settings = defaults.With(topic.Configs);
@@ -23,7 +24,8 @@ internal static class Assignments
 
     /// <param name="drained">The drained nodes.</param>
     /// <returns>Null if the node has no replica, so its data is deleted.</returns>
-    public static ReplicaAssignment? Of(TopicImage topic, PartitionImage partition, NodeId node, IReadOnlySet<NodeId> drained) => partition.IsWith(node)
+    public static ReplicaAssignment? Of(TopicImage topic, PartitionImage partition, NodeId node, IReadOnlySet<NodeId> drained) =>
+        partition.IsWith(node)
         ? new ReplicaAssignment(partition.Epoch, partition.Move, topic.IsAsCreated(partition))
         {
             Replicas = partition.Replicas,

@@ -9,7 +9,8 @@ namespace ActorBroker.Partitions.Hosting;
 /// <summary>The host's view of one partition, active or passivated, from its assignment until its data is deleted.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 /// <param name="route">The reference that other actors send to.</param>
-internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned, PartitionRef route)
+internal sealed class HostedPartition(
+    TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned, PartitionRef route)
 {
     private bool _isRedated;
 

@@ -11,7 +11,8 @@ namespace ActorBroker.Partitions.Hosting;
 
 /// <summary>Starts and stops partition actors. A passivated partition has no actor and no open file, only its route.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
-internal sealed class PartitionActivator(IActorContext host, HostedNode node, ReplicationThrottle pace, IReplicaPeers peers, SummaryJournal journal)
+internal sealed class PartitionActivator(
+    IActorContext host, HostedNode node, ReplicationThrottle pace, IReplicaPeers peers, SummaryJournal journal)
 {
     private readonly Dictionary<IActorRef, HostedPartition> _active = [];
     private readonly UnreadableBatches _unreadable = new(host.GetLogger(), node.Storage.Clock);

@@ -13,7 +13,8 @@ namespace ActorBroker.Partitions.Hosting;
 /// <summary>The partitions that this node holds, active or passivated. Adds, updates and deletes them to match the metadata.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class PartitionRegistry(
-    IActorContext host, HostedNode node, PartitionActivator activator, ActiveReplicaTicker groups, StartupLogSummaries known, RoutePublisher routes,
+    IActorContext host, HostedNode node, PartitionActivator activator, ActiveReplicaTicker groups, StartupLogSummaries known,
+    RoutePublisher routes,
     PassivatedReplicaScheduler passivated, SummaryJournal journal)
 {
     private readonly Dictionary<TopicPartition, HostedPartition> _partitions = [];
@@ -324,6 +325,7 @@ internal sealed class PartitionRegistry(
 
         var name = new TopicPartition(topic.Name, image.Number);
         var route = new PartitionRef(name, host.Self, ++_routeUid, node.Settings.AppendsPendingMax);
-        return _partitions[name] = new HostedPartition(name, topic.Id, node.Defaults, new ReplicaAssignment(image.Epoch, Move: null), route);
+        return _partitions[name] = new HostedPartition(
+            name, topic.Id, node.Defaults, new ReplicaAssignment(image.Epoch, Move: null), route);
     }
 }

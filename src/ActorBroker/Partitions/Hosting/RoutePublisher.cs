@@ -19,7 +19,8 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
         }
     }
 
-    public void SetFollower(HostedPartition partition, LeaderEpoch epoch, NodeId leader) => Set(partition, PartitionRole.Follower, epoch, leader);
+    public void SetFollower(HostedPartition partition, LeaderEpoch epoch, NodeId leader) =>
+        Set(partition, PartitionRole.Follower, epoch, leader);
 
     /// <summary>A failed partition keeps its route, so that clients get a storage error instead of an unknown partition.</summary>
     public void SetFailed(HostedPartition partition, PartitionFenced fenced) => directory.Set(partition.Name, new PartitionRoute(
@@ -43,5 +44,7 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
     }
 
     private void Set(HostedPartition partition, PartitionRole role, LeaderEpoch epoch, NodeId followed) =>
-        directory.Set(partition.Name, new PartitionRoute(partition.Route, role, epoch, partition.TopicId, partition.Settings, null) { Followed = followed });
+        directory.Set(
+            partition.Name,
+            new PartitionRoute(partition.Route, role, epoch, partition.TopicId, partition.Settings, null) { Followed = followed });
 }

@@ -4,14 +4,16 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions.Maintenance;
 
-/// <summary>Tracks how far each replica has compacted its log. A tombstone may be removed only when every replica has compacted past it, or a replica that still has the deleted record could resurrect it.</summary>
+/// <summary>Tracks how far each replica has compacted its log. A tombstone may be removed only when every replica has compacted past it, or
+/// a replica that still has the deleted record could resurrect it.</summary>
 /// <remarks>Owner: the partition's actor. A replica's report stays valid, because compaction is never undone.</remarks>
 internal sealed class CleanedReplicas
 {
     private readonly Dictionary<ReplicaId, Offset> _cleaned = [];
     private Offset _tombstonesMax = Offset.Zero;
 
-    /// <summary>Tombstones from this offset on must stay. The leader computes it from its followers' reports, and sends it to them.</summary>
+    /// <summary>Tombstones from this offset on must stay. The leader computes it from its followers' reports, and sends it to
+    /// them.</summary>
     /// <param name="replica">The local replica.</param>
     /// <param name="own">How far its log is compacted.</param>
     public Offset TombstonesMax(ReplicatedLog replica, Offset own) =>

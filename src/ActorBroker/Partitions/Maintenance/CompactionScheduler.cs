@@ -5,7 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Partitions.Maintenance;
 
-/// <summary>Schedules the compaction of a leader's or follower's log, and installs the segments that the node's <see cref="CleanerActor"/> writes.</summary>
+/// <summary>Schedules the compaction of a leader's or follower's log, and installs the segments that the node's <see cref="CleanerActor"/>
+/// writes.</summary>
 /// <remarks>Owner: the partition's actor; a new one each time the log is opened.</remarks>
 internal sealed class CompactionScheduler(PartitionLog log, PartitionContext identity, ILoggingAdapter logger, IActorContext context)
 {

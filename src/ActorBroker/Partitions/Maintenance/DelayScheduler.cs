@@ -8,7 +8,8 @@ using Akka.Event;
 namespace ActorBroker.Partitions.Maintenance;
 
 /// <summary>Handles a log's delayed records: every replica maintains its index, and the leader releases the due ones.</summary>
-/// <remarks>Owner: the partition's actor, only while the log has delayed records. Each destination has one release in flight, until its control batch is committed, so an unavailable dead-letter topic does not block retries.</remarks>
+/// <remarks>Owner: the partition's actor, only while the log has delayed records. Each destination has one release in flight, until its
+/// control batch is committed, so an unavailable dead-letter topic does not block retries.</remarks>
 /// <param name="context">The owner's.</param>
 internal sealed class DelayScheduler(WaitingRecords waiting, PartitionContext identity, ILoggingAdapter logger, IActorContext context)
 {
@@ -28,7 +29,8 @@ internal sealed class DelayScheduler(WaitingRecords waiting, PartitionContext id
     private TimeSpan _timerAt;
     private bool _isTickSent;
 
-    /// <summary>The last release left due records, so the next follows as soon as it is committed. Otherwise records wait for the timer, which batches them.</summary>
+    /// <summary>The last release left due records, so the next follows as soon as it is committed. Otherwise records wait for the timer,
+    /// which batches them.</summary>
     private bool _isBehind;
     private Release? _deadLetters;
     private bool _areDeadLettersWritten;
@@ -135,7 +137,8 @@ internal sealed class DelayScheduler(WaitingRecords waiting, PartitionContext id
 
     private bool TryRelease(LeaderRequestHandler leader, TopicSettings topic, long nowMs)
     {
-        var release = waiting.Take(Destination.Partition, nowMs, Math.Min(BatchBytesMax, topic.BatchBytesMax), topic.Compression, topic.LogAppendTime);
+        var release = waiting.Take(
+            Destination.Partition, nowMs, Math.Min(BatchBytesMax, topic.BatchBytesMax), topic.Compression, topic.LogAppendTime);
         if (!leader.TryRelease(release.Note, release.Records))
         {
             _isBehind = false;

@@ -6,7 +6,8 @@ using Akka.Actor;
 namespace ActorBroker.Partitions.Maintenance;
 
 /// <summary>Flushes a log in the background: when a segment is full, and as the topic's flush.ms and flush.messages demand.</summary>
-/// <remarks>Owner: the partition's actor, which forwards <see cref="FlushTick"/>. It avoids Akka's timers, which use memory even when none is set.</remarks>
+/// <remarks>Owner: the partition's actor, which forwards <see cref="FlushTick"/>. It avoids Akka's timers, which use memory even when none
+/// is set.</remarks>
 /// <param name="context">The owner's.</param>
 internal sealed class FlushSchedule(ReplicatedLog replica, PartitionLog log, IActorContext context)
 {
@@ -22,7 +23,8 @@ internal sealed class FlushSchedule(ReplicatedLog replica, PartitionLog log, IAc
         }
         else if (topic.FlushPolicy == FlushPolicy.Interval && _tick is null)
         {
-            _tick = context.System.Scheduler.ScheduleTellOnceCancelable(topic.FlushInterval, context.Self, new FlushTick(), ActorRefs.NoSender);
+            _tick = context.System.Scheduler.ScheduleTellOnceCancelable(
+                topic.FlushInterval, context.Self, new FlushTick(), ActorRefs.NoSender);
         }
     }
 

@@ -7,7 +7,8 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Passivation;
 
-/// <summary>The summary of a cleanly closed log. It suffices to resume leading, serve common offset requests and schedule retention without opening the log.</summary>
+/// <summary>The summary of a cleanly closed log. It suffices to resume leading, serve common offset requests and schedule retention without
+/// opening the log.</summary>
 /// <param name="Epoch">The epoch that the replica leads; <see cref="LeaderEpoch.None"/> on a follower.</param>
 /// <param name="StartEpoch">The epoch of the batch at <paramref name="Start"/>.</param>
 /// <param name="End">The log end, which is also the high watermark.</param>
@@ -18,7 +19,8 @@ namespace ActorBroker.Partitions.Passivation;
 internal sealed record PassivatedLog(
     LeaderEpoch Epoch, Offset Start, LeaderEpoch StartEpoch, Offset End, long OldestMs, long OldestBytes, long Bytes, bool IsNew)
 {
-    /// <summary>It has delayed records, and nothing would activate it when they are due. So it is closed only at shutdown, and opened at startup.</summary>
+    /// <summary>It has delayed records, and nothing would activate it when they are due. So it is closed only at shutdown, and opened at
+    /// startup.</summary>
     public bool HasWaiting { get; init; }
 
     /// <summary>The replica has peers, so it needs them to confirm that it still leads.</summary>
@@ -42,7 +44,8 @@ internal sealed record PassivatedLog(
     {
         var oldest = log.Oldest;
         return new PassivatedLog(
-            epoch, log.Offsets.Start, log.EpochAt(log.Offsets.Start), log.Offsets.End, oldest?.NewestMs ?? -1, oldest?.Bytes ?? 0, log.SizeInBytes, IsNew: false)
+            epoch, log.Offsets.Start, log.EpochAt(log.Offsets.Start), log.Offsets.End, oldest?.NewestMs ?? -1, oldest?.Bytes ?? 0,
+            log.SizeInBytes, IsNew: false)
         {
             HasWaiting = log.Waiting is not null,
             Remote = remote,

@@ -18,7 +18,8 @@ namespace ActorBroker.Partitions.Passivation;
 /// The entries of "ABSLEEP1" end after the is-new byte.
 /// </code>
 /// </summary>
-/// <remarks>The file is only a hint, and is deleted before it is used, so a crash leaves none. An activated partition checks its own files, and resumes its term only if they match the summary.</remarks>
+/// <remarks>The file is only a hint, and is deleted before it is used, so a crash leaves none. An activated partition checks its own files,
+/// and resumes its term only if they match the summary.</remarks>
 internal static class PassivatedLogsFile
 {
     private const string Name = "partitions.asleep";

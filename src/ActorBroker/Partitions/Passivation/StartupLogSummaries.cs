@@ -62,7 +62,8 @@ internal sealed class StartupLogSummaries(NodeStorage storage, PartitionSettings
             : PassivatedLog.New(isFirstTerm ? assigned.EpochMin : new LeaderEpoch(Math.Max(0, assigned.EpochMin.Value) + 1));
     }
 
-    /// <summary>Whether the partition was created while this node ran, and so cannot have had a leader. It then starts in the metadata's epoch. An older partition may have lost its folder, and with it records that clients read in that epoch.</summary>
+    /// <summary>Whether the partition was created while this node ran, and so cannot have had a leader. It then starts in the metadata's
+    /// epoch. An older partition may have lost its folder, and with it records that clients read in that epoch.</summary>
     public bool IsFirstTerm(TopicPartition name, Guid topicId, ReplicaAssignment assigned) =>
         assigned.IsFirstEpoch
         && _partitionsAtStart is { } atStart && name.Partition >= atStart.GetValueOrDefault(topicId);

@@ -28,7 +28,8 @@ internal sealed class FetchMemoryQueue(IActorRef partition)
         _turn.Queue();
     }
 
-    /// <summary>Takes as much memory for one read as is available; 0 if that is too little or other fetches wait. A client that holds no memory can always use a small reserve.</summary>
+    /// <summary>Takes as much memory for one read as is available; 0 if that is too little or other fetches wait. A client that holds no
+    /// memory can always use a small reserve.</summary>
     /// <param name="isFirst">The read is at the head of this queue.</param>
     public int Take(LimitShare memory, int wanted, bool isFirst)
     {

@@ -133,7 +133,8 @@ internal sealed class FetchReader(
         }
     }
 
-    /// <summary>Completes all parked fetches with the available data. Those that wait for an explicit completion get an empty reply, and retry.</summary>
+    /// <summary>Completes all parked fetches with the available data. Those that wait for an explicit completion get an empty reply, and
+    /// retry.</summary>
     public void RespondAll()
     {
         foreach (var parked in _parked.All())
@@ -168,7 +169,8 @@ internal sealed class FetchReader(
         _memoryQueue.Clear();
     }
 
-    /// <summary>The readable bytes. Only 0 or 1 for the usual fetch that is satisfied by any data, which avoids measuring the log.</summary>
+    /// <summary>The readable bytes. Only 0 or 1 for the usual fetch that is satisfied by any data, which avoids measuring the
+    /// log.</summary>
     private long Available(Fetch fetch) =>
         fetch.From >= EndFor(fetch) ? 0
         : fetch.BytesMin <= 1 ? 1
@@ -200,7 +202,8 @@ internal sealed class FetchReader(
         return _parked.Add(consumer, fetch);
     }
 
-    /// <summary>Replies, or parks the fetch until memory is available. A parked fetch is removed only after the reply, so that a disk error fails it with the others.</summary>
+    /// <summary>Replies, or parks the fetch until memory is available. A parked fetch is removed only after the reply, so that a disk error
+    /// fails it with the others.</summary>
     private void Respond(Fetch fetch, IActorRef consumer)
     {
         if (TryRespond(fetch, consumer))
@@ -209,7 +212,9 @@ internal sealed class FetchReader(
         }
         else if (TryPark(fetch, consumer) is not null)
         {
-            consumer.Tell(new FetchParked(fetch.Id, 0, log.Offsets.HighWatermark, tier.Start, IsShortOfMemory: true) { LastStable = log.LastStable }, self);
+            consumer.Tell(
+                new FetchParked(fetch.Id, 0, log.Offsets.HighWatermark, tier.Start, IsShortOfMemory: true) { LastStable = log.LastStable },
+                self);
             _memoryQueue.Add(fetch.Memory!.Limit, consumer, fetch.Id);
         }
     }

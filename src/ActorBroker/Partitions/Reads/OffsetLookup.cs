@@ -35,7 +35,8 @@ internal static class OffsetLookup
         return new OffsetFound(command.Id, offset, -1, LeaderEpoch.None);
     }
 
-    /// <summary>The current epoch starts at the log end even before its first batch, so the epochs since the log's last one end there.</summary>
+    /// <summary>The current epoch starts at the log end even before its first batch, so the epochs since the log's last one end
+    /// there.</summary>
     public static EpochEndFound Find(FindEpochEnd command, PartitionLog log, LeaderEpoch epoch)
     {
         var (wanted, last) = (command.Epoch, log.LastEpoch);

@@ -18,8 +18,10 @@ internal sealed class UnreadableBatches(ILoggingAdapter log, TimeProvider clock)
         if (_gate.TryPass(out var held))
         {
             log.Warning(
-                "{0}: the records of the batch at offset {1} cannot be read ({2}); it is as {3} wrote it, and the disk is fine. Its header timestamp is used; consumers must skip it{4}",
-                partition, batch.BaseOffset, batch.Error, batch.ProducerId < 0 ? "a producer without id" : $"producer {batch.ProducerId}", LogRateLimiter.More(held));
+                "{0}: the records of the batch at offset {1} cannot be read ({2}); it is as {3} wrote it, and the disk is fine. Its header "
+                    + "timestamp is used; consumers must skip it{4}",
+                partition, batch.BaseOffset, batch.Error, batch.ProducerId < 0 ? "a producer without id" : $"producer {batch.ProducerId}",
+                LogRateLimiter.More(held));
         }
     }
 }

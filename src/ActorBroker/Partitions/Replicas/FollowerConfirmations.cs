@@ -7,7 +7,9 @@ namespace ActorBroker.Partitions.Replicas;
 
 /// <summary>Which followers have shown this leader that they hold every committed record. None has at the beginning of a term, and a
 /// confirmation ends with the session in which it was given, because the follower may have restarted without its data.</summary>
-/// <remarks>Owner: <see cref="InSyncReplicas"/>. A follower is confirmed in two steps. It reaches the log end that the leader had when it first responded in the session. Then it responds to a later request, from which it has learned that its log is complete and its vote counts fully again.</remarks>
+/// <remarks>Owner: <see cref="InSyncReplicas"/>. A follower is confirmed in two steps. It reaches the log end that the leader had when it
+/// first responded in the session. Then it responds to a later request, from which it has learned that its log is complete and its vote
+/// counts fully again.</remarks>
 internal sealed class FollowerConfirmations(ReplicatedLog raft)
 {
     /// <summary>A follower that takes longer for the first step leaves the ISR.</summary>

@@ -31,7 +31,9 @@ internal static class FollowerSpace
         foreach (var each in leader.Followers)
         {
             var isResponsive = each.SilentTicks < identity.Settings.Timing.Partitions.ElectionTicksMin;
-            others += isResponsive && members.IsVoter(each.Id) && identity.Storage.Space.PressureOf(each.Id.Node) == DiskPressure.None ? 1 : 0;
+            others += isResponsive && members.IsVoter(each.Id) && identity.Storage.Space.PressureOf(each.Id.Node) == DiskPressure.None
+                ? 1
+                : 0;
         }
 
         return others <= members.Voters.Length / 2;

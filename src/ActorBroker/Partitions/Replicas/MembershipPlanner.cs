@@ -7,8 +7,10 @@ using ActorBroker.Replication;
 namespace ActorBroker.Partitions.Replicas;
 
 /// <summary>Plans the leader's next membership change toward the replicas in the metadata.</summary>
-/// <remarks>A reassignment that adds a replica ends when that replica is a voter. Only then does the metadata drop the old one, in a second step. So the replica count never falls below both the old and the new count, and data is deleted only after its replica has left the group.
-/// A new replica uses the reassignment's number as its incarnation, so it is never mistaken for an earlier replica on its node.</remarks>
+/// <remarks>A reassignment that adds a replica ends when that replica is a voter. Only then does the metadata drop the old one, in a second
+/// step. So the replica count never falls below both the old and the new count, and data is deleted only after its replica has left the
+/// group. A new replica uses the reassignment's number as its incarnation, so it is never mistaken for an earlier replica on its
+/// node.</remarks>
 internal static class MembershipPlanner
 {
     public enum StepKind
@@ -28,14 +30,17 @@ internal static class MembershipPlanner
 
     /// <param name="members">The current, committed membership.</param>
     /// <param name="replicas">The partition's replicas in the metadata.</param>
-    public static (StepKind Kind, MembershipChange Change) Next(Raft.Membership members, ReplicaId self, ImmutableArray<NodeId> replicas, PartitionMove? move)
+    public static (StepKind Kind, MembershipChange Change) Next(
+        Raft.Membership members, ReplicaId self, ImmutableArray<NodeId> replicas, PartitionMove? move)
     {
         if (move is null)
         {
             return (StepKind.Nothing, default);
         }
 
-        return move.To != NodeId.None ? AddMember(members, IdOf(move)) : RemoveMember(members, self, move, isReplaced: move.IsWithdrawal && replicas.Contains(move.From));
+        return move.To != NodeId.None
+            ? AddMember(members, IdOf(move))
+            : RemoveMember(members, self, move, isReplaced: move.IsWithdrawal && replicas.Contains(move.From));
     }
 
     /// <summary>The best target for a leadership transfer.</summary>
@@ -52,7 +57,9 @@ internal static class MembershipPlanner
             .Where(each => to is null || each.Id.Node == to.Value.Value)
             .ToArray();
         voters = mayLead is null ? voters : Array.FindAll(voters, each => mayLead(each.Id.Node));
-        return voters.Length == 0 ? null : voters.MaxBy(each => (each.State == ProgressState.Replicate, each.DurableEnd, (each.Id.Node + partition) % 2)).Id;
+        return voters.Length == 0
+            ? null
+            : voters.MaxBy(each => (each.State == ProgressState.Replicate, each.DurableEnd, (each.Id.Node + partition) % 2)).Id;
     }
 
     /// <summary>The replica that a reassignment adds.</summary>
@@ -62,11 +69,13 @@ internal static class MembershipPlanner
         members.IsVoter(newcomer) ? (StepKind.Done, default)
         : (StepKind.Change, new MembershipChange(members.IsLearner(newcomer) ? ChangeKind.Promote : ChangeKind.AddLearner, newcomer));
 
-    /// <param name="isReplaced">The node keeps its latest voting replica: an earlier one was lost, or a later one never became a voter.</param>
+    /// <param name="isReplaced">The node keeps its latest voting replica: an earlier one was lost, or a later one never became a
+    /// voter.</param>
     /// <remarks>A leader may learn of a reassignment after it has ended, so members added by later ones stay.</remarks>
     private static (StepKind, MembershipChange) RemoveMember(Raft.Membership members, ReplicaId self, PartitionMove move, bool isReplaced)
     {
-        var onNode = members.Voters.Concat(members.Learners).Where(member => member.Node == move.From.Value && member.Incarnation <= Math.Abs(move.Number))
+        var onNode = members.Voters.Concat(members.Learners)
+            .Where(member => member.Node == move.From.Value && member.Incarnation <= Math.Abs(move.Number))
             .OrderBy(member => member.Incarnation).ToArray();
         var leaving = isReplaced ? onNode.Where(member => member != onNode.LastOrDefault(members.IsVoter)).ToArray() : onNode;
         return leaving.Length == 0 ? (StepKind.Done, default)

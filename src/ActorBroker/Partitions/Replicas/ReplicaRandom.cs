@@ -2,7 +2,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Partitions.Replicas;
 
-/// <summary>The random source of election timeouts. Its seed differs between the replicas of a group, and is the same at each start.</summary>
+/// <summary>The random source of election timeouts. Its seed differs between the replicas of a group, and is the same at each
+/// start.</summary>
 internal static class ReplicaRandom
 {
     public static Random Of(PartitionContext identity) =>

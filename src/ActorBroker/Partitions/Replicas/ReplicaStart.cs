@@ -28,10 +28,14 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
     public static ReplicaStart Of(ReplicaAssignment assign, NodeId self, ReplicaState? stored, bool hasLog, DateTimeOffset now)
     {
         var replicas = assign.Replicas.Select(node => new ReplicaId(node.Value)).ToArray();
-        if (assign.Move is { } move && move.To == self && MembershipPlanner.IdOf(move).Incarnation is var incarnation && stored?.Incarnation != incarnation)
+        if (assign.Move is { } move && move.To == self && MembershipPlanner.IdOf(move).Incarnation is var incarnation
+            && stored?.Incarnation != incarnation)
         {
             // A reassignment's target starts as a new member and discards any local state. The leader sends it the rest.
-            return new(HardState.New(new Raft.Membership(replicas.Where(replica => replica.Node != self.Value))), incarnation) { MustDelete = true };
+            return new(
+                HardState.New(new Raft.Membership(replicas.Where(replica => replica.Node != self.Value))),
+                incarnation)
+            { MustDelete = true };
         }
 
         // The stored state may then belong to a replica that was reassigned earlier, and whose log was deleted.

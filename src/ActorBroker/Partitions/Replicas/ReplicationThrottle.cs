@@ -5,7 +5,8 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Replicas;
 
-/// <summary>Throttles replication to out-of-sync replicas (KIP-73). The total sent obeys this node's leader rate, and the traffic to each node obeys that node's follower rate.</summary>
+/// <summary>Throttles replication to out-of-sync replicas (KIP-73). The total sent obeys this node's leader rate, and the traffic to each
+/// node obeys that node's follower rate.</summary>
 /// <remarks>Thread-safe. Each sender enforces the follower rate separately, so several senders together can exceed it.</remarks>
 /// <param name="throttleOf">Called from any thread.</param>
 internal sealed class ReplicationThrottle(TimeProvider clock, Func<NodeId, NodeThrottle?> throttleOf)

@@ -14,7 +14,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.States;
 
-/// <summary>Handles client requests on the leader: writes appends, acknowledges them according to their <c>acks</c>, and serves fetches.</summary>
+/// <summary>Handles client requests on the leader: writes appends, acknowledges them according to their <c>acks</c>, and serves
+/// fetches.</summary>
 /// <remarks>Owner: <see cref="LeaderState"/>. A <see cref="LogIOException"/> takes the replica offline.</remarks>
 /// <param name="replica">The leading Raft replica of the same log.</param>
 internal sealed class LeaderRequestHandler(
@@ -152,17 +153,20 @@ internal sealed class LeaderRequestHandler(
     public void OnEndTransaction(EndTransaction command, IActorRef coordinator)
     {
         _starts?.Ended(command.ProducerId);
-        if (_topic.Link.IsLinked && !log.Producers.Any(each => each.ProducerId == command.ProducerId && each.TransactionStart != Offset.None))
+        if (_topic.Link.IsLinked
+            && !log.Producers.Any(each => each.ProducerId == command.ProducerId && each.TransactionStart != Offset.None))
         {
             // The transaction's records were refused here, and its marker would take an offset that belongs to the source.
             coordinator.Tell(new Appended(command.Id, log.Offsets.End, -1, tier.Start) { IsDuplicate = true }, self);
             return;
         }
 
-        OnAppend(new Append(command.Id, BatchLease.CopyOf(command.Marker.Span), Acks.All) { CurrentEpoch = command.CurrentEpoch }, coordinator);
+        OnAppend(
+            new Append(command.Id, BatchLease.CopyOf(command.Marker.Span), Acks.All) { CurrentEpoch = command.CurrentEpoch }, coordinator);
     }
 
-    /// <summary>Writes the control batch that releases delayed records, followed by those records if they stay in this partition. Requires <see cref="TakesReleases"/>.</summary>
+    /// <summary>Writes the control batch that releases delayed records, followed by those records if they stay in this partition. Requires
+    /// <see cref="TakesReleases"/>.</summary>
     /// <returns>False: they are larger than a segment, and nothing is written.</returns>
     public bool TryRelease(byte[] note, byte[]? records)
     {
@@ -302,7 +306,8 @@ internal sealed class LeaderRequestHandler(
         else if (command.Near != NodeId.None && HasRecords(command.Near, command.From))
         {
             _hasFollowerReaders = true;
-            consumer.Tell(new Fetched(command.Id, null, command.From, log.Offsets.HighWatermark, tier.Start) { ReadAt = command.Near }, self);
+            consumer.Tell(
+                new Fetched(command.Id, null, command.From, log.Offsets.HighWatermark, tier.Start) { ReadAt = command.Near }, self);
         }
         else if (command.From <= log.Offsets.End || command.CurrentEpoch != LeaderEpoch.None)
         {
@@ -512,7 +517,8 @@ internal sealed class LeaderRequestHandler(
         : _collected.Count + AcksCount >= _settings.AppendsPendingMax ? AppendError.Overloaded
         : IsDiskCritical || (IsUnderMinInSync && command.Acks == Acks.All) ? AppendError.TooFewInSync
         : command.Copy is not null ? null
-        : Voters > 1 && !command.IsAfterUnwritten && _unknown.ShouldRefuse(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the only error after which every client retries in order
+        // The only error after which every client retries in order.
+        : Voters > 1 && !command.IsAfterUnwritten && _unknown.ShouldRefuse(BatchView.Of(command.Batch)) ? AppendError.NotLeader
         : null;
 
     private void Collect(BatchLease batch)
@@ -548,7 +554,8 @@ internal sealed class LeaderRequestHandler(
         return false;
     }
 
-    /// <summary>Followers normally learn the commit offset with the next records. If none are in flight, sends it now, so that their consumers need not wait for a heartbeat.</summary>
+    /// <summary>Followers normally learn the commit offset with the next records. If none are in flight, sends it now, so that their
+    /// consumers need not wait for a heartbeat.</summary>
     private void AnnounceCommitToFollowers()
     {
         if (_hasFollowerReaders && replica.Commit > _announced && replica.Commit == replica.End && !replica.IsBusy)

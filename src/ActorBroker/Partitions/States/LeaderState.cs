@@ -250,7 +250,8 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
             case MembershipPlanner.StepKind.Transfer:
                 replica.TransferLeadership(to: null);
                 break;
-            case MembershipPlanner.StepKind.Done when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0 && HasArrived(move):
+            case MembershipPlanner.StepKind.Done
+                when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0 && HasArrived(move):
                 actor.TellHost(new GroupChanged(move.Number, Identity.TopicId, Identity.Name.Partition, Raft.Epoch));
                 break;
             default:

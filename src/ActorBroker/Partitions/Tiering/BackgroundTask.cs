@@ -48,7 +48,8 @@ internal sealed class BackgroundTask<T>(string what, PartitionActor actor)
         if (failure is not null && actor.Identity.Tiering.Warnings.TryPass(out var held))
         {
             actor.Logger.Log(failure is IOException ? LogLevel.WarningLevel : LogLevel.ErrorLevel, failure is IOException ? null : failure,
-                "{0}: {1} the object store failed, will retry: {2}{3}", actor.Identity.Name, what, failure.Message, LogRateLimiter.More(held));
+                "{0}: {1} the object store failed, will retry: {2}{3}", actor.Identity.Name, what, failure.Message,
+                LogRateLimiter.More(held));
         }
 
         return true;

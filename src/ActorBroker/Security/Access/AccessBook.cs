@@ -29,7 +29,8 @@ public sealed class AccessBook
     /// <param name="host">The client's address.</param>
     public bool Allows(string principal, string host, AccessOperation operation, ResourceKind resource, string name)
     {
-        if (ReservedNames.Has(resource, name) && !Allows(principal, host, AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
+        if (ReservedNames.Has(resource, name)
+            && !Allows(principal, host, AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
         {
             return false;
         }
@@ -72,8 +73,10 @@ public sealed class AccessBook
     /// <summary>Whether the other ACL covers every resource that this one matches.</summary>
     private static bool IsWithin(AccessRule rule, AccessRule other) =>
         other is { IsPrefix: false, Name: AccessRule.Everything }
-        || (rule is not { IsPrefix: false, Name: AccessRule.Everything } && (other.IsPrefix ? other.Names(rule.Name) : !rule.IsPrefix && other.Name == rule.Name));
+        || (rule is not { IsPrefix: false, Name: AccessRule.Everything }
+            && (other.IsPrefix ? other.Names(rule.Name) : !rule.IsPrefix && other.Name == rule.Name));
 
     private IEnumerable<AccessRule> Matching(ResourceKind resource, string name) =>
-        _named[(resource, name)].Concat(_named[(resource, AccessRule.Everything)]).Concat(_prefixed[resource].Where(rule => rule.Names(name)));
+        _named[(resource, name)].Concat(_named[(resource, AccessRule.Everything)])
+            .Concat(_prefixed[resource].Where(rule => rule.Names(name)));
 }

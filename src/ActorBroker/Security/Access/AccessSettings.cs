@@ -22,7 +22,8 @@ public sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperUse
     /// <summary>Why a valid ACL does not do what it seems to; null: it does.</summary>
     internal string? WhyIneffective(AccessRule acl) =>
         !IsOn ? "authorization is off (broker.security.authorization)"
-        : acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal) ? "its principal has the prefix twice"
+        : acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal)
+        ? "its principal has the prefix twice"
         : !acl.IsAllowed && SuperUsers.Contains(acl.Principal) ? "ACLs do not apply to super-users"
         : (acl with { IsPrefix = false }).FindProblem();
 }

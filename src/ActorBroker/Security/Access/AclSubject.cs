@@ -6,5 +6,6 @@ namespace ActorBroker.Security.Access;
 internal sealed record AclSubject(string Principal, string Host)
 {
     public bool MayRead(string topic, AccessBook acls) =>
-        acls.Allows(Principal, Host, AccessOperation.Read, ResourceKind.Topic, topic) && acls.Allows(Principal, Host, AccessOperation.Describe, ResourceKind.Topic, topic);
+        acls.Allows(Principal, Host, AccessOperation.Read, ResourceKind.Topic, topic)
+            && acls.Allows(Principal, Host, AccessOperation.Describe, ResourceKind.Topic, topic);
 }

@@ -90,11 +90,13 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
 
     /// <summary>For operations that the same permission on the cluster also allows, such as creating a topic.</summary>
     public bool AllowsOrOnCluster(AccessOperation operation, ResourceKind resource, string name) =>
-        Allows(operation, resource, name) || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName) && !ChangesAudit(operation, resource, name)
+        Allows(operation, resource, name)
+            || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName) && !ChangesAudit(operation, resource, name)
             && (!ReservedNames.Has(resource, name) || Allows(AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName)));
 
     /// <inheritdoc cref="AccessBook.AllowsSome"/>
-    public bool AllowsSome(AccessOperation operation, ResourceKind resource) => !_isBound || acls().AllowsSome(Principal, host, operation, resource);
+    public bool AllowsSome(AccessOperation operation, ResourceKind resource) =>
+        !_isBound || acls().AllowsSome(Principal, host, operation, resource);
 
     /// <summary>The authorized operations on a resource, as a bit field (KIP-430).</summary>
     public int OperationsOn(ResourceKind resource, string name)

@@ -73,7 +73,8 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
             _files.DeleteFile(Path.Combine(_folder, old));
         }
 
-        _file = _files.Open(Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"{now.UtcDateTime:yyyyMMdd'T'HHmmssfff}.jsonl")));
+        _file = _files.Open(
+            Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"{now.UtcDateTime:yyyyMMdd'T'HHmmssfff}.jsonl")));
     }
 
     /// <summary>Only a flush reveals that the disk has lost entries which it had accepted.</summary>

@@ -44,7 +44,8 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
         }
 
         writer.Tell(new WriteAudit(this, new AuditEntry(
-            clock.GetUtcNow(), node, Words.Cut(user, LengthMax), address, clientId is null ? null : Words.Cut(clientId, LengthMax), action, Words.Cut(what, 4 * LengthMax),
+            clock.GetUtcNow(), node, Words.Cut(user, LengthMax), address, clientId is null ? null : Words.Cut(clientId, LengthMax), action,
+            Words.Cut(what, 4 * LengthMax),
             refusal is null ? null : Words.Cut(refusal, 2 * LengthMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
     }
 

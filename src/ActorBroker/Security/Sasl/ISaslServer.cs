@@ -17,7 +17,8 @@ internal interface ISaslServer
 /// <param name="Refusal">Why authentication failed, for the log, or null.</param>
 /// <param name="Claimed">The claimed user name of a failed attempt.</param>
 /// <param name="Until">When the client must re-authenticate, or null for never.</param>
-internal sealed record SaslStep(byte[] Response, string? User = null, string? Refusal = null, DateTimeOffset? Until = null, string? Claimed = null)
+internal sealed record SaslStep(
+    byte[] Response, string? User = null, string? Refusal = null, DateTimeOffset? Until = null, string? Claimed = null)
 {
     /// <summary>The credential that authenticated the user, or null if no password was used.</summary>
     public ScramCredential? Password { get; init; }

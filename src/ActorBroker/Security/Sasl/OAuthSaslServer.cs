@@ -27,7 +27,8 @@ internal sealed class OAuthSaslServer(TokenSettings settings, TokenKeys keys, Ti
     {
         var parts = Encoding.UTF8.GetString(message.Span).Split(Separator);
         var token = Array.Find(parts, part => part.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))?[Scheme.Length..].Trim();
-        return parts[0] is not ['n', ',', .. var authorizationId, ','] || string.IsNullOrEmpty(token) ? new(SaslStep.Refused("its message is not valid OAUTHBEARER"))
+        return parts[0] is not ['n', ',', .. var authorizationId, ','] || string.IsNullOrEmpty(token)
+            ? new(SaslStep.Refused("its message is not valid OAUTHBEARER"))
             : new(CheckAsync(token, authorizationId));
     }
 
@@ -51,7 +52,8 @@ internal sealed class OAuthSaslServer(TokenSettings settings, TokenKeys keys, Ti
                 SecurityTokenInvalidLifetimeException => "its token has expired, or is not yet valid",
                 SecurityTokenInvalidIssuerException => "its token is from another issuer (broker.security.oauth.issuer)",
                 SecurityTokenInvalidAudienceException => "its token is for another audience (broker.security.oauth.audience)",
-                SecurityTokenSignatureKeyNotFoundException => "its token is signed with a key that the issuer does not have (broker.security.oauth.keys)",
+                SecurityTokenSignatureKeyNotFoundException =>
+                    "its token is signed with a key that the issuer does not have (broker.security.oauth.keys)",
                 _ => "its token is invalid",
             });
         }
@@ -66,14 +68,16 @@ internal sealed class OAuthSaslServer(TokenSettings settings, TokenKeys keys, Ti
             : new SaslStep([], user, Until: new DateTimeOffset(result.SecurityToken.ValidTo, TimeSpan.Zero));
     }
 
-    private async Task<TokenValidationResult> ValidateAsync(string token, bool refreshKeys) => await new JsonWebTokenHandler().ValidateTokenAsync(token, new TokenValidationParameters
-    {
-        ValidIssuer = settings.Issuer,
-        ValidAudience = settings.Audience,
-        ValidAudiences = settings.Audience.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
-        ValidateAudience = settings.Audience != TokenSettings.AnyAudience,
-        ValidAlgorithms = Algorithms,
-        IssuerSigningKeys = await keys.GetAsync(refreshKeys).ConfigureAwait(false),
-        LifetimeValidator = (from, until, _, _) => until is { } end && clock.GetUtcNow().UtcDateTime is var now && now < end + Skew && (from is not { } start || now > start - Skew),
-    }).ConfigureAwait(false);
+    private async Task<TokenValidationResult> ValidateAsync(string token, bool refreshKeys) =>
+        await new JsonWebTokenHandler().ValidateTokenAsync(token, new TokenValidationParameters
+        {
+            ValidIssuer = settings.Issuer,
+            ValidAudience = settings.Audience,
+            ValidAudiences = settings.Audience.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+            ValidateAudience = settings.Audience != TokenSettings.AnyAudience,
+            ValidAlgorithms = Algorithms,
+            IssuerSigningKeys = await keys.GetAsync(refreshKeys).ConfigureAwait(false),
+            LifetimeValidator = (from, until, _, _) => until is { } end && clock.GetUtcNow().UtcDateTime is var now && now < end + Skew
+                && (from is not { } start || now > start - Skew),
+        }).ConfigureAwait(false);
 }

@@ -24,7 +24,8 @@ internal sealed class PlainSaslServer(UserDirectory users) : ISaslServer
 
         return parts is not [var authorizationId, { Length: > 0 } user, var password] ? SaslStep.Refused("its message is not valid PLAIN")
             : users.Verify(user, password) is not { } credential ? SaslStep.Refused("wrong user or password", user)
-            : authorizationId.Length > 0 && authorizationId != user ? SaslStep.Refused("its authorization ID differs from the authenticated user", user)
+            : authorizationId.Length > 0 && authorizationId != user
+            ? SaslStep.Refused("its authorization ID differs from the authenticated user", user)
             : new SaslStep([], user) { Password = credential };
     }
 }

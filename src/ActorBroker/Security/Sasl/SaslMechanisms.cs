@@ -22,19 +22,25 @@ internal sealed class SaslMechanisms
     /// <param name="find">The cluster's own users; see <see cref="UserDirectory"/>.</param>
     /// <param name="random">Returns that many cryptographically random bytes.</param>
     /// <param name="readKeys">Downloads the document at <see cref="TokenSettings.Keys"/>.</param>
-    public SaslMechanisms(LoginSettings settings, Func<string, ImmutableArray<ScramCredential>> find, Func<int, byte[]> random, Func<Uri, Task<string>> readKeys, TimeProvider clock)
+    public SaslMechanisms(
+        LoginSettings settings, Func<string, ImmutableArray<ScramCredential>> find, Func<int, byte[]> random,
+        Func<Uri, Task<string>> readKeys, TimeProvider clock)
     {
         (_settings, _random, _clock) = (settings, random, clock);
-        Users = new UserDirectory(user => settings.Administrators.TryGetValue(user, out var administrator) ? [administrator] : find(user), SecretOf(settings) ?? random(SecretBytes));
+        Users = new UserDirectory(
+            user => settings.Administrators.TryGetValue(user, out var administrator) ? [administrator] : find(user),
+            SecretOf(settings) ?? random(SecretBytes));
         _keys = settings.Tokens is { } tokens ? new TokenKeys(() => readKeys(tokens.Keys), clock, WarnOfKeys) : null;
     }
 
-    /// <summary>Derives a secret from the administrators' credentials, which all nodes share. Every node thus generates the same decoys for unknown users.</summary>
+    /// <summary>Derives a secret from the administrators' credentials, which all nodes share. Every node thus generates the same decoys for
+    /// unknown users.</summary>
     private static byte[]? SecretOf(LoginSettings settings) => settings.Administrators.IsEmpty ? null : SHA256.HashData(
         [.. settings.Administrators.OrderBy(each => each.Key, StringComparer.Ordinal).SelectMany(each => each.Value.ServerKey)]);
 
     /// <summary>All supported mechanisms.</summary>
-    public static IReadOnlyList<string> Mechanisms { get; } = [Scram.NameOf(ScramMechanism.Sha256), Scram.NameOf(ScramMechanism.Sha512), Plain, Token];
+    public static IReadOnlyList<string> Mechanisms { get; } =
+        [Scram.NameOf(ScramMechanism.Sha256), Scram.NameOf(ScramMechanism.Sha512), Plain, Token];
 
     public UserDirectory Users { get; }
 
@@ -49,7 +55,8 @@ internal sealed class SaslMechanisms
     {
         Plain => new PlainSaslServer(Users),
         Token => new OAuthSaslServer(_settings.Tokens!, _keys!, _clock),
-        _ => new ScramSaslServer(mechanism == Mechanisms[0] ? ScramMechanism.Sha256 : ScramMechanism.Sha512, Users, Convert.ToBase64String(_random(NonceBytes))),
+        _ => new ScramSaslServer(
+            mechanism == Mechanisms[0] ? ScramMechanism.Sha256 : ScramMechanism.Sha512, Users, Convert.ToBase64String(_random(NonceBytes))),
     };
 
     /// <summary>The address is logged without its credentials and query.</summary>

@@ -19,7 +19,8 @@ public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, b
 
     /// <param name="saltedPassword">Computed by the client, so that it never sends the password.</param>
     public static ScramCredential FromSalted(ScramMechanism mechanism, byte[] saltedPassword, byte[] salt, int iterations) => new(
-        mechanism, iterations, salt, Scram.Hash(mechanism, Scram.ClientKey(mechanism, saltedPassword)), Scram.ServerKey(mechanism, saltedPassword));
+        mechanism, iterations, salt, Scram.Hash(mechanism, Scram.ClientKey(mechanism, saltedPassword)),
+        Scram.ServerKey(mechanism, saltedPassword));
 
     /// <summary>Parses the output of <see cref="Scram.Keep"/>. Returns null for invalid text.</summary>
     public static ScramCredential? Parse(string text)
@@ -43,13 +44,15 @@ public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, b
     /// <summary>Returns why the credential is invalid, or null.</summary>
     public string? FindProblem() =>
         !Enum.IsDefined(Mechanism) ? $"there is no SCRAM mechanism {(sbyte)Mechanism}"
-        : Iterations is < Scram.IterationsMin or > IterationsMax ? $"{Iterations} iterations; the allowed range is {Scram.IterationsMin} to {IterationsMax}"
+        : Iterations is < Scram.IterationsMin or > IterationsMax
+        ? $"{Iterations} iterations; the allowed range is {Scram.IterationsMin} to {IterationsMax}"
         : Salt.Length is 0 or > SaltBytesMax ? $"a salt of {Salt.Length} bytes; it must have 1 to {SaltBytesMax}"
         : StoredKey.Length != Scram.HashBytes(Mechanism) || ServerKey.Length != Scram.HashBytes(Mechanism) ? "keys of the wrong length"
         : null;
 
     /// <summary>Verifies a password in constant time.</summary>
-    public bool Matches(string password) => CryptographicOperations.FixedTimeEquals(Of(Mechanism, password, Salt, Iterations).StoredKey, StoredKey);
+    public bool Matches(string password) =>
+        CryptographicOperations.FixedTimeEquals(Of(Mechanism, password, Salt, Iterations).StoredKey, StoredKey);
 
     public override string ToString() => Scram.NameOf(Mechanism);    // keeps the keys out of logs
 

@@ -38,9 +38,13 @@ internal sealed class ScramSaslServer(ScramMechanism mechanism, UserDirectory us
     private SaslStep EvaluateFirst(string message)
     {
         var parts = message.Split(',');
-        if (parts.Length < 4 || parts[0] is not ("n" or "y") || !parts[2].StartsWith("n=", StringComparison.Ordinal) || !parts[3].StartsWith("r=", StringComparison.Ordinal) || parts[3].Length == 2)
+        if (parts.Length < 4 || parts[0] is not ("n" or "y") || !parts[2].StartsWith("n=", StringComparison.Ordinal)
+            || !parts[3].StartsWith("r=", StringComparison.Ordinal) || parts[3].Length == 2)
         {
-            return SaslStep.Refused(parts[0].StartsWith("p=", StringComparison.Ordinal) ? "it requires channel binding, which is not supported" : "its first message is not valid SCRAM");
+            return SaslStep.Refused(
+                parts[0].StartsWith("p=", StringComparison.Ordinal)
+                    ? "it requires channel binding, which is not supported"
+                    : "its first message is not valid SCRAM");
         }
 
         if (NameIn(parts[2][2..]) is not { Length: > 0 } user)
@@ -62,7 +66,8 @@ internal sealed class ScramSaslServer(ScramMechanism mechanism, UserDirectory us
         _credential = users.Find(user, mechanism);
         _binding = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{parts[0]},{parts[1]},"));
         _nonces = parts[3][2..] + nonce;
-        var response = string.Create(CultureInfo.InvariantCulture, $"r={_nonces},s={Convert.ToBase64String(_credential.Salt)},i={_credential.Iterations}");
+        var response = string.Create(
+            CultureInfo.InvariantCulture, $"r={_nonces},s={Convert.ToBase64String(_credential.Salt)},i={_credential.Iterations}");
         _authMessagePrefix = $"{parts[2]},{parts[3]},{response}";
         return new SaslStep(Encoding.UTF8.GetBytes(response));
     }
@@ -73,7 +78,8 @@ internal sealed class ScramSaslServer(ScramMechanism mechanism, UserDirectory us
         var parts = message.Split(',');
         var proof = new byte[Scram.HashBytes(mechanism)];
         // librdkafka up to 2.6 sends its nonce twice. The server's nonce, which prevents replay, is at the end.
-        if (parts.Length != 3 || parts[0] != $"c={_binding}" || !parts[1].StartsWith("r=", StringComparison.Ordinal) || !parts[1].EndsWith(_nonces, StringComparison.Ordinal) || !parts[2].StartsWith("p=", StringComparison.Ordinal)
+        if (parts.Length != 3 || parts[0] != $"c={_binding}" || !parts[1].StartsWith("r=", StringComparison.Ordinal)
+            || !parts[1].EndsWith(_nonces, StringComparison.Ordinal) || !parts[2].StartsWith("p=", StringComparison.Ordinal)
             || !Convert.TryFromBase64String(parts[2][2..], proof, out var length) || length != proof.Length)
         {
             return SaslStep.Refused("its final message does not match the first one");
@@ -82,7 +88,10 @@ internal sealed class ScramSaslServer(ScramMechanism mechanism, UserDirectory us
         var authMessage = Encoding.UTF8.GetBytes($"{_authMessagePrefix},{parts[0]},{parts[1]}");
         var key = Scram.Combine(mechanism, proof, credential.StoredKey, authMessage);
         return CryptographicOperations.FixedTimeEquals(Scram.Hash(mechanism, key), credential.StoredKey)
-            ? new SaslStep(Encoding.UTF8.GetBytes($"v={Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey, authMessage))}"), _user) { Password = credential }
+            ? new SaslStep(
+                Encoding.UTF8.GetBytes($"v={Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey, authMessage))}"),
+                _user)
+            { Password = credential }
             : SaslStep.Refused(Wrong, _user);
     }
 
@@ -90,6 +99,8 @@ internal sealed class ScramSaslServer(ScramMechanism mechanism, UserDirectory us
     private static string? NameIn(string text)
     {
         var name = text.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "\0", StringComparison.Ordinal);
-        return name.Contains('=', StringComparison.Ordinal) || text.Contains('\0', StringComparison.Ordinal) ? null : name.Replace('\0', '=');
+        return name.Contains('=', StringComparison.Ordinal) || text.Contains('\0', StringComparison.Ordinal)
+            ? null
+            : name.Replace('\0', '=');
     }
 }

@@ -19,7 +19,8 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
     public Task<IReadOnlyList<SecurityKey>> GetAsync(bool refresh)
     {
         var last = Volatile.Read(ref _last);
-        if (last is not null && (!last.Keys.IsCompleted || clock.GetElapsedTime(last.At) < (refresh || last.Keys.Result.Count == 0 ? AgeMin : AgeMax)))
+        if (last is not null
+            && (!last.Keys.IsCompleted || clock.GetElapsedTime(last.At) < (refresh || last.Keys.Result.Count == 0 ? AgeMin : AgeMax)))
         {
             return last.Keys;
         }

@@ -27,7 +27,8 @@ public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, str
                 names[missing], "is missing: tokens are accepted only when keys, issuer and audience are all set (audience may be \"*\").");
         }
 
-        return Uri.TryCreate(values[0], UriKind.Absolute, out var keys) && (keys.IsFile || keys.Scheme == Uri.UriSchemeHttps || (keys.Scheme == Uri.UriSchemeHttp && keys.IsLoopback))
+        return Uri.TryCreate(values[0], UriKind.Absolute, out var keys)
+            && (keys.IsFile || keys.Scheme == Uri.UriSchemeHttps || (keys.Scheme == Uri.UriSchemeHttp && keys.IsLoopback))
             ? new TokenSettings(keys, values[1]!, values[2]!, at.Text("user-claim"))
             : throw at.Wrong("keys",
                 "is neither an https URL nor a file (an absolute path): an attacker who alters the keys could impersonate any user.");

@@ -11,7 +11,8 @@ namespace ActorBroker.Security.Sasl;
 /// <param name="secret">The key from which decoys are derived.</param>
 internal sealed class UserDirectory(Func<string, IReadOnlyList<ScramCredential>> find, byte[] secret)
 {
-    public ScramCredential Find(string user, ScramMechanism mechanism) => find(user).FirstOrDefault(each => each.Mechanism == mechanism) ?? Decoy(user, mechanism);
+    public ScramCredential Find(string user, ScramMechanism mechanism) =>
+        find(user).FirstOrDefault(each => each.Mechanism == mechanism) ?? Decoy(user, mechanism);
 
     /// <summary>Returns the user's credential if the password is correct, otherwise null.</summary>
     public ScramCredential? Verify(string user, string password)
@@ -21,7 +22,8 @@ internal sealed class UserDirectory(Func<string, IReadOnlyList<ScramCredential>>
     }
 
     /// <summary>Whether the user still has the credential that a session authenticated with.</summary>
-    public bool Has(string user, ScramCredential password) => find(user).Any(each => each.StoredKey.AsSpan().SequenceEqual(password.StoredKey));
+    public bool Has(string user, ScramCredential password) =>
+        find(user).Any(each => each.StoredKey.AsSpan().SequenceEqual(password.StoredKey));
 
     /// <summary>A key that all nodes have, and that changes with any of the user's passwords; null for an unknown user.</summary>
     public byte[]? SigningKeyOf(string user) =>

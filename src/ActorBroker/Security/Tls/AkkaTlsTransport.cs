@@ -6,7 +6,9 @@ using Akka.Remote.Transport;
 namespace ActorBroker.Security.Tls;
 
 /// <summary>Wraps Akka.Remote's TCP transport, so that a failed TLS handshake fails only its connection.</summary>
-/// <remarks>That transport terminates its actor system when an outbound handshake fails (akka.net pull requests 7839 and 7939), and no setting prevents it. A node that is killed mid-handshake or has an expired certificate would stop every node that connects to it. So the transport gets a separate actor system, which does not terminate that way and only relays the log.</remarks>
+/// <remarks>That transport terminates its actor system when an outbound handshake fails (akka.net pull requests 7839 and 7939), and no
+/// setting prevents it. A node that is killed mid-handshake or has an expired certificate would stop every node that connects to it. So the
+/// transport gets a separate actor system, which does not terminate that way and only relays the log.</remarks>
 internal sealed class AkkaTlsTransport : Transport
 {
     /// <summary>Replaces Akka's transport with this one.</summary>
@@ -29,7 +31,8 @@ internal sealed class AkkaTlsTransport : Transport
         var small = ConfigurationFactory.ParseString($"{Small}\nakka.loglevel = {system.Settings.LogLevel}");
         _transportSystem = ActorSystem.Create(system.Name, system.Settings.Setup.And(BootstrapSetup.Create().WithConfig(small)));
         _ = system.WhenTerminated.ContinueWith(_ => _transportSystem.Terminate(), TaskScheduler.Default);
-        _transportSystem.EventStream.Subscribe(_transportSystem.ActorOf(Props.Create(() => new LogRelayActor(system.EventStream))), typeof(LogEvent));
+        _transportSystem.EventStream.Subscribe(
+            _transportSystem.ActorOf(Props.Create(() => new LogRelayActor(system.EventStream))), typeof(LogEvent));
         _tcp = (Transport)Activator.CreateInstance(Type.GetType(TcpTransport, throwOnError: true)!, _transportSystem, config)!;
         (SchemeIdentifier, MaximumPayloadBytes) = (_tcp.SchemeIdentifier, _tcp.MaximumPayloadBytes);
     }

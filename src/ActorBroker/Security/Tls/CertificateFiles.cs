@@ -7,7 +7,8 @@ namespace ActorBroker.Security.Tls;
 /// <summary>A certificate, its private key and the trusted CAs, loaded from PEM files.</summary>
 /// <param name="Context">The certificate and its intermediates.</param>
 /// <param name="Authorities">If empty, the system's trust store is used.</param>
-internal sealed record CertificateFiles(X509Certificate2 Certificate, SslStreamCertificateContext Context, X509Certificate2Collection Authorities)
+internal sealed record CertificateFiles(
+    X509Certificate2 Certificate, SslStreamCertificateContext Context, X509Certificate2Collection Authorities)
 {
     /// <exception cref="CertificateException">A file cannot be read, or holds something else; the message says which.</exception>
     public static CertificateFiles Read(TlsSettings settings)
@@ -51,7 +52,8 @@ internal sealed record CertificateFiles(X509Certificate2 Certificate, SslStreamC
 
         using (certificate)
         {
-            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);    // Windows TLS cannot use an ephemeral key
+            // Windows TLS cannot use an ephemeral key.
+            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
         }
     }
 

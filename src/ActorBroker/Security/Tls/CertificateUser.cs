@@ -17,7 +17,8 @@ public enum CertificateUser
     Dns,
 }
 
-/// <summary>Extracts the user name from a validated certificate. It parses the encoded name instead of its text, since an O attribute may contain "x,CN=admin".</summary>
+/// <summary>Extracts the user name from a validated certificate. It parses the encoded name instead of its text, since an O attribute may
+/// contain "x,CN=admin".</summary>
 internal static class CertificateNames
 {
     private const string CommonName = "2.5.4.3";
@@ -27,8 +28,11 @@ internal static class CertificateNames
     public static string? UserOf(X509Certificate2 certificate, CertificateUser from) => from switch
     {
         CertificateUser.Cn => Only(Parts(certificate).Where(part => part.Oid.Value == CommonName).Select(part => part.Value)),
-        CertificateUser.Dns => Only(certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(names => names.EnumerateDnsNames())),
-        _ => Parts(certificate).ToArray() is [_, ..] parts ? string.Join(',', parts.Reverse().Select(part => $"{NameOf(part.Oid)}={Escape(part.Value)}")) : null,
+        CertificateUser.Dns =>
+            Only(certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(names => names.EnumerateDnsNames())),
+        _ => Parts(certificate).ToArray() is [_, ..] parts
+            ? string.Join(',', parts.Reverse().Select(part => $"{NameOf(part.Oid)}={Escape(part.Value)}"))
+            : null,
     };
 
     private static string? Only(IEnumerable<string> names) => names.ToArray() is [{ Length: > 0 } name] ? name : null;
@@ -69,5 +73,7 @@ internal static class CertificateNames
     private static string NameOf(Oid type) => type.FriendlyName is { Length: > 0 and <= 6 } name ? name : type.Value!;
 
     /// <summary>RFC 4514, 2.4.</summary>
-    private static string Escape(string value) => string.Concat(value.Select(character => Escaped.Contains(character, StringComparison.Ordinal) ? $"\\{character}" : character.ToString()));
+    private static string Escape(string value) =>
+        string.Concat(
+            value.Select(character => Escaped.Contains(character, StringComparison.Ordinal) ? $"\\{character}" : character.ToString()));
 }

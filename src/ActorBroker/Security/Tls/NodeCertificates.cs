@@ -47,7 +47,8 @@ internal sealed class NodeCertificates
             ServerCertificateContext = files.Context,
             ClientCertificateRequired = wanted != ClientCertificates.None,
             CertificateChainPolicy = files.Policy(),
-            RemoteCertificateValidationCallback = (_, _, _, errors) => errors == SslPolicyErrors.None || (errors == SslPolicyErrors.RemoteCertificateNotAvailable && wanted != ClientCertificates.Required),
+            RemoteCertificateValidationCallback = (_, _, _, errors) => errors == SslPolicyErrors.None
+                || (errors == SslPolicyErrors.RemoteCertificateNotAvailable && wanted != ClientCertificates.Required),
         };
     }
 
@@ -80,13 +81,20 @@ internal sealed class NodeCertificates
     public SslClientAuthenticationOptions ForNode(string host)
     {
         var files = Latest();
-        return new SslClientAuthenticationOptions { TargetHost = host, ClientCertificateContext = files.Context, CertificateChainPolicy = files.Policy() };
+        return new SslClientAuthenticationOptions
+        {
+            TargetHost = host,
+            ClientCertificateContext = files.Context,
+            CertificateChainPolicy = files.Policy(),
+        };
     }
 
-    /// <summary>Whether a certificate identifies a node: it is trusted, valid now, allowed for server authentication, and has a node's name. A client certificate does not qualify.</summary>
+    /// <summary>Whether a certificate identifies a node: it is trusted, valid now, allowed for server authentication, and has a node's
+    /// name. A client certificate does not qualify.</summary>
     public bool IsOfNode(X509Certificate2 certificate)
     {
-        if (!certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().SelectMany(uses => uses.EnhancedKeyUsages.Cast<Oid>()).Any(use => use.Value == ServerUse))
+        if (!certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().SelectMany(uses => uses.EnhancedKeyUsages.Cast<Oid>())
+            .Any(use => use.Value == ServerUse))
         {
             return false;
         }
@@ -132,7 +140,8 @@ internal sealed class NodeCertificates
         if (!chain.Build(files.Certificate))
         {
             _warn($"the node's certificate {_settings.Certificate} is not trusted by the CAs in {_settings.Authorities} "
-                + $"({string.Join(", ", chain.ChainStatus.Select(each => each.Status))}), so nodes and clients that use these CAs reject it: "
+                + $"({string.Join(", ", chain.ChainStatus.Select(each => each.Status))}), so nodes and clients that use these CAs reject "
+                + "it: "
                 + $"add its issuer, {files.Certificate.Issuer}, to broker.security.authorities, or replace the certificate");
         }
     }
@@ -140,7 +149,8 @@ internal sealed class NodeCertificates
     private CertificateFiles Latest()
     {
         var checkedAt = Interlocked.Read(ref _checkedAt);
-        if (_clock.GetElapsedTime(checkedAt) < ReloadInterval || Interlocked.CompareExchange(ref _checkedAt, _clock.GetTimestamp(), checkedAt) != checkedAt)
+        if (_clock.GetElapsedTime(checkedAt) < ReloadInterval
+            || Interlocked.CompareExchange(ref _checkedAt, _clock.GetTimestamp(), checkedAt) != checkedAt)
         {
             return Volatile.Read(ref _files);
         }
@@ -153,7 +163,10 @@ internal sealed class NodeCertificates
                 var next = CertificateFiles.Read(_settings);
                 if (!IsInDate(next.Certificate) && IsInDate(_files.Certificate))
                 {
-                    throw new CertificateException(string.Create(CultureInfo.InvariantCulture, $"{_settings.Certificate} is valid from {next.Certificate.NotBefore:u} to {next.Certificate.NotAfter:u}"));
+                    throw new CertificateException(
+                        string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"{_settings.Certificate} is valid from {next.Certificate.NotBefore:u} to {next.Certificate.NotAfter:u}"));
                 }
 
                 Volatile.Write(ref _files, next);
@@ -171,7 +184,8 @@ internal sealed class NodeCertificates
         return Volatile.Read(ref _files);
     }
 
-    private bool IsInDate(X509Certificate2 certificate) => _clock.GetUtcNow() is var now && certificate.NotBefore <= now && now < certificate.NotAfter;
+    private bool IsInDate(X509Certificate2 certificate) =>
+        _clock.GetUtcNow() is var now && certificate.NotBefore <= now && now < certificate.NotAfter;
 
     private void WarnIfExpiring(X509Certificate2 certificate)
     {
@@ -190,7 +204,9 @@ internal sealed class NodeCertificates
         try
         {
 #pragma warning disable RS0030 // reads a file that the operator names
-            return string.Join(' ', new[] { _settings.Certificate, _settings.Key, _settings.Authorities }.OfType<string>().Select(file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))));
+            return string.Join(
+                ' ', new[] { _settings.Certificate, _settings.Key, _settings.Authorities }.OfType<string>()
+                    .Select(file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))));
 #pragma warning restore RS0030
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)

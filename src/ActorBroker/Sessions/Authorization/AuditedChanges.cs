@@ -9,7 +9,8 @@ using ActorBroker.Topics;
 namespace ActorBroker.Sessions.Authorization;
 
 /// <summary>Describes the requests that are audited even when they are allowed.</summary>
-/// <remarks>Each changed resource gets one entry, and each name is truncated separately, so long or numerous names cannot hide a change.</remarks>
+/// <remarks>Each changed resource gets one entry, and each name is truncated separately, so long or numerous names cannot hide a
+/// change.</remarks>
 internal static class AuditedChanges
 {
     /// <summary>Covers the longest topic and user names.</summary>
@@ -20,47 +21,64 @@ internal static class AuditedChanges
     public static IEnumerable<string>? Of(IRequest request, ClusterImage image, bool autoCreate) => request switch
     {
         MetadataRequest { AllowAutoTopicCreation: true, Topics: { } topics } when autoCreate => topics
-            .Where(topic => topic is { Name: { } name } && topic.TopicId == Guid.Empty && image.Topic(name) is null && TopicNames.Validate(name) is null && !TopicNames.IsInternal(name))
+            .Where(
+                topic => topic is { Name: { } name } && topic.TopicId == Guid.Empty && image.Topic(name) is null
+                    && TopicNames.Validate(name) is null && !TopicNames.IsInternal(name))
             .Select(topic => $"{topic.Name}: created by asking for it"),
-        CreateTopicsRequest body => body.Topics.SelectMany(topic => topic.Configs.Select(config => Setting(topic.Name, config.Name, config.Value)).Prepend(Cut(topic.Name))),
-        DeleteTopicsRequest body => body.TopicNames.Concat(body.Topics.Select(topic => image.Topic(topic.TopicId)?.Name ?? topic.Name ?? $"{topic.TopicId}")).Select(Cut),
+        CreateTopicsRequest body => body.Topics.SelectMany(
+            topic => topic.Configs.Select(config => Setting(topic.Name, config.Name, config.Value)).Prepend(Cut(topic.Name))),
+        DeleteTopicsRequest body => body.TopicNames.Concat(
+            body.Topics.Select(topic => image.Topic(topic.TopicId)?.Name ?? topic.Name ?? $"{topic.TopicId}")).Select(Cut),
         CreatePartitionsRequest body => body.Topics.Select(topic => $"{Cut(topic.Name)}: {topic.Count} partitions"),
-        DeleteRecordsRequest body => body.Topics.SelectMany(topic => topic.Partitions, (topic, each) => $"{Cut(topic.Name)}-{each.PartitionIndex}: before offset {each.Offset}"),
+        DeleteRecordsRequest body => body.Topics.SelectMany(
+            topic => topic.Partitions, (topic, each) => $"{Cut(topic.Name)}-{each.PartitionIndex}: before offset {each.Offset}"),
         AlterConfigsRequest body => body.Resources.SelectMany(Replaced),
         IncrementalAlterConfigsRequest body => body.Resources.SelectMany(resource => resource.Configs, (resource, config) =>
-            Setting(SubjectOf(resource.ResourceType, resource.ResourceName), config.Name, config.Value, (SettingOperation)config.ConfigOperation)),
+            Setting(
+                SubjectOf(resource.ResourceType, resource.ResourceName), config.Name, config.Value,
+                (SettingOperation)config.ConfigOperation)),
         DeleteGroupsRequest body => body.GroupsNames.Select(Cut),
         OffsetDeleteRequest body => body.Topics.Select(topic => $"{Cut(body.GroupId)}: positions in {Cut(topic.Name)}"),
         AlterShareGroupOffsetsRequest body => body.Topics.Select(topic => $"{Cut(body.GroupId)}: offsets in {Cut(topic.TopicName)}"),
         DeleteShareGroupOffsetsRequest body => body.Topics.Select(topic => $"{Cut(body.GroupId)}: offsets in {Cut(topic.TopicName)}"),
-        WriteTxnMarkersRequest body => body.Markers.SelectMany(marker => marker.Topics, (marker, topic) => $"{Cut(topic.Name)}: the transaction of producer {marker.ProducerId}"),
-        ElectLeadersRequest body => (body.TopicPartitions?.Select(topic => Cut(topic.Topic)) ?? ["all topics"]).Select(topic => $"{topic}: {(body.ElectionType == 0 ? "preferred" : "unclean")}"),
-        AlterPartitionReassignmentsRequest body => body.Topics.Select(topic => $"{Cut(topic.Name)}: {Words.Count(topic.Partitions.Count, "partition")}"),
+        WriteTxnMarkersRequest body => body.Markers.SelectMany(
+            marker => marker.Topics, (marker, topic) => $"{Cut(topic.Name)}: the transaction of producer {marker.ProducerId}"),
+        ElectLeadersRequest body => (body.TopicPartitions?.Select(topic => Cut(topic.Topic)) ?? ["all topics"])
+            .Select(topic => $"{topic}: {(body.ElectionType == 0 ? "preferred" : "unclean")}"),
+        AlterPartitionReassignmentsRequest body =>
+            body.Topics.Select(topic => $"{Cut(topic.Name)}: {Words.Count(topic.Partitions.Count, "partition")}"),
         UnregisterBrokerRequest body => [$"node {body.BrokerId}{(body.MayLoseData ? ", also if data is lost" : "")}"],
         AlterClientQuotasRequest body => body.Entries.SelectMany(entry => entry.Ops, (entry, limit) =>
-            $"{string.Join(' ', entry.Entity.Take(3).Select(who => $"{Cut(who.EntityType)} {Cut(who.EntityName ?? "(default)")}"))}: {Cut(limit.Key)}{(limit.Remove ? " removed" : $" = {limit.Value}")}"),
-        AlterUserScramCredentialsRequest body => body.Deletions.Select(each => $"{Cut(each.Name)}: no password for {(ScramMechanism)each.Mechanism}")
+            $"{string.Join(' ', entry.Entity.Take(3).Select(who => $"{Cut(who.EntityType)} {Cut(who.EntityName ?? "(default)")}"))}: "
+                + $"{Cut(limit.Key)}{(limit.Remove ? " removed" : $" = {limit.Value}")}"),
+        AlterUserScramCredentialsRequest body =>
+            body.Deletions.Select(each => $"{Cut(each.Name)}: no password for {(ScramMechanism)each.Mechanism}")
             .Concat(body.Upsertions.Select(each => $"{Cut(each.Name)}: a new password for {(ScramMechanism)each.Mechanism}")),
         DescribeUserScramCredentialsRequest { IncludeVerifiers: true } => ["export of password verifiers"],
         CreateAclsRequest body => body.Creations.Select(CreateAclsHandler.RuleOf).Select(Rule),
-        DeleteAclsRequest body => image.Access.Rules.Where(rule => body.Filters.Exists(filter => AclFilter.Of(filter).Matches(rule))).Select(Rule),
+        DeleteAclsRequest body =>
+            image.Access.Rules.Where(rule => body.Filters.Exists(filter => AclFilter.Of(filter).Matches(rule))).Select(Rule),
         _ => null,
     };
 
     private static IEnumerable<string> Replaced(AlterConfigsRequest.AlterConfigsResource resource)
     {
         var subject = SubjectOf(resource.ResourceType, resource.ResourceName);
-        return resource.Configs.Select(config => Setting(subject, config.Name, config.Value)).Prepend($"{subject}: all settings are replaced");
+        return resource.Configs.Select(config => Setting(subject, config.Name, config.Value))
+            .Prepend($"{subject}: all settings are replaced");
     }
 
-    private static string Rule(AccessRule rule) => (rule with { Principal = Cut(rule.Principal), Host = Cut(rule.Host), Name = Cut(rule.Name) }).ToString();
+    private static string Rule(AccessRule rule) =>
+        (rule with { Principal = Cut(rule.Principal), Host = Cut(rule.Host), Name = Cut(rule.Name) }).ToString();
 
-    private static string SubjectOf(sbyte resource, string name) => resource != NodeConfigs.Resource ? Cut(name) : name.Length == 0 ? "all nodes" : $"node {Cut(name)}";
+    private static string SubjectOf(sbyte resource, string name) =>
+        resource != NodeConfigs.Resource ? Cut(name) : name.Length == 0 ? "all nodes" : $"node {Cut(name)}";
 
     /// <summary>Omits the values of unknown settings, which may be secrets. No known setting is secret.</summary>
     private static string Setting(string subject, string name, string? value, SettingOperation operation = SettingOperation.Set)
     {
-        var isKnown = TopicSetting.All.ContainsKey(name) || name == NodeConfigs.Drain || NodeConfigs.RateOf(name) is not null || NodeConfigs.DefaultOf(name) is not null
+        var isKnown = TopicSetting.All.ContainsKey(name) || name == NodeConfigs.Drain || NodeConfigs.RateOf(name) is not null
+            || NodeConfigs.DefaultOf(name) is not null
             || GroupConfigs.AllNames.Contains(name);
         var change = !isKnown ? "" : operation switch
         {

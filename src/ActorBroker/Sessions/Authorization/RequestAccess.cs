@@ -85,7 +85,8 @@ internal sealed class RequestAccess
             return;
         }
 
-        if (request.Node.Security.Audit is { } audit && AuditedChanges.Of(body, request.Node.Metadata.Current, request.Node.AutoCreate) is { } changes)
+        if (request.Node.Security.Audit is { } audit
+            && AuditedChanges.Of(body, request.Node.Metadata.Current, request.Node.AutoCreate) is { } changes)
         {
             // A change that cannot be audited is rejected.
             var room = audit.RoomForChanges;

@@ -16,7 +16,8 @@ internal abstract class RequestRule(ApiKey key)
     /// <summary>Removes the unauthorized parts from the request.</summary>
     /// <param name="denials">Receives, for each affected list, the first missing permission and the error response for those parts.</param>
     /// <returns>Whether any authorized part remains.</returns>
-    public abstract bool RemoveForbidden(NodeServices node, ClientPermissions permissions, IRequest body, List<(RequiredPermission Lack, IResponse Response)> denials);
+    public abstract bool RemoveForbidden(
+        NodeServices node, ClientPermissions permissions, IRequest body, List<(RequiredPermission Lack, IResponse Response)> denials);
 
     /// <summary>Removes from a response what the client may not see.</summary>
     public abstract void Hide(NodeServices node, ClientPermissions permissions, IRequest body, IResponse response);
@@ -33,11 +34,13 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
     private readonly List<PartFilter> _parts = [];
     private readonly List<Action<NodeServices, ClientPermissions, TRequest, IResponse>> _hidden = [];
 
-    private delegate bool PartFilter(NodeServices node, ClientPermissions permissions, TRequest body, List<(RequiredPermission Lack, IResponse Response)> denials);
+    private delegate bool PartFilter(
+        NodeServices node, ClientPermissions permissions, TRequest body, List<(RequiredPermission Lack, IResponse Response)> denials);
 
     /// <summary>Requires a permission for the whole request.</summary>
     /// <param name="need">Returns null if the request needs none.</param>
-    public RequestRule<TRequest> Whole(Func<TRequest, RequiredPermission?> need) => Requires((_, permissions, body) => need(body) is { } needed && !needed.IsMet(permissions) ? needed : null);
+    public RequestRule<TRequest> Whole(Func<TRequest, RequiredPermission?> need) =>
+        Requires((_, permissions, body) => need(body) is { } needed && !needed.IsMet(permissions) ? needed : null);
 
     /// <summary>Like <see cref="Whole"/>, with a custom check.</summary>
     public RequestRule<TRequest> Requires(Func<NodeServices, ClientPermissions, TRequest, RequiredPermission?> find)
@@ -48,7 +51,8 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
 
     /// <summary>Requires a permission for each item of a list. The authorized items are still served.</summary>
     /// <param name="need">Null: the item needs none.</param>
-    public RequestRule<TRequest> Each<TItem>(Func<TRequest, List<TItem>?> list, Func<NodeServices, TRequest, TItem, RequiredPermission?> need)
+    public RequestRule<TRequest> Each<TItem>(
+        Func<TRequest, List<TItem>?> list, Func<NodeServices, TRequest, TItem, RequiredPermission?> need)
     {
         _parts.Add((node, permissions, body, denials) =>
         {
@@ -85,7 +89,8 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
     /// <summary>Filters a response list to the items that the client is authorized for.</summary>
     public RequestRule<TRequest> Shows<TResponse, TItem>(Func<TResponse, List<TItem>?> list, Func<TItem, RequiredPermission?> need)
         where TResponse : class, IResponse =>
-        Hides<TResponse>((_, permissions, _, response) => list(response)?.RemoveAll(item => need(item) is { } needed && !needed.IsMet(permissions)));
+        Hides<TResponse>(
+            (_, permissions, _, response) => list(response)?.RemoveAll(item => need(item) is { } needed && !needed.IsMet(permissions)));
 
     /// <summary>Like <see cref="Shows"/>, with a custom filter.</summary>
     public RequestRule<TRequest> Hides<TResponse>(Action<NodeServices, ClientPermissions, TRequest, TResponse> hide)
@@ -108,7 +113,8 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
         return null;
     }
 
-    public override bool RemoveForbidden(NodeServices node, ClientPermissions permissions, IRequest body, List<(RequiredPermission Lack, IResponse Response)> denials)
+    public override bool RemoveForbidden(
+        NodeServices node, ClientPermissions permissions, IRequest body, List<(RequiredPermission Lack, IResponse Response)> denials)
     {
         var isLeft = true;
         foreach (var take in _parts)
@@ -119,14 +125,17 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
         return isLeft;
     }
 
-    public override void Hide(NodeServices node, ClientPermissions permissions, IRequest body, IResponse response) => _hidden.ForEach(hide => hide(node, permissions, (TRequest)body, response));
+    public override void Hide(NodeServices node, ClientPermissions permissions, IRequest body, IResponse response) =>
+        _hidden.ForEach(hide => hide(node, permissions, (TRequest)body, response));
 
-    /// <summary>The response that gives each forbidden item its own error. Overwrites <paramref name="items"/>, the request's list.</summary>
+    /// <summary>The response that gives each forbidden item its own error. Overwrites <paramref name="items"/>, the request's
+    /// list.</summary>
     private static IResponse Refuse<TItem>(TRequest body, List<TItem> items, List<(TItem Item, RequiredPermission Lack)> forbidden)
     {
         List<IResponse> responses = [];
         var groups = forbidden.Index().GroupBy(
-            each => (each.Item.Lack.Error, Message: each.Index < NamedItemsMax ? each.Item.Lack.Refusal : "not allowed"), each => each.Item.Item);
+            each => (each.Item.Lack.Error, Message: each.Index < NamedItemsMax ? each.Item.Lack.Refusal : "not allowed"),
+            each => each.Item.Item);
         foreach (var group in groups)
         {
             Replace(items, [.. group]);

@@ -8,7 +8,8 @@ using static ActorBroker.Messages.ResourceKind;
 
 namespace ActorBroker.Sessions.Authorization;
 
-/// <summary>The permissions that each API requires, as in Kafka. Every client API must be listed. Peers authenticate separately and need none.</summary>
+/// <summary>The permissions that each API requires, as in Kafka. Every client API must be listed. Peers authenticate separately and need
+/// none.</summary>
 internal static class RequestRules
 {
     private const sbyte TopicConfig = 2;
@@ -21,7 +22,8 @@ internal static class RequestRules
         Free<ApiVersionsRequest>(ApiKey.ApiVersions),
         Free<SaslHandshakeRequest>(ApiKey.SaslHandshake),
         Free<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
-        new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster).Whole(body => body.IncludeFigures ? RequiredPermission.OnCluster(Describe) : null),
+        new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster)
+            .Whole(body => body.IncludeFigures ? RequiredPermission.OnCluster(Describe) : null),
 
         // Records.
         new RequestRule<ProduceRequest>(ApiKey.Produce)
@@ -30,30 +32,39 @@ internal static class RequestRules
 
         // FetchHandler checks Read on each topic, since a request need not name what it reads. Pending delayed records are for backups
         // and links: no permission on a topic reveals them.
-        new RequestRule<FetchRequest>(ApiKey.Fetch).Whole(body => body.DelayedRecords != 0 ? RequiredPermission.OnCluster(DescribeConfigs) : null),
+        new RequestRule<FetchRequest>(ApiKey.Fetch)
+            .Whole(body => body.DelayedRecords != 0 ? RequiredPermission.OnCluster(DescribeConfigs) : null),
         new RequestRule<ListOffsetsRequest>(ApiKey.ListOffsets).Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name)),
-        new RequestRule<OffsetForLeaderEpochRequest>(ApiKey.OffsetForLeaderEpoch).Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Topic)),
+        new RequestRule<OffsetForLeaderEpochRequest>(ApiKey.OffsetForLeaderEpoch)
+            .Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Topic)),
         new RequestRule<DeleteRecordsRequest>(ApiKey.DeleteRecords).Each(body => body.Topics, (_, _, topic) => On(Delete, topic.Name)),
 
         // Topics.
         new RequestRule<MetadataRequest>(ApiKey.Metadata)
             .Each(body => body.Topics, (node, body, topic) => NameOf(node, topic.Name, topic.TopicId) is not { } name ? null
-                : body.AllowAutoTopicCreation && node.AutoCreate && node.Metadata.Current.Topic(name) is null ? new RequiredPermission(Create, Topic, name, OrOnCluster: true)
+                : body.AllowAutoTopicCreation && node.AutoCreate && node.Metadata.Current.Topic(name) is null
+                ? new RequiredPermission(Create, Topic, name, OrOnCluster: true)
                 : On(Describe, name))
             .Shows((MetadataResponse response) => response.Topics, topic => On(Describe, topic.ErrorCode == 0 ? topic.Name : null)),
         new RequestRule<DescribeTopicPartitionsRequest>(ApiKey.DescribeTopicPartitions)
             .Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name))
-            .Shows((DescribeTopicPartitionsResponse response) => response.Topics, topic => On(Describe, topic.ErrorCode == 0 ? topic.Name : null)),
-        new RequestRule<CreateTopicsRequest>(ApiKey.CreateTopics).Each(body => body.Topics, (_, _, topic) => new RequiredPermission(Create, Topic, topic.Name, OrOnCluster: true)),
+            .Shows(
+                (DescribeTopicPartitionsResponse response) => response.Topics,
+                topic => On(Describe, topic.ErrorCode == 0 ? topic.Name : null)),
+        new RequestRule<CreateTopicsRequest>(ApiKey.CreateTopics)
+            .Each(body => body.Topics, (_, _, topic) => new RequiredPermission(Create, Topic, topic.Name, OrOnCluster: true)),
         new RequestRule<DeleteTopicsRequest>(ApiKey.DeleteTopics)
             .Each(body => body.TopicNames, (_, _, name) => On(Delete, name))
             .Each(body => body.Topics, (node, _, topic) => On(Delete, node, topic.Name, topic.TopicId)),
         new RequestRule<CreatePartitionsRequest>(ApiKey.CreatePartitions).Each(body => body.Topics, (_, _, topic) => On(Alter, topic.Name)),
-        new RequestRule<DescribeConfigsRequest>(ApiKey.DescribeConfigs).Each(body => body.Resources, (_, _, each) => OnConfig(DescribeConfigs, each.ResourceType, each.ResourceName)),
-        new RequestRule<AlterConfigsRequest>(ApiKey.AlterConfigs).Each(body => body.Resources, (_, _, each) => OnConfig(AlterConfigs, each.ResourceType, each.ResourceName)),
+        new RequestRule<DescribeConfigsRequest>(ApiKey.DescribeConfigs)
+            .Each(body => body.Resources, (_, _, each) => OnConfig(DescribeConfigs, each.ResourceType, each.ResourceName)),
+        new RequestRule<AlterConfigsRequest>(ApiKey.AlterConfigs)
+            .Each(body => body.Resources, (_, _, each) => OnConfig(AlterConfigs, each.ResourceType, each.ResourceName)),
         new RequestRule<IncrementalAlterConfigsRequest>(ApiKey.IncrementalAlterConfigs)
             .Each(body => body.Resources, (_, _, each) => OnConfig(AlterConfigs, each.ResourceType, each.ResourceName)),
-        new RequestRule<DescribeProducersRequest>(ApiKey.DescribeProducers).Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
+        new RequestRule<DescribeProducersRequest>(ApiKey.DescribeProducers)
+            .Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
 
         // Groups.
         new RequestRule<FindCoordinatorRequest>(ApiKey.FindCoordinator)
@@ -64,25 +75,35 @@ internal static class RequestRules
         OnGroup<HeartbeatRequest>(ApiKey.Heartbeat, Read, body => body.GroupId),
         OnGroup<LeaveGroupRequest>(ApiKey.LeaveGroup, Read, body => body.GroupId),
         OnGroup<ConsumerGroupHeartbeatRequest>(ApiKey.ConsumerGroupHeartbeat, Read, body => body.GroupId)
-            .Requires((_, permissions, body) => (body.SubscribedTopicNames ?? []).Select(name => new RequiredPermission(Describe, Topic, name)).Cast<RequiredPermission?>().FirstOrDefault(need => !need!.Value.IsMet(permissions))),
-        OnGroup<OffsetCommitRequest>(ApiKey.OffsetCommit, Read, body => body.GroupId).Each(body => body.Topics, (node, _, topic) => On(Read, node, topic.Name, topic.TopicId)),
+            .Requires(
+                (_, permissions, body) => (body.SubscribedTopicNames ?? []).Select(name => new RequiredPermission(Describe, Topic, name))
+                    .Cast<RequiredPermission?>().FirstOrDefault(need => !need!.Value.IsMet(permissions))),
+        OnGroup<OffsetCommitRequest>(ApiKey.OffsetCommit, Read, body => body.GroupId)
+            .Each(body => body.Topics, (node, _, topic) => On(Read, node, topic.Name, topic.TopicId)),
         new RequestRule<OffsetFetchRequest>(ApiKey.OffsetFetch)
             .Whole(body => body.Groups.Count == 0 ? new RequiredPermission(Describe, Group, body.GroupId) : null)
             .Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name))
             .Each(body => body.Groups, (_, _, group) => new RequiredPermission(Describe, Group, group.GroupId))
             .Shows((OffsetFetchResponse response) => response.Topics, topic => On(Describe, topic.Name))
             .Hides<OffsetFetchResponse>(HideOffsets),
-        OnGroup<OffsetDeleteRequest>(ApiKey.OffsetDelete, Delete, body => body.GroupId).Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
-        new RequestRule<DescribeGroupsRequest>(ApiKey.DescribeGroups).Each(body => body.Groups, (_, _, group) => new RequiredPermission(Describe, Group, group)),
+        OnGroup<OffsetDeleteRequest>(ApiKey.OffsetDelete, Delete, body => body.GroupId)
+            .Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
+        new RequestRule<DescribeGroupsRequest>(ApiKey.DescribeGroups)
+            .Each(body => body.Groups, (_, _, group) => new RequiredPermission(Describe, Group, group)),
         new RequestRule<ConsumerGroupDescribeRequest>(ApiKey.ConsumerGroupDescribe)
             .Each(body => body.GroupIds, (_, _, group) => new RequiredPermission(Describe, Group, group))
             .Hides<ConsumerGroupDescribeResponse>(HideMembers),
-        new RequestRule<ListGroupsRequest>(ApiKey.ListGroups).Shows((ListGroupsResponse response) => response.Groups, group => new RequiredPermission(Describe, Group, group.GroupId, OrOnCluster: true)),
-        new RequestRule<DeleteGroupsRequest>(ApiKey.DeleteGroups).Each(body => body.GroupsNames, (_, _, group) => new RequiredPermission(Delete, Group, group)),
+        new RequestRule<ListGroupsRequest>(ApiKey.ListGroups).Shows(
+            (ListGroupsResponse response) => response.Groups,
+            group => new RequiredPermission(Describe, Group, group.GroupId, OrOnCluster: true)),
+        new RequestRule<DeleteGroupsRequest>(ApiKey.DeleteGroups)
+            .Each(body => body.GroupsNames, (_, _, group) => new RequiredPermission(Delete, Group, group)),
 
         // Share groups. Where a request need not name its topics, its handler authorizes them.
         OnGroup<ShareGroupHeartbeatRequest>(ApiKey.ShareGroupHeartbeat, Read, body => body.GroupId)
-            .Requires((_, permissions, body) => On(Describe, body.SubscribedTopicNames?.Find(name => !permissions.Allows(Describe, Topic, name)))),
+            .Requires(
+                (_, permissions, body) =>
+                    On(Describe, body.SubscribedTopicNames?.Find(name => !permissions.Allows(Describe, Topic, name)))),
         OnGroup<ShareFetchRequest>(ApiKey.ShareFetch, Read, body => body.GroupId ?? ""),
         OnGroup<ShareAcknowledgeRequest>(ApiKey.ShareAcknowledge, Read, body => body.GroupId ?? ""),
         new RequestRule<ShareGroupDescribeRequest>(ApiKey.ShareGroupDescribe)
@@ -97,17 +118,26 @@ internal static class RequestRules
         // Transactions. Write permission on any topic implies idempotent writes.
         new RequestRule<InitProducerIdRequest>(ApiKey.InitProducerId)
             .Whole(body => body.TransactionalId is { } id ? new RequiredPermission(Write, TransactionalId, id) : null)
-            .Requires((_, permissions, body) => body.TransactionalId is null && RequiredPermission.OnCluster(IdempotentWrite) is var need && !need.IsMet(permissions) && !permissions.AllowsSome(Write, Topic) ? need : null),
-        OnTransaction<AddPartitionsToTxnRequest>(ApiKey.AddPartitionsToTxn, body => body.V3AndBelowTransactionalId).Each(body => body.V3AndBelowTopics, (_, _, topic) => On(Write, topic.Name)),
-        OnTransaction<AddOffsetsToTxnRequest>(ApiKey.AddOffsetsToTxn, body => body.TransactionalId).Whole(body => new RequiredPermission(Read, Group, body.GroupId)),
+            .Requires(
+                (_, permissions, body) => body.TransactionalId is null && RequiredPermission.OnCluster(IdempotentWrite) is var need
+                    && !need.IsMet(permissions) && !permissions.AllowsSome(Write, Topic) ? need : null),
+        OnTransaction<AddPartitionsToTxnRequest>(ApiKey.AddPartitionsToTxn, body => body.V3AndBelowTransactionalId)
+            .Each(body => body.V3AndBelowTopics, (_, _, topic) => On(Write, topic.Name)),
+        OnTransaction<AddOffsetsToTxnRequest>(ApiKey.AddOffsetsToTxn, body => body.TransactionalId)
+            .Whole(body => new RequiredPermission(Read, Group, body.GroupId)),
         OnTransaction<EndTxnRequest>(ApiKey.EndTxn, body => body.TransactionalId),
-        OnTransaction<TxnOffsetCommitRequest>(ApiKey.TxnOffsetCommit, body => body.TransactionalId).Whole(body => new RequiredPermission(Read, Group, body.GroupId))
+        OnTransaction<TxnOffsetCommitRequest>(ApiKey.TxnOffsetCommit, body => body.TransactionalId)
+            .Whole(body => new RequiredPermission(Read, Group, body.GroupId))
             .Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
         new RequestRule<DescribeTransactionsRequest>(ApiKey.DescribeTransactions)
             .Each(body => body.TransactionalIds, (_, _, id) => new RequiredPermission(Describe, TransactionalId, id))
-            .Hides<DescribeTransactionsResponse>((_, permissions, _, response) => response.TransactionStates.ForEach(each => each.Topics.RemoveAll(topic => !permissions.Allows(Describe, Topic, topic.Topic)))),
+            .Hides<DescribeTransactionsResponse>(
+                (_, permissions, _, response) => response.TransactionStates.ForEach(
+                    each => each.Topics.RemoveAll(topic => !permissions.Allows(Describe, Topic, topic.Topic)))),
         new RequestRule<ListTransactionsRequest>(ApiKey.ListTransactions)
-            .Shows((ListTransactionsResponse response) => response.TransactionStates, each => new RequiredPermission(Describe, TransactionalId, each.TransactionalId)),
+            .Shows(
+                (ListTransactionsResponse response) => response.TransactionStates,
+                each => new RequiredPermission(Describe, TransactionalId, each.TransactionalId)),
 
         // The cluster.
         OnCluster<WriteTxnMarkersRequest>(ApiKey.WriteTxnMarkers, ClusterAction),
@@ -137,30 +167,38 @@ internal static class RequestRules
     /// <summary>Denies the offsets of unauthorized topics that the client named, and omits the other unauthorized topics.</summary>
     private static void HideOffsets(NodeServices node, ClientPermissions permissions, OffsetFetchRequest body, OffsetFetchResponse response)
     {
-        var named = body.Groups.SelectMany(group => group.Topics ?? [], (group, topic) => (group.GroupId, topic.Name)).ToHashSet();    // a group may be there twice
+        // A group may be there twice.
+        var named = body.Groups.SelectMany(group => group.Topics ?? [], (group, topic) => (group.GroupId, topic.Name)).ToHashSet();
         foreach (var group in response.Groups)
         {
             group.Topics.RemoveAll(topic => IsHidden(topic) && !named.Contains((group.GroupId, topic.Name)));
             foreach (var topic in group.Topics.Where(IsHidden))
             {
-                topic.Partitions.ForEach(partition => (partition.ErrorCode, partition.CommittedOffset, partition.Metadata) = ((short)ErrorCode.TopicAuthorizationFailed, -1, ""));
+                topic.Partitions.ForEach(
+                    partition => (partition.ErrorCode, partition.CommittedOffset, partition.Metadata) =
+                        ((short)ErrorCode.TopicAuthorizationFailed, -1, ""));
             }
         }
 
-        bool IsHidden(OffsetFetchResponse.OffsetFetchResponseTopics topic) => On(Describe, node, topic.Name, topic.TopicId) is { } need && !need.IsMet(permissions);
+        bool IsHidden(OffsetFetchResponse.OffsetFetchResponseTopics topic) =>
+            On(Describe, node, topic.Name, topic.TopicId) is { } need && !need.IsMet(permissions);
     }
 
     /// <summary>As in Kafka, denies a whole group if its members read topics that the client may not describe.</summary>
-    private static void HideMembers(NodeServices node, ClientPermissions permissions, ConsumerGroupDescribeRequest body, ConsumerGroupDescribeResponse response)
+    private static void HideMembers(
+        NodeServices node, ClientPermissions permissions, ConsumerGroupDescribeRequest body, ConsumerGroupDescribeResponse response)
     {
-        foreach (var group in response.Groups.Where(group => group.Members.Exists(member => TopicsOf(member).Any(name => !permissions.Allows(Describe, Topic, name)))))
+        foreach (var group in response.Groups.Where(
+            group => group.Members.Exists(member => TopicsOf(member).Any(name => !permissions.Allows(Describe, Topic, name)))))
         {
-            (group.ErrorCode, group.ErrorMessage) = ((short)ErrorCode.TopicAuthorizationFailed, "its members read topics that you may not describe");
+            (group.ErrorCode, group.ErrorMessage) =
+                ((short)ErrorCode.TopicAuthorizationFailed, "its members read topics that you may not describe");
             group.Members.Clear();
         }
 
         // A deleted topic has no name.
-        static IEnumerable<string> TopicsOf(ConsumerGroupDescribeResponse.Member member) => member.Assignment.TopicPartitions.Concat(member.TargetAssignment.TopicPartitions)
+        static IEnumerable<string> TopicsOf(ConsumerGroupDescribeResponse.Member member) =>
+            member.Assignment.TopicPartitions.Concat(member.TargetAssignment.TopicPartitions)
             .Select(topic => topic.TopicName).Where(name => name.Length > 0).Concat(member.SubscribedTopicNames);
     }
 
@@ -176,9 +214,11 @@ internal static class RequestRules
     private static RequestRule<T> OnTransaction<T>(ApiKey key, Func<T, string> id)
         where T : class, IRequest => new RequestRule<T>(key).Whole(body => new RequiredPermission(Write, TransactionalId, id(body)));
 
-    private static RequiredPermission? On(AccessOperation operation, string? topic) => topic is null ? null : new RequiredPermission(operation, Topic, topic);
+    private static RequiredPermission? On(AccessOperation operation, string? topic) =>
+        topic is null ? null : new RequiredPermission(operation, Topic, topic);
 
-    private static RequiredPermission? On(AccessOperation operation, NodeServices node, string? topic, Guid id) => On(operation, NameOf(node, topic, id)) is { } need ? need with { TopicId = id } : null;
+    private static RequiredPermission? On(AccessOperation operation, NodeServices node, string? topic, Guid id) =>
+        On(operation, NameOf(node, topic, id)) is { } need ? need with { TopicId = id } : null;
 
     private static RequiredPermission OnConfig(AccessOperation operation, sbyte type, string name) => type switch
     {
@@ -187,8 +227,10 @@ internal static class RequestRules
         _ => RequiredPermission.OnCluster(operation),
     };
 
-    private static RequiredPermission OfCoordinator(FindCoordinatorRequest body, string key) => new(Describe, body.KeyType == TransactionCoordinator ? TransactionalId : Group, key);
+    private static RequiredPermission OfCoordinator(FindCoordinatorRequest body, string key) =>
+        new(Describe, body.KeyType == TransactionCoordinator ? TransactionalId : Group, key);
 
     /// <summary>Resolves a topic ID if one is given. Returns null for an unknown ID, which the handler reports.</summary>
-    private static string? NameOf(NodeServices node, string? name, Guid id) => id == Guid.Empty ? name : node.Metadata.Current.Topic(id)?.Name;
+    private static string? NameOf(NodeServices node, string? name, Guid id) =>
+        id == Guid.Empty ? name : node.Metadata.Current.Topic(id)?.Name;
 }

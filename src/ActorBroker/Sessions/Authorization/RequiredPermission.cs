@@ -29,7 +29,9 @@ internal readonly record struct RequiredPermission(AccessOperation Operation, Re
         OrOnCluster ? permissions.AllowsOrOnCluster(Operation, Resource, Name) : permissions.Allows(Operation, Resource, Name);
 
     public override string ToString() => Resource == ResourceKind.Cluster ? $"{Operation} Cluster"
-        : $"{Operation} {Resource} {Name}{(OrOnCluster ? " or Cluster" : "")}{(ReservedNames.Has(Resource, Name) ? ", and Alter Cluster" : IsOfHistory ? ", and Describe Cluster" : "")}";
+        : $"{Operation} {Resource} "
+            + $"{Name}{(OrOnCluster ? " or Cluster" : "")}"
+            + $"{(ReservedNames.Has(Resource, Name) ? ", and Alter Cluster" : IsOfHistory ? ", and Describe Cluster" : "")}";
 
     private bool IsOfHistory => this is { Operation: AccessOperation.Read, Resource: ResourceKind.Topic, Name: CausalEvent.Topic };
 }

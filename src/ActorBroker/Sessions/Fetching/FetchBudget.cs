@@ -2,7 +2,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Sessions.Fetching;
 
-/// <summary>Enforces <c>max_bytes</c> and <c>partition_max_bytes</c> on one response: only its first batch may exceed them (KIP-74).</summary>
+/// <summary>Enforces <c>max_bytes</c> and <c>partition_max_bytes</c> on one response: only its first batch may exceed them
+/// (KIP-74).</summary>
 /// <remarks>Partitions are read in parallel, so which batch is the first is known only when all have replied.</remarks>
 internal struct FetchBudget(int bytesMax)
 {

@@ -4,7 +4,8 @@ using ActorBroker.Limits;
 namespace ActorBroker.Sessions.Fetching;
 
 /// <summary>One consumer's fetch state, so that its requests list only changes (KIP-227).</summary>
-/// <remarks>The caller of <see cref="FetchSessions.Open"/> has exclusive use until <see cref="Leave"/>. Times are from the node's clock.</remarks>
+/// <remarks>The caller of <see cref="FetchSessions.Open"/> has exclusive use until <see cref="Leave"/>. Times are from the node's
+/// clock.</remarks>
 /// <param name="usesTopicIds">Whether the consumer identifies topics by ID.</param>
 /// <param name="size">Counts its partitions.</param>
 internal sealed class FetchSession(int id, bool usesTopicIds, TimeSpan createdAt, LimitShare size)

@@ -6,7 +6,8 @@ using ActorBroker.Limits;
 namespace ActorBroker.Sessions.Fetching;
 
 /// <summary>The fetch sessions of a node. They belong to no connection.</summary>
-/// <remarks>Thread-safe. When the cache is full, consumers get full responses, as the protocol allows. As in Kafka, a session with more partitions can evict a smaller one.</remarks>
+/// <remarks>Thread-safe. When the cache is full, consumers get full responses, as the protocol allows. As in Kafka, a session with more
+/// partitions can evict a smaller one.</remarks>
 /// <param name="max">Sessions.</param>
 /// <param name="newId">Returns IDs that are unique across restarts, because a consumer may still send an old one.</param>
 internal sealed class FetchSessions(int max, Func<Guid> newId)

@@ -5,8 +5,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions.Fetching;
 
-/// <summary>A connection's fetches that stay parked in their partitions between requests. A partition replies only on a change, so idle partitions cost no messages.</summary>
-/// <remarks>Owner: the session's actor. Serves one request at a time, and only requests for many partitions: with few, a direct fetch saves a round trip.</remarks>
+/// <summary>A connection's fetches that stay parked in their partitions between requests. A partition replies only on a change, so idle
+/// partitions cost no messages.</summary>
+/// <remarks>Owner: the session's actor. Serves one request at a time, and only requests for many partitions: with few, a direct fetch saves
+/// a round trip.</remarks>
 /// <param name="limit">Limits the parked fetches of all connections.</param>
 internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
 {

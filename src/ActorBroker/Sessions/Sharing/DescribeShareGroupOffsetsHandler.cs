@@ -112,7 +112,8 @@ internal sealed class DescribeShareGroupOffsetsHandler()
             }
         }
 
-        private bool MayDescribe(string topic) => Request.Authentication.Permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, topic);
+        private bool MayDescribe(string topic) =>
+            Request.Authentication.Permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, topic);
     }
 
     private sealed record Started(DescribeShareGroupOffsetsResponse.PartitionData Data, long Progress);

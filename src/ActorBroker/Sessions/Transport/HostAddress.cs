@@ -9,13 +9,19 @@ namespace ActorBroker.Sessions.Transport;
 internal static class HostAddress
 {
     /// <summary>Whether it is a wildcard address: <c>0.0.0.0</c>, <c>::</c> or <c>*</c>.</summary>
-    public static bool IsAny(string host) => host == "*" || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.IPv6Any) || (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).Equals(IPAddress.Any)));
+    public static bool IsAny(string host) =>
+        host == "*"
+            || (IPAddress.TryParse(host, out var address)
+                && (address.Equals(IPAddress.IPv6Any)
+                    || (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).Equals(IPAddress.Any)));
 
     /// <summary>Whether it is a loopback address.</summary>
-    public static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+    public static bool IsLocal(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     /// <summary>Whether it can be the address of one machine: a name or an address, without port, scheme or brackets.</summary>
-    public static bool IsDialable(string host) => Uri.CheckHostName(host) != UriHostNameType.Unknown && !host.StartsWith('[') && !IsAny(host)
+    public static bool IsDialable(string host) =>
+        Uri.CheckHostName(host) != UriHostNameType.Unknown && !host.StartsWith('[') && !IsAny(host)
         && !(IPAddress.TryParse(host, out var address) && IsNonUnicast(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
 
     /// <summary>The host itself, or for all addresses this machine's name.</summary>
@@ -25,7 +31,8 @@ internal static class HostAddress
     public static string Text(string host, int port) => new ListenerAddress("", host, port).ToString();
 
     /// <summary>Multicast, broadcast and reserved addresses (RFC 6890), which accept no connections.</summary>
-    private static bool IsNonUnicast(IPAddress address) => address.IsIPv6Multicast || (address.AddressFamily == AddressFamily.InterNetwork && address.GetAddressBytes()[0] is 0 or >= 224);
+    private static bool IsNonUnicast(IPAddress address) =>
+        address.IsIPv6Multicast || (address.AddressFamily == AddressFamily.InterNetwork && address.GetAddressBytes()[0] is 0 or >= 224);
 
     /// <summary>The machine's name if it resolves, otherwise its first non-loopback address.</summary>
     private static string OfThisMachine()
@@ -44,7 +51,9 @@ internal static class HostAddress
         }
 
         var addresses = NetworkInterface.GetAllNetworkInterfaces()
-            .Where(network => network.OperationalStatus == OperationalStatus.Up && network.NetworkInterfaceType != NetworkInterfaceType.Loopback)
+            .Where(
+                network => network.OperationalStatus == OperationalStatus.Up
+                    && network.NetworkInterfaceType != NetworkInterfaceType.Loopback)
             .SelectMany(network => network.GetIPProperties().UnicastAddresses)
             .Select(unicast => unicast.Address)
             .Where(address => !address.IsIPv6LinkLocal)

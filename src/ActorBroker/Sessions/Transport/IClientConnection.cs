@@ -13,7 +13,8 @@ public static class ReceiveOutcome
     public const int End = -1;
 }
 
-/// <summary>The byte stream of one client. One wait and one send may be in progress at a time. A lost connection is a result, not an exception, so that connection churn is cheap.</summary>
+/// <summary>The byte stream of one client. One wait and one send may be in progress at a time. A lost connection is a result, not an
+/// exception, so that connection churn is cheap.</summary>
 /// <remarks>Owned by one session. The simulation substitutes its own implementation.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientConnection : IDisposable

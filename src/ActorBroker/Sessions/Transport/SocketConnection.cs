@@ -8,7 +8,8 @@ namespace ActorBroker.Sessions.Transport;
 /// <summary>A client on a TCP socket.</summary>
 internal sealed class SocketConnection : IClientConnection
 {
-    /// <summary>The size of one send. It is smaller where the OS does not report acknowledged bytes, because completed sends then measure the progress.</summary>
+    /// <summary>The size of one send. It is smaller where the OS does not report acknowledged bytes, because completed sends then measure
+    /// the progress.</summary>
     private static readonly int BytesAtATime = OperatingSystem.IsLinux() ? 4 * ByteSizes.MiB : 256 * ByteSizes.KiB;
 
     /// <summary>Segments up to this size are coalesced, because copying them is cheaper than a vectored send.</summary>

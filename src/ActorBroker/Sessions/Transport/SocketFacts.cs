@@ -17,7 +17,8 @@ internal static class SocketFacts
     public static (string Address, string Client) NamesOf(Socket socket)
     {
         var client = socket.RemoteEndPoint as IPEndPoint;
-        var ip = client?.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : client?.Address;    // the same address on IPv4 and dual-mode listeners
+        // The same address on IPv4 and dual-mode listeners.
+        var ip = client?.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : client?.Address;
         var address = ip?.ToString() ?? "unknown";
         return (address, client is null ? address : HostAddress.Text(address, client.Port));
     }

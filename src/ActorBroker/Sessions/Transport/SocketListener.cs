@@ -36,7 +36,8 @@ internal sealed class SocketListener : IClientListener
 
     public int AdvertisedPort { get; }
 
-    /// <summary>Binds the port. Connections are refused until <see cref="Listen"/>, so that clients try another node instead of waiting.</summary>
+    /// <summary>Binds the port. Connections are refused until <see cref="Listen"/>, so that clients try another node instead of
+    /// waiting.</summary>
     /// <param name="certificates">Required for a TLS listener.</param>
     /// <returns>One for each address that the host's name has: clients may try any of them.</returns>
     /// <exception cref="NodeStartException">The address is unknown, in use, or not allowed.</exception>
@@ -57,7 +58,8 @@ internal sealed class SocketListener : IClientListener
             catch (SocketException cause)
             {
                 bound.ForEach(listener => listener.Dispose());
-                if (cause.SocketErrorCode == SocketError.AddressAlreadyInUse && settings.Port == 0 && bound.Count > 0 && attempt < AttemptsForAFreePort)
+                if (cause.SocketErrorCode == SocketError.AddressAlreadyInUse && settings.Port == 0 && bound.Count > 0
+                    && attempt < AttemptsForAFreePort)
                 {
                     continue;    // free on one address, taken on another
                 }
@@ -117,11 +119,14 @@ internal sealed class SocketListener : IClientListener
 
     private static NodeStartException NotListening(ListenerSettings settings, SocketException cause)
     {
-        var (option, place) = settings.Name.Length == 0 ? ("--kafka-port, ", "broker.kafka") : ("", $"broker.kafka.listeners.{settings.Name}");
+        var (option, place) = settings.Name.Length == 0
+            ? ("--kafka-port, ", "broker.kafka")
+            : ("", $"broker.kafka.listeners.{settings.Name}");
         var what = cause.SocketErrorCode == SocketError.AddressAlreadyInUse
             ? $"the port is in use; stop the program that has it, or choose another port ({option}{place}.port)"
             : $"{cause.Message} ({place}.host)";
-        return new NodeStartException($"cannot listen for Kafka clients on {HostAddress.Text(settings.Host, settings.Port)}: {what}", cause);
+        return new NodeStartException(
+            $"cannot listen for Kafka clients on {HostAddress.Text(settings.Host, settings.Port)}: {what}", cause);
     }
 
     private static IPAddress[] AddressesOf(string host)

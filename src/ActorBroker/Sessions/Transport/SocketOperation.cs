@@ -4,7 +4,8 @@ using System.Threading.Tasks.Sources;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>One socket receive or send at a time. It returns errors as results: .NET's task-based methods throw them, which takes ten times as long as the operation.</summary>
+/// <summary>One socket receive or send at a time. It returns errors as results: .NET's task-based methods throw them, which takes ten times
+/// as long as the operation.</summary>
 /// <remarks>Owner: the connection. It has one awaiter at a time, which continues on the completing thread.</remarks>
 internal sealed class SocketOperation() : SocketAsyncEventArgs(true), IValueTaskSource, IValueTaskSource<SocketError>
 {
@@ -14,7 +15,8 @@ internal sealed class SocketOperation() : SocketAsyncEventArgs(true), IValueTask
     public ValueTask WaitAsync(Socket socket)
     {
         _done.Reset();
-        return socket.ReceiveAsync(this) ? new ValueTask(this, _done.Version) : ValueTask.CompletedTask;    // a zero-byte receive only waits
+        // A zero-byte receive only waits.
+        return socket.ReceiveAsync(this) ? new ValueTask(this, _done.Version) : ValueTask.CompletedTask;
     }
 
     /// <summary>Completes when all bytes are sent.</summary>
@@ -44,7 +46,8 @@ internal sealed class SocketOperation() : SocketAsyncEventArgs(true), IValueTask
     void IValueTaskSource.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _done.OnCompleted(continuation, state, token, flags);
 
-    void IValueTaskSource<SocketError>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource<SocketError>.OnCompleted(
+        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _done.OnCompleted(continuation, state, token, flags);
 
     protected override void OnCompleted(SocketAsyncEventArgs e) => _done.SetResult(SocketError);

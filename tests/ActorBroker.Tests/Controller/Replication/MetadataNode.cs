@@ -57,7 +57,8 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
             return;
         }
 
-        _fetcher = new SnapshotFetcher(SendFetch, () => TimeSpan.FromMilliseconds(world.Time.Now), (end, snapshot) => Log.SnapshotFetched(end, snapshot));
+        _fetcher = new SnapshotFetcher(
+            SendFetch, () => TimeSpan.FromMilliseconds(world.Time.Now), (end, snapshot) => Log.SnapshotFetched(end, snapshot));
         RunOrCrash(() =>
         {
             world.CheckState(this, Log.State);
@@ -121,7 +122,9 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
 
     /// <summary>Requests a membership change; the leader may reject it as too early.</summary>
     public void Change(MembershipChange change) => RunOrCrash(() => Log.Do(replica =>
-        Assert.True(replica.Change(change) is ChangeOutcome.Accepted or ChangeOutcome.EpochNotCommitted or ChangeOutcome.ChangePending or ChangeOutcome.NotCaughtUp)));
+        Assert.True(
+            replica.Change(change) is ChangeOutcome.Accepted or ChangeOutcome.EpochNotCommitted or ChangeOutcome.ChangePending
+                or ChangeOutcome.NotCaughtUp)));
 
     public void ChangeSomething(ReplicaId other) => RunOrCrash(() => Log.Do(replica =>
     {
@@ -140,7 +143,8 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
 
     public override string ToString() => !IsAlive ? $"{Id} down"
         : $"{Id} {Log.Replica.Role} of epoch {Log.Replica.Epoch}, log {Log.Replica.Start}..{Log.Replica.Commit}..{Log.Replica.End}, "
-        + $"image {Log.State.Image.Version}, snapshot {Log.Snapshot?.EndOffset}{(_fetcher!.IsFetching ? ", fetches" : "")}{(Log.Replica.IsBusy ? ", is busy" : "")}";
+        + $"image {Log.State.Image.Version}, snapshot "
+        + $"{Log.Snapshot?.EndOffset}{(_fetcher!.IsFetching ? ", fetches" : "")}{(Log.Replica.IsBusy ? ", is busy" : "")}";
 
     void IMetadataLogHost.Persist(HardState state)
     {
@@ -287,9 +291,11 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
             return;
         }
 
-        if (!ReferenceEquals(Log.Tip.Image.Topics, Log.State.Image.Topics) && MetadataText.WithoutVersion(Log.State) != MetadataText.WithoutVersion(Log.Tip))
+        if (!ReferenceEquals(Log.Tip.Image.Topics, Log.State.Image.Topics)
+            && MetadataText.WithoutVersion(Log.State) != MetadataText.WithoutVersion(Log.Tip))
         {
-            throw new InvalidOperationException($"node {Id} leads with a tip that is not its state:\n{MetadataText.Of(Log.Tip)}\n{MetadataText.Of(Log.State)}");
+            throw new InvalidOperationException(
+                $"node {Id} leads with a tip that is not its state:\n{MetadataText.Of(Log.Tip)}\n{MetadataText.Of(Log.State)}");
         }
     }
 }

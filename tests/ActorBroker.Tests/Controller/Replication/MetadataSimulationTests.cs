@@ -12,7 +12,8 @@ public sealed class MetadataSimulationTests(ITestOutputHelper output)
     private static readonly int FaultPhaseMs = Setting("METADATA_SIMULATION_MS", 20_000);
 
     /// <summary>Events that must occur for the simulation to be meaningful.</summary>
-    private static readonly string[] RequiredEvents = ["crash", "disk failure", "snapshot", "fetch", "from snapshot", "leader", "committed", "refused"];
+    private static readonly string[] RequiredEvents =
+        ["crash", "disk failure", "snapshot", "fetch", "from snapshot", "leader", "committed", "refused"];
 
     [Fact]
     public void Committed_metadata_is_durable_and_identical_on_all_nodes()
@@ -30,7 +31,9 @@ public sealed class MetadataSimulationTests(ITestOutputHelper output)
         output.WriteLine(string.Join(", ", counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}")));
         if (Seeds >= 100)
         {
-            Assert.All(RequiredEvents, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
+            Assert.All(
+                RequiredEvents,
+                what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
         }
     }
 
@@ -45,7 +48,8 @@ public sealed class MetadataSimulationTests(ITestOutputHelper output)
         catch (Exception failure)
         {
             throw new InvalidOperationException($"seed {seed}, at {world.Time.Now} ms: {failure.Message}\n"
-                + $"Again: METADATA_SIMULATION_SEED={seed} METADATA_SIMULATION_SEEDS=1 dotnet test tests/ActorBroker.Tests --filter MetadataSimulation", failure);
+                + $"Again: METADATA_SIMULATION_SEED={seed} METADATA_SIMULATION_SEEDS=1 dotnet test tests/ActorBroker.Tests --filter "
+                + "MetadataSimulation", failure);
         }
     }
 

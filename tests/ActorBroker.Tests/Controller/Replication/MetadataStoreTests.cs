@@ -202,7 +202,9 @@ public sealed class MetadataStoreTests
 
         var damage = Assert.Throws<LogCorruptException>(() => store.Events(0, 6).Count());
 
-        Assert.Contains($"00000000000000000000.log: damaged at byte {position}: the metadata record at offset 5 cannot be read", damage.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"00000000000000000000.log: damaged at byte {position}: the metadata record at offset 5 cannot be read", damage.Message,
+            StringComparison.Ordinal);
         Assert.Equal(5, store.Events(0, 5).Count());
     }
 
@@ -213,7 +215,8 @@ public sealed class MetadataStoreTests
     private MetadataStore Open(MemoryDisk disk) => MetadataStore.Open(Storage(disk));
 
     /// <summary>Crashes the change after each disk operation in turn, in every crash mode, until it completes.</summary>
-    private static void CrashAtEveryStep(Func<MemoryDisk, MetadataStore> prepare, Action<MetadataStore> change, Action<MemoryDisk, bool> check)
+    private static void CrashAtEveryStep(
+        Func<MemoryDisk, MetadataStore> prepare, Action<MetadataStore> change, Action<MemoryDisk, bool> check)
     {
         foreach (var kind in Enum.GetValues<CrashKind>())
         {
@@ -243,7 +246,9 @@ public sealed class MetadataStoreTests
     private static TopicCreated Topic(int number) => new(new Guid(number, 0, 0, new byte[8]), $"topic-{number}", false, [[1]], []);
 
     private static IEnumerable<int> TopicsIn(MetadataStore store, long from) => store.Events(from, store.End)
-        .Select(record => int.Parse(((TopicCreated)record.Events.Single()).Name["topic-".Length..], System.Globalization.CultureInfo.InvariantCulture));
+        .Select(
+            record => int.Parse(
+                ((TopicCreated)record.Events.Single()).Name["topic-".Length..], System.Globalization.CultureInfo.InvariantCulture));
 
     private static MetadataSnapshot SnapshotAt(int end, params EpochStart[] epochs) =>
         new(end, [.. epochs], MetadataState.Empty.Apply(Enumerable.Range(0, end).Select(Topic), end).ToSnapshot());

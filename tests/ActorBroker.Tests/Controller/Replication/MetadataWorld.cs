@@ -4,7 +4,8 @@ using ActorBroker.Tests.Cluster;
 
 namespace ActorBroker.Tests.Controller.Replication;
 
-/// <summary>Deterministic simulation of a few metadata nodes: a network that drops, delays, duplicates and partitions, disks that crash, and clients that propose.</summary>
+/// <summary>Deterministic simulation of a few metadata nodes: a network that drops, delays, duplicates and partitions, disks that crash,
+/// and clients that propose.</summary>
 internal sealed class MetadataWorld
 {
     private readonly HashSet<(int From, int To)> _cut = [];
@@ -43,7 +44,8 @@ internal sealed class MetadataWorld
 
     public MetadataNode? Leader => Nodes.Where(node => node.IsAlive && node.Log.IsLeading).MaxBy(node => node.Log.Replica.Epoch);
 
-    private MetadataNode[] Create(int count, Raft.Membership founders) => [.. Ids(1, count).Select(id => new MetadataNode(this, id, founders))];
+    private MetadataNode[] Create(int count, Raft.Membership founders) =>
+        [.. Ids(1, count).Select(id => new MetadataNode(this, id, founders))];
 
     private static IEnumerable<ReplicaId> Ids(int first, int count) => Enumerable.Range(first, count).Select(node => new ReplicaId(node));
 
@@ -132,7 +134,8 @@ internal sealed class MetadataWorld
             events.Add(Random.Next(4) switch
             {
                 0 => new PartitionsAdded(some.Name, [[Random.Next(1, 6)]]),
-                1 => new LeadersElected(some.Partitions[0].Replicas[0].Value, [new LedTopic(some.Id, [0], [some.Partitions[0].Epoch.Value + 1])]),
+                1 => new LeadersElected(
+                    some.Partitions[0].Replicas[0].Value, [new LedTopic(some.Id, [0], [some.Partitions[0].Epoch.Value + 1])]),
                 2 => new TopicConfigured(some.Name, new Dictionary<string, string> { ["retention.ms"] = $"{number}" }),
                 _ => new ProducerIdsReserved(node.Log.Tip.ProducerIdsEnd + 10),
             });
@@ -223,7 +226,8 @@ internal sealed class MetadataWorld
         {
             if (Time.Now >= until)
             {
-                throw new InvalidOperationException("no agreement in a minute of peace: " + string.Join("; ", Nodes.Select(node => node.ToString())));
+                throw new InvalidOperationException(
+                    "no agreement in a minute of peace: " + string.Join("; ", Nodes.Select(node => node.ToString())));
             }
 
             if (last == _proposals && Leader is { } leader)
@@ -240,7 +244,8 @@ internal sealed class MetadataWorld
             CheckCommitted(node, node.Log.State, "last state");
             if (MetadataText.WithoutVersion(node.Log.State) != MetadataText.WithoutVersion(node.Log.Tip) || node.Outstanding > 0)
             {
-                throw new InvalidOperationException($"node {node.Id} has {node.Outstanding} proposals without an answer, or a tip that is not its state");
+                throw new InvalidOperationException(
+                    $"node {node.Id} has {node.Outstanding} proposals without an answer, or a tip that is not its state");
             }
         }
     }

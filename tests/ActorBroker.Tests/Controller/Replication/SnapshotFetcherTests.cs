@@ -114,7 +114,8 @@ public sealed class SnapshotFetcherTests
     {
         var state = MetadataState.Empty.Apply(
             [.. Enumerable.Range(1, 22).Select(number => new TopicCreated(
-                new Guid(number, 0, 0, new byte[8]), $"topic-{number}", false, [[1]], new Dictionary<string, string> { ["note"] = new('x', 100_000) }))],
+                new Guid(number, 0, 0, new byte[8]), $"topic-{number}", false, [[1]],
+                new Dictionary<string, string> { ["note"] = new('x', 100_000) }))],
             9);
         return new MetadataSnapshot(9, [new EpochStart(1, 0)], state.ToSnapshot());
     }

@@ -90,7 +90,9 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         _groups.Tell(Beat("b", 0), Client);
         Unroute(Offsets);
         Clock.Advance(TimeSpan.FromMilliseconds(300));
-        Assert.Equal([GroupError.CoordinatorNotAvailable, GroupError.NotCoordinator], Client.ReceiveN(2).Cast<GroupRefused>().Select(refused => refused.Error).Order());
+        Assert.Equal(
+            [GroupError.CoordinatorNotAvailable, GroupError.NotCoordinator],
+            Client.ReceiveN(2).Cast<GroupRefused>().Select(refused => refused.Error).Order());
     }
 
     [Fact]
@@ -183,6 +185,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
     }
 
     private static ConsumerHeartbeat Beat(string member, int epoch) => new(
-        new RequestId(1, 0), "g", member, epoch, null, null, "c", "h", epoch == 0 ? TimeSpan.FromSeconds(60) : null, epoch == 0 ? ["t"] : null, null, null,
+        new RequestId(1, 0), "g", member, epoch, null, null, "c", "h", epoch == 0 ? TimeSpan.FromSeconds(60) : null,
+        epoch == 0 ? ["t"] : null, null, null,
         epoch == 0 ? PartitionSet.Empty : null);
 }

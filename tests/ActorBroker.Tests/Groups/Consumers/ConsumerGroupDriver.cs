@@ -4,7 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>Drives a <see cref="ConsumerGroup"/> and its members on an event-driven clock. Checks that no two members ever own the same partition.</summary>
+/// <summary>Drives a <see cref="ConsumerGroup"/> and its members on an event-driven clock. Checks that no two members ever own the same
+/// partition.</summary>
 internal sealed class ConsumerGroupDriver(int membersMax = 1000)
 {
     private const int TickMilliseconds = 250;
@@ -24,7 +25,8 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
     /// <summary>Whether the next change cannot be stored.</summary>
     public Func<bool> FailsToStore { get; set; } = () => false;
 
-    public SimulatedConsumer Join(string id, string topic, string? instance = null, string? assignor = null) => Join(id, Subscription.To([topic]), instance, assignor);
+    public SimulatedConsumer Join(string id, string topic, string? instance = null, string? assignor = null) =>
+        Join(id, Subscription.To([topic]), instance, assignor);
 
     public SimulatedConsumer Join(string id, Subscription subscription, string? instance = null, string? assignor = null)
     {
@@ -124,7 +126,9 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
         Group.Refresh(Topics);
         while (!IsSettled)
         {
-            Assert.True(Now - from < atMostSeconds * 1000, $"not settled after {atMostSeconds} s: {Group.State}, epoch {Group.Epoch}, target {Group.TargetEpoch}");
+            Assert.True(
+                Now - from < atMostSeconds * 1000,
+                $"not settled after {atMostSeconds} s: {Group.State}, epoch {Group.Epoch}, target {Group.TargetEpoch}");
             Pass(0.02);
         }
 
@@ -146,7 +150,8 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
     /// <summary>Of each key, only the last record stays.</summary>
     public void Compact()
     {
-        var last = _log.Select((record, at) => (Key: Convert.ToHexString(record.Key), at)).GroupBy(each => each.Key).Select(each => each.Last().at).ToHashSet();
+        var last = _log.Select((record, at) => (Key: Convert.ToHexString(record.Key), at)).GroupBy(each => each.Key)
+            .Select(each => each.Last().at).ToHashSet();
         var kept = _log.Where((record, at) => last.Contains(at) && record.Value is not null).ToArray();
         _log.Clear();
         _log.AddRange(kept);
@@ -154,7 +159,8 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
 
     private bool IsSettled =>
         Group.State is "Stable" or "Empty"
-        && Consumers.All(consumer => Group.Find(consumer.Id) is { } member && consumer.Epoch == Group.Epoch && consumer.Owned.Equals(member.Target));
+        && Consumers.All(
+            consumer => Group.Find(consumer.Id) is { } member && consumer.Epoch == Group.Epoch && consumer.Owned.Equals(member.Target));
 
     private bool Store()
     {

@@ -53,14 +53,18 @@ public sealed class ConsumerGroupPropertyTests
         Assert.Equal(epoch, driver.Group.Epoch);
     }
 
-    private static void Step(ConsumerGroupDriver driver, Random random, string[] names, int step, bool withFailures, bool withClassicMembers)
+    private static void Step(
+        ConsumerGroupDriver driver, Random random, string[] names, int step, bool withFailures, bool withClassicMembers)
     {
         var one = driver.Consumers.Count > 0 ? driver.Consumers[random.Next(driver.Consumers.Count)] : null;
         switch (random.Next(12))
         {
             case < 4 when withClassicMembers && random.Next(2) == 0:
                 var topic = names[random.Next(names.Length)];
-                driver.Join(new SimulatedClassicConsumer($"classic-{step}", Subscription.To([topic]), random.Next(2) == 0) { RevocationTime = random.Next(2000) });
+                driver.Join(
+                    new SimulatedClassicConsumer(
+                        $"classic-{step}", Subscription.To([topic]), random.Next(2) == 0)
+                    { RevocationTime = random.Next(2000) });
                 break;
             case < 4:
                 var instance = random.Next(3) == 0 ? $"static-{step}" : null;
@@ -81,7 +85,9 @@ public sealed class ConsumerGroupPropertyTests
                 break;
             case 8:
                 var name = names[random.Next(names.Length)];
-                driver.Topics.Set(name, driver.Topics.All.Where(topic => topic.Name == name).Select(topic => topic.Partitions).FirstOrDefault() + random.Next(1, 4));
+                driver.Topics.Set(
+                    name, driver.Topics.All.Where(topic => topic.Name == name).Select(topic => topic.Partitions).FirstOrDefault()
+                        + random.Next(1, 4));
                 break;
             case 9:
                 driver.Topics.Delete(names[random.Next(names.Length)]);
@@ -97,7 +103,8 @@ public sealed class ConsumerGroupPropertyTests
                 break;
         }
 
-        Subscription Any() => random.Next(3) == 0 ? Subscription.To([], "a.*") : Subscription.To(names.Where(_ => random.Next(2) == 0).DefaultIfEmpty("a"));
+        Subscription Any() =>
+            random.Next(3) == 0 ? Subscription.To([], "a.*") : Subscription.To(names.Where(_ => random.Next(2) == 0).DefaultIfEmpty("a"));
     }
 
     /// <summary>Every subscribed partition has an owner.</summary>

@@ -8,14 +8,19 @@ public sealed class ConsumerGroupRecordsTests
 {
     private static readonly Guid Topic = new("01020304-0506-0708-090a-0b0c0d0e0f10");
 
-    /// <summary>Strings of keys have two bytes of length; values are flexible: lengths are one more, in one byte, and tagged fields end each structure.</summary>
+    /// <summary>Strings of keys have two bytes of length; values are flexible: lengths are one more, in one byte, and tagged fields end
+    /// each structure.</summary>
     [Theory]
     [InlineData((int)GroupRecord.Epoch, "", "0003 0001 67", "0000 00000007 00")]
     [InlineData((int)GroupRecord.Topics, "", "0004 0001 67", "0000 02 0102030405060708090a0b0c0d0e0f10 02 74 00000003 01 00 00")]
     [InlineData((int)GroupRecord.Member, "m", "0005 0001 67 0001 6d", "0000 02 69 02 72 02 63 02 68 02 02 74 03 742e 00001388 00 00")]
     [InlineData((int)GroupRecord.TargetEpoch, "", "0006 0001 67", "0000 00000006 00")]
-    [InlineData((int)GroupRecord.Target, "m", "0007 0001 67 0001 6d", "0000 02 0102030405060708090a0b0c0d0e0f10 03 00000000 00000002 00 00")]
-    [InlineData((int)GroupRecord.Assigned, "m", "0008 0001 67 0001 6d", "0000 00000005 00000004 01 02 0102030405060708090a0b0c0d0e0f10 02 00000000 00 02 0102030405060708090a0b0c0d0e0f10 02 00000001 00 00")]
+    [InlineData(
+        (int)GroupRecord.Target, "m", "0007 0001 67 0001 6d", "0000 02 0102030405060708090a0b0c0d0e0f10 03 00000000 00000002 00 00")]
+    [InlineData(
+        (int)GroupRecord.Assigned, "m", "0008 0001 67 0001 6d",
+        "0000 00000005 00000004 01 02 0102030405060708090a0b0c0d0e0f10 02 00000000 00 02 0102030405060708090a0b0c0d0e0f10 02 00000001 "
+            + "00 00")]
     public void Records_have_the_documented_bytes(int record, string member, string key, string value)
     {
         var written = ConsumerGroupRecords.Of("g", Group(), (GroupRecord)record, member);
@@ -71,7 +76,8 @@ public sealed class ConsumerGroupRecordsTests
         return group;
     }
 
-    private static PartitionSet Partitions(params int[] numbers) => PartitionSet.Of(numbers.Select(number => new GroupPartition(Topic, number)));
+    private static PartitionSet Partitions(params int[] numbers) =>
+        PartitionSet.Of(numbers.Select(number => new GroupPartition(Topic, number)));
 
     private static byte[] Bytes(string hex) => Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));
 }

@@ -31,7 +31,8 @@ public sealed class ConsumerGroupTests
         Assert.Empty(_driver.Group.Unsaved);
     }
 
-    /// <summary>The steps: a smaller assignment in the old epoch, the acknowledged revocation, the new epoch. Only then does the other member get the partition.</summary>
+    /// <summary>The steps: a smaller assignment in the old epoch, the acknowledged revocation, the new epoch. Only then does the other
+    /// member get the partition.</summary>
     [Fact]
     public void Partition_is_reassigned_after_its_owner_revokes_it()
     {
@@ -77,7 +78,8 @@ public sealed class ConsumerGroupTests
         Assert.Equal("Empty", _driver.Group.State);
     }
 
-    /// <summary>The response with the new epoch may be lost. The member is then still in the previous epoch, with no additional partitions.</summary>
+    /// <summary>The response with the new epoch may be lost. The member is then still in the previous epoch, with no additional
+    /// partitions.</summary>
     [Fact]
     public void A_member_may_be_one_epoch_behind_but_not_more()
     {
@@ -206,7 +208,8 @@ public sealed class ConsumerGroupTests
     public void Member_lost_with_the_coordinator_node_gets_time_to_reconnect(bool endsWithConnection, int seconds)
     {
         _driver.Topics.Set("t", 4);
-        var (dead, alive) = (new SimulatedConsumer("a", Subscription.To(["t"])) { EndsWithConnection = endsWithConnection }, new SimulatedConsumer("b", Subscription.To(["t"])) { EndsWithConnection = endsWithConnection });
+        var (dead, alive) = (new SimulatedConsumer("a", Subscription.To(["t"])) { EndsWithConnection = endsWithConnection },
+            new SimulatedConsumer("b", Subscription.To(["t"])) { EndsWithConnection = endsWithConnection });
         _driver.Join(dead);
         _driver.Join(alive);
         _driver.Settle();
@@ -249,5 +252,6 @@ public sealed class ConsumerGroupTests
     private static ConsumerHeartbeat Join(string id) => new(
         default, "g", id, 0, null, null, "client", "host", TimeSpan.FromSeconds(60), ["t"], null, null, PartitionSet.Empty);
 
-    private static ConsumerHeartbeat Beat(string id, int epoch) => new(default, "g", id, epoch, null, null, "client", "host", null, null, null, null, null);
+    private static ConsumerHeartbeat Beat(string id, int epoch) =>
+        new(default, "g", id, epoch, null, null, "client", "host", null, null, null, null, null);
 }

@@ -43,7 +43,8 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         Assert.Equal(ErrorCode.StaleMemberEpoch, await FetchAsync("g", joined.MemberId!, 2));
         Assert.Equal(ErrorCode.None, await FetchAsync("g", joined.MemberId!, 1));
 
-        Assert.Equal((0, -1), (await AskAsync(Beat("g", joined.MemberId!, -1), version)) is var left ? (left.ErrorCode, left.MemberEpoch) : default);
+        Assert.Equal(
+            (0, -1), (await AskAsync(Beat("g", joined.MemberId!, -1), version)) is var left ? (left.ErrorCode, left.MemberEpoch) : default);
         Assert.Equal(ErrorCode.UnknownMemberId, (ErrorCode)(await AskAsync(Beat("g", joined.MemberId!, 1), version)).ErrorCode);
     }
 
@@ -66,7 +67,8 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         Assert.Equal(["back", "patient"], members);
 
         async Task<string[]> MembersAsync() =>
-            [.. (await _client.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = ["g"] }, 5)).Groups[0].Members.Select(member => member.MemberId).Order()];
+            [.. (await _client.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = ["g"] }, 5)).Groups[0].Members.Select(
+                member => member.MemberId).Order()];
     }
 
     /// <summary>Long before its session ends.</summary>
@@ -79,7 +81,8 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         first.Dispose();
 
         ConsumerGroupHeartbeatResponse joined = null!;
-        await Eventually.TrueAsync(async () => (joined = await AskAsync(Join("g", "next", Static), 1)).ErrorCode == 0, within: TimeSpan.FromSeconds(20));
+        await Eventually.TrueAsync(
+            async () => (joined = await AskAsync(Join("g", "next", Static), 1)).ErrorCode == 0, within: TimeSpan.FromSeconds(20));
         Assert.Equal(1, joined.MemberEpoch);    // no other member had to revoke anything
         Assert.Equal([0, 1], Assert.Single(joined.Assignment!.TopicPartitions).Partitions);
 
@@ -102,7 +105,8 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         await RefusedAsync(ErrorCode.InvalidRegularExpression, Join("g", "me", request => request.SubscribedTopicRegex = "a("));
         await RefusedAsync(ErrorCode.InvalidRegularExpression, Join("g", "me", request => request.SubscribedTopicRegex = "a)|(b"));
         await RefusedAsync(ErrorCode.InvalidRegularExpression, Join("g", "me", request => request.SubscribedTopicRegex = @"(a)\1"));
-        await RefusedAsync(ErrorCode.InvalidRegularExpression, Join("g", "me", request => request.SubscribedTopicRegex = "((a{1000}){1000}){1000}"));
+        await RefusedAsync(
+            ErrorCode.InvalidRegularExpression, Join("g", "me", request => request.SubscribedTopicRegex = "((a{1000}){1000}){1000}"));
         await RefusedAsync(ErrorCode.GroupIdNotFound, Beat("nobody", "me", 5));
 
         async Task RefusedAsync(ErrorCode error, ConsumerGroupHeartbeatRequest request)
@@ -134,7 +138,9 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
 
         var described = await DescribeAsync("g");
         var member = Assert.Single(described.Members);
-        Assert.Equal((0, "Stable", 1, 1, "uniform"), (described.ErrorCode, described.GroupState, described.GroupEpoch, described.AssignmentEpoch, described.AssignorName));
+        Assert.Equal(
+            (0, "Stable", 1, 1, "uniform"),
+            (described.ErrorCode, described.GroupState, described.GroupEpoch, described.AssignmentEpoch, described.AssignorName));
         Assert.Equal(("me", "i", "r", 1), (member.MemberId, member.InstanceId, member.RackId, member.MemberEpoch));
         Assert.Equal(["t"], member.SubscribedTopicNames);
         Assert.Equal("t", Assert.Single(member.Assignment.TopicPartitions).TopicName);
@@ -156,7 +162,10 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     public async Task Only_empty_groups_and_offsets_of_unsubscribed_topics_can_be_deleted()
     {
         await _client.CreateTopicAsync("unread");
-        Assert.Equal(0, (await _client.AskAsync<OffsetCommitResponse>(GroupRequests.Commit("g", "unread", (0, 1)), 8)).Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(
+            0,
+            (await _client.AskAsync<OffsetCommitResponse>(
+                GroupRequests.Commit("g", "unread", (0, 1)), 8)).Topics[0].Partitions[0].ErrorCode);
         await AskAsync(Join("g", "me"), 1);
         await CommitAsync("g", "me", 1);
         Assert.Equal(ErrorCode.NonEmptyGroup, await DeleteAsync());
@@ -168,10 +177,13 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         Assert.Equal(ErrorCode.GroupIdNotFound, (ErrorCode)(await DescribeAsync("g")).ErrorCode);
         Assert.Equal(ErrorCode.GroupIdNotFound, await DeleteAsync());
 
-        async Task<ErrorCode> DeleteAsync() => (ErrorCode)(await _client.AskAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["g"] }, 2)).Results[0].ErrorCode;
+        async Task<ErrorCode> DeleteAsync() =>
+            (ErrorCode)(await _client.AskAsync<DeleteGroupsResponse>(
+                new DeleteGroupsRequest { GroupsNames = ["g"] }, 2)).Results[0].ErrorCode;
 
         async Task<ErrorCode> DeleteOffsetAsync(string topic) => (ErrorCode)(await _client.AskAsync<OffsetDeleteResponse>(
-            new OffsetDeleteRequest { GroupId = "g", Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = 0 }] }] }, 0)).Topics[0].Partitions[0].ErrorCode;
+            new OffsetDeleteRequest { GroupId = "g", Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = 0 }] }] },
+            0)).Topics[0].Partitions[0].ErrorCode;
     }
 
     [Fact]
@@ -234,7 +246,8 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         return request;
     }
 
-    private static ConsumerGroupHeartbeatRequest Beat(string group, string member, int epoch) => new() { GroupId = group, MemberId = member, MemberEpoch = epoch };
+    private static ConsumerGroupHeartbeatRequest Beat(string group, string member, int epoch) =>
+        new() { GroupId = group, MemberId = member, MemberEpoch = epoch };
 
     private Task<ConsumerGroupHeartbeatResponse> AskAsync(ConsumerGroupHeartbeatRequest request, short version) =>
         _client.AskAsync<ConsumerGroupHeartbeatResponse>(request, version);
@@ -249,6 +262,8 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         return (ErrorCode)(await _client.AskAsync<OffsetCommitResponse>(request, 9)).Topics[0].Partitions[0].ErrorCode;
     }
 
-    private async Task<ErrorCode> FetchAsync(string group, string member, int epoch) => (ErrorCode)(await _client.AskAsync<OffsetFetchResponse>(
-        new OffsetFetchRequest { Groups = [new() { GroupId = group, MemberId = member, MemberEpoch = epoch, Topics = null }] }, 9)).Groups[0].ErrorCode;
+    private async Task<ErrorCode> FetchAsync(string group, string member, int epoch) =>
+        (ErrorCode)(await _client.AskAsync<OffsetFetchResponse>(
+        new OffsetFetchRequest { Groups = [new() { GroupId = group, MemberId = member, MemberEpoch = epoch, Topics = null }] },
+        9)).Groups[0].ErrorCode;
 }

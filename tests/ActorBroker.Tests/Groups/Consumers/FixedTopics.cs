@@ -24,7 +24,8 @@ internal sealed class FixedTopics : ITopicView
     {
         var id = _topics.TryGetValue(name, out var known) ? known.Id : new Guid(++_made, 0, 0, new byte[8]);
         _topics[name] = new TopicShape(name, id, partitions);
-        ImmutableArray<PartitionImage> images = [.. Enumerable.Range(0, partitions).Select(number => new PartitionImage(number, [], NodeId.None, LeaderEpoch.Zero))];
+        ImmutableArray<PartitionImage> images =
+            [.. Enumerable.Range(0, partitions).Select(number => new PartitionImage(number, [], NodeId.None, LeaderEpoch.Zero))];
         Image = Image.With(new TopicImage(id, name, false, images, ImmutableDictionary<string, string>.Empty));
         return id;
     }

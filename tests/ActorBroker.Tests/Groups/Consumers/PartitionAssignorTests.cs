@@ -20,7 +20,9 @@ public sealed class PartitionAssignorTests
     public void Range_leaves_surplus_members_without_partitions()
     {
         var one = T with { Partitions = 1 };
-        Assert.Equal([1, 0, 0], new RangeAssignor().Assign([Claimant("a", one), Claimant("b", one), Claimant("c", one)]).Select(share => share.Count));
+        Assert.Equal(
+            [1, 0, 0],
+            new RangeAssignor().Assign([Claimant("a", one), Claimant("b", one), Claimant("c", one)]).Select(share => share.Count));
     }
 
     [Fact]
@@ -31,9 +33,12 @@ public sealed class PartitionAssignorTests
             var random = new Random(seed);
             ImmutableArray<TopicShape> topics = [T with { Partitions = random.Next(1, 20) }, U with { Partitions = random.Next(1, 20) }];
             var total = topics.Sum(topic => topic.Partitions);
-            AssignmentCandidate[] members = [.. Enumerable.Range(0, random.Next(1, 12)).Select(i => new AssignmentCandidate($"m{i}", null, topics, PartitionSet.Empty))];
+            AssignmentCandidate[] members =
+                [.. Enumerable.Range(0, random.Next(1, 12))
+                    .Select(i => new AssignmentCandidate($"m{i}", null, topics, PartitionSet.Empty))];
             var before = new UniformAssignor().Assign(members);
-            members = [.. members.Zip(before, (member, share) => member with { Before = share }), new AssignmentCandidate("new", null, topics, PartitionSet.Empty)];
+            members = [.. members.Zip(before, (member, share) => member with { Before = share }),
+                new AssignmentCandidate("new", null, topics, PartitionSet.Empty)];
 
             var after = new UniformAssignor().Assign(members);
 
@@ -56,7 +61,8 @@ public sealed class PartitionAssignorTests
 
     private static AssignmentCandidate Claimant(string id, params TopicShape[] topics) => new(id, null, [.. topics], PartitionSet.Empty);
 
-    private static PartitionSet Numbers(TopicShape topic, params int[] numbers) => PartitionSet.Of(numbers.Select(number => new GroupPartition(topic.Id, number)));
+    private static PartitionSet Numbers(TopicShape topic, params int[] numbers) =>
+        PartitionSet.Of(numbers.Select(number => new GroupPartition(topic.Id, number)));
 
     private static PartitionSet Of(PartitionSet share, TopicShape topic) => share.Where(partition => partition.TopicId == topic.Id);
 }

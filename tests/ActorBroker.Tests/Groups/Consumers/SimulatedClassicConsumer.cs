@@ -6,8 +6,10 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>A member of the classic protocol: it joins, gets its assignment, and rejoins when a heartbeat response requires it.</summary> <param name="isEager">True: revokes everything before joining. False: revokes only what it loses, and then rejoins.</param>
-internal sealed class SimulatedClassicConsumer(string clientId, Subscription subscription, bool isEager) : SimulatedConsumer("", subscription)
+/// <summary>A member of the classic protocol: it joins, gets its assignment, and rejoins when a heartbeat response requires it.</summary>
+/// <param name="isEager">True: revokes everything before joining. False: revokes only what it loses, and then rejoins.</param>
+internal sealed class SimulatedClassicConsumer(string clientId, Subscription subscription, bool isEager)
+    : SimulatedConsumer("", subscription)
 {
     private const short Version = 3;
     private const int HeartbeatInterval = 3000;
@@ -34,7 +36,8 @@ internal sealed class SimulatedClassicConsumer(string clientId, Subscription sub
             Wanted = null;
         }
 
-        if (_mustJoin || send(new GroupHeartbeat(default, "g", Epoch, _memberId, null)) is not GroupAnswered { Error: GroupError.None } response)
+        if (_mustJoin
+            || send(new GroupHeartbeat(default, "g", Epoch, _memberId, null)) is not GroupAnswered { Error: GroupError.None } response)
         {
             Join(send, image, now);
         }
@@ -50,7 +53,9 @@ internal sealed class SimulatedClassicConsumer(string clientId, Subscription sub
         }
 
         var protocol = new GroupProtocol(isEager ? "range" : "cooperative-sticky", Metadata(image));
-        if (send(new JoinGroup(default, "g", _memberId, null, clientId, "host", "consumer", [protocol, new GroupProtocol("range", protocol.Metadata)],
+        if (send(
+            new JoinGroup(
+                default, "g", _memberId, null, clientId, "host", "consumer", [protocol, new GroupProtocol("range", protocol.Metadata)],
                 TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(60), MustKnowMemberId: true)) is not JoinedGroup joined)
         {
             return;
@@ -64,7 +69,10 @@ internal sealed class SimulatedClassicConsumer(string clientId, Subscription sub
         }
 
         Epoch = joined.Generation;
-        if (send(new SyncGroup(default, "g", Epoch, _memberId, null, "consumer", joined.ProtocolName, System.Collections.Immutable.ImmutableDictionary<string, byte[]>.Empty))
+        if (send(
+            new SyncGroup(
+                default, "g", Epoch, _memberId, null, "consumer", joined.ProtocolName,
+                System.Collections.Immutable.ImmutableDictionary<string, byte[]>.Empty))
             is not SyncedGroup { Error: GroupError.None } synced)
         {
             return;
@@ -84,7 +92,9 @@ internal sealed class SimulatedClassicConsumer(string clientId, Subscription sub
         new ConsumerProtocolSubscription
         {
             Topics = [.. Subscription.Names],
-            OwnedPartitions = [.. Owned.ByTopic().Where(topic => image.Topic(topic.TopicId) is not null).Select(topic => new ConsumerProtocolSubscription.TopicPartition
+            OwnedPartitions =
+                [.. Owned.ByTopic().Where(topic => image.Topic(topic.TopicId) is not null)
+                    .Select(topic => new ConsumerProtocolSubscription.TopicPartition
             {
                 Topic = image.Topic(topic.TopicId)!.Name,
                 Partitions = topic.Numbers,

@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>A member that acts like a real client: it sends only changes, revokes before it acquires, and sends heartbeats when the coordinator requires.</summary>
+/// <summary>A member that acts like a real client: it sends only changes, revokes before it acquires, and sends heartbeats when the
+/// coordinator requires.</summary>
 internal class SimulatedConsumer(string id, Subscription subscription, string? instance = null, string? assignor = null)
 {
     private PartitionSet? _reportedOwned;
@@ -30,7 +31,8 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
     /// <summary>Milliseconds of the driver's clock.</summary>
     public long NextAt { get; protected set; }
 
-    /// <summary>Milliseconds that a revocation takes. Meanwhile the member still consumes the partitions and reports them as owned.</summary>
+    /// <summary>Milliseconds that a revocation takes. Meanwhile the member still consumes the partitions and reports them as
+    /// owned.</summary>
     public int RevocationTime { get; set; }
 
     public bool EndsWithConnection { get; init; }
@@ -63,7 +65,8 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
         _mustSendFullState = false;
         NextAt = now + 5000;
         return new ConsumerHeartbeat(new RequestId(Heartbeats, 0), "g", Id, Epoch, InstanceId, null, "client", "host",
-            isFull ? TimeSpan.FromSeconds(60) : null, isFull ? Subscription.Names : null, isFull ? Subscription.Pattern ?? "" : null, isFull ? assignor : null, owned)
+            isFull ? TimeSpan.FromSeconds(60) : null, isFull ? Subscription.Names : null, isFull ? Subscription.Pattern ?? "" : null,
+            isFull ? assignor : null, owned)
         {
             EndsWithConnection = EndsWithConnection,
         };
@@ -71,11 +74,13 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
 
     /// <returns>Null if it leaves without a request.</returns>
     public virtual ConsumerHeartbeat? Leaving(bool isForAWhile) => new(
-        default, "g", Id, isForAWhile ? ConsumerHeartbeat.LeaveTemporarily : ConsumerHeartbeat.Leave, InstanceId, null, "client", "host", null, null, null, null, null);
+        default, "g", Id, isForAWhile ? ConsumerHeartbeat.LeaveTemporarily : ConsumerHeartbeat.Leave, InstanceId, null, "client", "host",
+        null, null, null, null, null);
 
     private void OnResponse(IReply reply, long now)
     {
-        if (reply is not ConsumerHeartbeatResponded response || response.Error is not (GroupError.None or GroupError.UnknownMember or GroupError.FencedEpoch))
+        if (reply is not ConsumerHeartbeatResponded response
+            || response.Error is not (GroupError.None or GroupError.UnknownMember or GroupError.FencedEpoch))
         {
             // The change was not stored: resend the full state.
             _mustSendFullState = true;

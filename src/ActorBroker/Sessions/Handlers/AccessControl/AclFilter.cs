@@ -8,7 +8,8 @@ namespace ActorBroker.Sessions.Handlers.AccessControl;
 /// <param name="Resource">1 matches any type.</param>
 /// <param name="Name">Null matches any name.</param>
 /// <param name="Pattern">See the constants.</param>
-internal sealed record AclFilter(sbyte Resource, string? Name, sbyte Pattern, string? Principal, string? Host, sbyte Operation, sbyte Permission)
+internal sealed record AclFilter(
+    sbyte Resource, string? Name, sbyte Pattern, string? Principal, string? Host, sbyte Operation, sbyte Permission)
 {
     public const sbyte Literal = 3;
     public const sbyte Prefixed = 4;
@@ -22,10 +23,12 @@ internal sealed record AclFilter(sbyte Resource, string? Name, sbyte Pattern, st
     private const sbyte Match = 2;
 
     public static AclFilter Of(DescribeAclsRequest body) => new(
-        body.ResourceTypeFilter, body.ResourceNameFilter, body.PatternTypeFilter, body.PrincipalFilter, body.HostFilter, body.Operation, body.PermissionType);
+        body.ResourceTypeFilter, body.ResourceNameFilter, body.PatternTypeFilter, body.PrincipalFilter, body.HostFilter, body.Operation,
+        body.PermissionType);
 
     public static AclFilter Of(DeleteAclsRequest.DeleteAclsFilter body) => new(
-        body.ResourceTypeFilter, body.ResourceNameFilter, body.PatternTypeFilter, body.PrincipalFilter, body.HostFilter, body.Operation, body.PermissionType);
+        body.ResourceTypeFilter, body.ResourceNameFilter, body.PatternTypeFilter, body.PrincipalFilter, body.HostFilter, body.Operation,
+        body.PermissionType);
 
     public static sbyte PatternOf(AccessRule rule) => rule.IsPrefix ? Prefixed : Literal;
 

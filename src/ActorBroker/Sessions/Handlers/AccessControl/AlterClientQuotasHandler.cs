@@ -25,7 +25,13 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
                 _response.Entries.Add(new AlterClientQuotasResponse.EntryData
                 {
                     ErrorMessage = null,
-                    Entity = [.. entry.Entity.Select(entity => new AlterClientQuotasResponse.EntityData { EntityType = entity.EntityType, EntityName = entity.EntityName })],
+                    Entity =
+                        [.. entry.Entity.Select(
+                            entity => new AlterClientQuotasResponse.EntityData
+                            {
+                                EntityType = entity.EntityType,
+                                EntityName = entity.EntityName,
+                            })],
                 });
                 if (FindProblem(entry) is { } problem)
                 {
@@ -55,9 +61,11 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
             };
 
         private static string? FindProblem(AlterClientQuotasRequest.EntryData entry) =>
-            entry.Entity.Select(entity => new QuotaEntity(entity.EntityType, entity.EntityName).FindProblem()).FirstOrDefault(problem => problem is not null)
+            entry.Entity.Select(entity => new QuotaEntity(entity.EntityType, entity.EntityName).FindProblem())
+                .FirstOrDefault(problem => problem is not null)
             ?? (EntityOf(entry) is null ? "a quota is for a user, a client-id, both together, or an ip"
-            : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice } ? $"{twice} appears in the request more than once"
+            : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice }
+            ? $"{twice} appears in the request more than once"
             : null);
     }
 }

@@ -7,7 +7,8 @@ using ActorBroker.Security.Login;
 namespace ActorBroker.Sessions.Handlers.AccessControl;
 
 /// <summary>Sets and deletes SCRAM credentials (KIP-554), atomically per user. Clients send salted passwords, never plain ones.</summary>
-internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterUserScramCredentialsRequest>(ApiKey.AlterUserScramCredentials)
+internal sealed class AlterUserScramCredentialsHandler()
+    : RequestHandler<AlterUserScramCredentialsRequest>(ApiKey.AlterUserScramCredentials)
 {
     protected override void Handle(PendingRequest request, AlterUserScramCredentialsRequest body) => new Call(request).Start(body);
 
@@ -27,7 +28,8 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
                 _response.Results.Add(new() { User = user.Key, ErrorMessage = null });
                 if (user.Any(change => !Enum.IsDefined((ScramMechanism)change.Mechanism)))
                 {
-                    Refuse(part, ErrorCode.UnsupportedSaslMechanism, "SCRAM-SHA-256 is mechanism 1, SCRAM-SHA-512 is 2; there are no others");
+                    Refuse(
+                        part, ErrorCode.UnsupportedSaslMechanism, "SCRAM-SHA-256 is mechanism 1, SCRAM-SHA-512 is 2; there are no others");
                 }
                 else if (user.GroupBy(change => change.Mechanism).Any(mechanism => mechanism.Count() > 1))
                 {
@@ -35,12 +37,16 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
                 }
                 else if (user.Any(change => change.Credential is not null) && Request.Node.Security.Sasl?.IsAdministrator(user.Key) == true)
                 {
-                    Refuse(part, ErrorCode.PolicyViolation, $"{user.Key} has the password in broker.security.administrators: put there what `actorbroker users hash` prints, and restart the nodes");
+                    Refuse(
+                        part, ErrorCode.PolicyViolation,
+                        $"{user.Key} has the password in broker.security.administrators: put there what `actorbroker users hash` prints, "
+                            + "and restart the nodes");
                 }
                 else
                 {
                     Ask(part, Request.Node.Metadata.Controller, new ChangeUsers(
-                        Request.Part(part), [.. user.Select(change => new PasswordChange(user.Key, (ScramMechanism)change.Mechanism, change.Credential))]));
+                        Request.Part(part),
+                        [.. user.Select(change => new PasswordChange(user.Key, (ScramMechanism)change.Mechanism, change.Credential))]));
                 }
             }
 
@@ -50,14 +56,19 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
         /// <summary>Does not validate the credential; the controller does.</summary>
         private static ScramCredential CredentialOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion wanted) =>
             wanted.Verifier is { } verifier ? Imported(verifier, (ScramMechanism)wanted.Mechanism)
-            : ScramCredential.FromSalted(wanted.Mechanism == (sbyte)ScramMechanism.Sha512 ? ScramMechanism.Sha512 : ScramMechanism.Sha256, wanted.SaltedPassword.ToArray(), wanted.Salt.ToArray(), wanted.Iterations);
+            : ScramCredential.FromSalted(
+                wanted.Mechanism == (sbyte)ScramMechanism.Sha512 ? ScramMechanism.Sha512 : ScramMechanism.Sha256,
+                wanted.SaltedPassword.ToArray(), wanted.Salt.ToArray(), wanted.Iterations);
 
         /// <summary>A malformed verifier becomes a credential that the controller refuses.</summary>
         private static ScramCredential Imported(string verifier, ScramMechanism mechanism) =>
-            ScramCredential.Parse(verifier) is { } parsed && parsed.Mechanism == mechanism ? parsed : new(mechanism, Scram.IterationsMin, [0], [], []);
+            ScramCredential.Parse(verifier) is { } parsed && parsed.Mechanism == mechanism
+                ? parsed
+                : new(mechanism, Scram.IterationsMin, [0], [], []);
 
         private sealed record Change(string Name, sbyte Mechanism, ScramCredential? Credential);
 
-        protected override void Refuse(int part, ErrorCode error, string message) => (_response.Results[part].ErrorCode, _response.Results[part].ErrorMessage) = ((short)error, message);
+        protected override void Refuse(int part, ErrorCode error, string message) =>
+            (_response.Results[part].ErrorCode, _response.Results[part].ErrorMessage) = ((short)error, message);
     }
 }

@@ -6,11 +6,13 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Sessions.Handlers.AccessControl;
 
-/// <summary>Adds ACLs. The valid ones are stored together, also while authorization is off, so that a cluster can be secured live.</summary>
+/// <summary>Adds ACLs. The valid ones are stored together, also while authorization is off, so that a cluster can be secured
+/// live.</summary>
 internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(ApiKey.CreateAcls)
 {
     public static AccessRule RuleOf(CreateAclsRequest.AclCreation wanted) => new(
-        (ResourceKind)wanted.ResourceType, wanted.ResourceName, wanted.ResourcePatternType == AclFilter.Prefixed, wanted.Principal, wanted.Host, (AccessOperation)wanted.Operation,
+        (ResourceKind)wanted.ResourceType, wanted.ResourceName, wanted.ResourcePatternType == AclFilter.Prefixed, wanted.Principal,
+        wanted.Host, (AccessOperation)wanted.Operation,
         wanted.PermissionType == AclFilter.Allowed);
 
     protected override void Handle(PendingRequest request, CreateAclsRequest body) => new Call(request).Start(body);
@@ -27,10 +29,13 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
             foreach (var wanted in body.Creations)
             {
                 var rule = RuleOf(wanted);
-                var problem = wanted.ResourcePatternType is not (AclFilter.Literal or AclFilter.Prefixed) ? $"an ACL is for a name or for a prefix, and not for pattern type {wanted.ResourcePatternType}"
-                    : wanted.PermissionType is not (AclFilter.Allowed or AclFilter.Forbidden) ? $"an ACL allows or denies; there is no permission type {wanted.PermissionType}"
+                var problem = wanted.ResourcePatternType is not (AclFilter.Literal or AclFilter.Prefixed)
+                    ? $"an ACL is for a name or for a prefix, and not for pattern type {wanted.ResourcePatternType}"
+                    : wanted.PermissionType is not (AclFilter.Allowed or AclFilter.Forbidden)
+                    ? $"an ACL allows or denies; there is no permission type {wanted.PermissionType}"
                     : AclValidation.WhyInvalid(rule);
-                _response.Results.Add(new() { ErrorCode = (short)(problem is null ? ErrorCode.None : ErrorCode.InvalidRequest), ErrorMessage = problem });
+                _response.Results.Add(
+                    new() { ErrorCode = (short)(problem is null ? ErrorCode.None : ErrorCode.InvalidRequest), ErrorMessage = problem });
                 if (problem is null)
                 {
                     rules.Add(rule);

@@ -21,7 +21,8 @@ internal sealed class DescribeAclsHandler() : RequestHandler<DescribeAclsRequest
             ErrorMessage = null,
             Resources =
             [
-                .. request.Node.Metadata.Current.Access.Rules.Where(filter.Matches).GroupBy(rule => (rule.Resource, rule.Name, rule.IsPrefix)).Select(resource => new DescribeAclsResponse.DescribeAclsResource
+                .. request.Node.Metadata.Current.Access.Rules.Where(filter.Matches).GroupBy(
+                    rule => (rule.Resource, rule.Name, rule.IsPrefix)).Select(resource => new DescribeAclsResponse.DescribeAclsResource
                 {
                     ResourceType = (sbyte)resource.Key.Resource,
                     ResourceName = resource.Key.Name,

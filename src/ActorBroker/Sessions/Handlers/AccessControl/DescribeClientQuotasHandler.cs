@@ -16,7 +16,8 @@ internal sealed class DescribeClientQuotasHandler() : RequestHandler<DescribeCli
         if (FindProblem(body.Components) is { } problem)
         {
             request.LogRejection(problem);
-            request.Reply(new DescribeClientQuotasResponse { ErrorCode = (short)ErrorCode.InvalidRequest, ErrorMessage = problem, Entries = null });
+            request.Reply(
+                new DescribeClientQuotasResponse { ErrorCode = (short)ErrorCode.InvalidRequest, ErrorMessage = problem, Entries = null });
             return;
         }
 
@@ -25,19 +26,25 @@ internal sealed class DescribeClientQuotasHandler() : RequestHandler<DescribeCli
             ErrorMessage = null,
             Entries =
             [
-                .. request.Node.Metadata.Current.Quotas.Where(quota => Fits(quota.Key, body)).Select(quota => new DescribeClientQuotasResponse.EntryData
+                .. request.Node.Metadata.Current.Quotas.Where(quota => Fits(quota.Key, body))
+                    .Select(quota => new DescribeClientQuotasResponse.EntryData
                 {
-                    Entity = [.. quota.Key.Parts().Select(part => new DescribeClientQuotasResponse.EntityData { EntityType = part.Type, EntityName = part.Name })],
-                    Values = [.. quota.Value.Select(limit => new DescribeClientQuotasResponse.ValueData { Key = limit.Key, Value = limit.Value })],
+                    Entity = [.. quota.Key.Parts()
+                        .Select(part => new DescribeClientQuotasResponse.EntityData { EntityType = part.Type, EntityName = part.Name })],
+                    Values = [.. quota.Value.Select(
+                        limit => new DescribeClientQuotasResponse.ValueData { Key = limit.Key, Value = limit.Value })],
                 }),
             ],
         });
     }
 
     private static string? FindProblem(List<DescribeClientQuotasRequest.ComponentData> components) =>
-        components.GroupBy(component => component.EntityType).FirstOrDefault(type => type.Count() > 1) is { Key: var twice } ? $"'{twice}' appears in the filter more than once"
-        : components.Find(component => component.MatchType is not (Exact or Default or Any)) is { } unknown ? $"{unknown.EntityType}: there is no match type {unknown.MatchType}"
-        : components.Find(component => (component.MatchType == Exact) == (component.Match is null)) is { } wrong ? $"{wrong.EntityType}: a name goes with match type {Exact}, and with no other"
+        components.GroupBy(component => component.EntityType).FirstOrDefault(type => type.Count() > 1) is { Key: var twice }
+            ? $"'{twice}' appears in the filter more than once"
+        : components.Find(component => component.MatchType is not (Exact or Default or Any)) is { } unknown
+        ? $"{unknown.EntityType}: there is no match type {unknown.MatchType}"
+        : components.Find(component => (component.MatchType == Exact) == (component.Match is null)) is { } wrong
+        ? $"{wrong.EntityType}: a name goes with match type {Exact}, and with no other"
         : null;
 
     /// <summary>Every component of the filter must match a part of the entity. A strict filter allows no other parts.</summary>

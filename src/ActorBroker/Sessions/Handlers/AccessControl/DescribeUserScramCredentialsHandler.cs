@@ -4,7 +4,8 @@ using ActorBroker.Kafka.Messages;
 namespace ActorBroker.Sessions.Handlers.AccessControl;
 
 /// <summary>Lists the users and their SCRAM mechanisms (KIP-554), and for a backup their verifiers.</summary>
-internal sealed class DescribeUserScramCredentialsHandler() : RequestHandler<DescribeUserScramCredentialsRequest>(ApiKey.DescribeUserScramCredentials)
+internal sealed class DescribeUserScramCredentialsHandler()
+    : RequestHandler<DescribeUserScramCredentialsRequest>(ApiKey.DescribeUserScramCredentials)
 {
     protected override void Handle(PendingRequest request, DescribeUserScramCredentialsRequest body)
     {

@@ -30,7 +30,9 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
         {
             request.Await(new Call(request), request.Node.Settings.RequestTimeout);
             var id = request.Part(0);
-            evaluation.AsTask().PipeTo(request.Session, request.Session, step => new StepEvaluated(id, step), _ => new StepEvaluated(id, SaslStep.Refused("its credentials could not be verified")));
+            evaluation.AsTask().PipeTo(
+                request.Session, request.Session, step => new StepEvaluated(id, step),
+                _ => new StepEvaluated(id, SaslStep.Refused("its credentials could not be verified")));
         }
     }
 
@@ -61,7 +63,12 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
 
         request.LogRejection(why);
         request.EndAfterResponse(RefusalDelay);
-        request.Reply(new SaslAuthenticateResponse { ErrorCode = (short)ErrorCode.SaslAuthenticationFailed, ErrorMessage = $"authentication failed: {why}" });
+        request.Reply(
+            new SaslAuthenticateResponse
+            {
+                ErrorCode = (short)ErrorCode.SaslAuthenticationFailed,
+                ErrorMessage = $"authentication failed: {why}",
+            });
     }
 
     private sealed class Call(PendingRequest request) : IReplyTarget

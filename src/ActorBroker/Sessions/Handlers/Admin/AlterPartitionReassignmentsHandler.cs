@@ -38,9 +38,12 @@ internal sealed class AlterPartitionReassignmentsHandler()
                     if (partition.Replicas is { Count: 0 })
                     {
                         // An empty list is not "cancel": that is null.
-                        Refuse(response, ErrorCode.InvalidReplicaAssignment, $"{name}: a partition needs at least one replica", isMistake: true);
+                        Refuse(
+                            response, ErrorCode.InvalidReplicaAssignment, $"{name}: a partition needs at least one replica",
+                            isMistake: true);
                     }
-                    else if (!targets.TryAdd(name, new PartitionTarget(name, [.. (partition.Replicas ?? []).Select(node => new NodeId(node))])))
+                    else if (!targets.TryAdd(
+                        name, new PartitionTarget(name, [.. (partition.Replicas ?? []).Select(node => new NodeId(node))])))
                     {
                         Refuse(response, ErrorCode.InvalidRequest, $"{name} is named twice", isMistake: true);
                     }

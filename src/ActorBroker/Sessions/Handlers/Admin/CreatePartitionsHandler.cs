@@ -33,7 +33,8 @@ internal sealed class CreatePartitionsHandler() : RequestHandler<CreatePartition
 
                 ImmutableArray<ImmutableArray<NodeId>> assignment =
                     [.. (topic.Assignments ?? []).Select(replicas => replicas.BrokerIds.Select(id => new NodeId(id)).ToImmutableArray())];
-                Ask(part, Request.Node.Metadata.Controller, new CreatePartitions(Request.Part(part), topic.Name, topic.Count, assignment, body.ValidateOnly));
+                Ask(part, Request.Node.Metadata.Controller,
+                    new CreatePartitions(Request.Part(part), topic.Name, topic.Count, assignment, body.ValidateOnly));
             }
 
             RespondWhenAllReplied();

@@ -22,7 +22,8 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
         public void Start(CreateTopicsRequest body)
         {
             UseTimeout(body.TimeoutMs);
-            var twice = body.Topics.GroupBy(topic => topic.Name, StringComparer.Ordinal).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
+            var twice = body.Topics.GroupBy(topic => topic.Name, StringComparer.Ordinal).Where(group => group.Count() > 1)
+                .Select(group => group.Key).ToHashSet();
             foreach (var topic in body.Topics)
             {
                 var response = new CreateTopicsResponse.CreatableTopicResult { Name = topic.Name };
@@ -39,7 +40,8 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
                 var configs = topic.Configs.Where(config => config.Value is not null).GroupBy(config => config.Name, StringComparer.Ordinal)
                     .ToImmutableDictionary(group => group.Key, group => group.Last().Value!);
                 Ask(part, Request.Node.Metadata.Controller, new CreateTopic(
-                    Request.Part(part), topic.Name, topic.NumPartitions, topic.ReplicationFactor, assignment, configs, body.ValidateOnly, IsInternal: false));
+                    Request.Part(part), topic.Name, topic.NumPartitions, topic.ReplicationFactor, assignment, configs, body.ValidateOnly,
+                    IsInternal: false));
             }
 
             RespondWhenAllReplied();
@@ -63,7 +65,12 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
                 response.Configs = [.. TopicSetting.All.Values.OrderBy(setting => setting.Name, StringComparer.Ordinal).Select(setting =>
                 {
                     var inForce = sources.Of(setting)[0];
-                    return new CreateTopicsResponse.CreatableTopicConfigs { Name = setting.Name, Value = inForce.Value, ConfigSource = (sbyte)inForce.Source };
+                    return new CreateTopicsResponse.CreatableTopicConfigs
+                    {
+                        Name = setting.Name,
+                        Value = inForce.Value,
+                        ConfigSource = (sbyte)inForce.Source,
+                    };
                 })];
             }
             else if (reply is ControllerRefused refused)
@@ -76,7 +83,8 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
         protected override void TimedOut(int part) => _response.Topics[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
 
         private static (ErrorCode Error, string Message)? FindError(
-            CreateTopicsRequest.CreatableTopic topic, HashSet<string> twice, bool validateOnly, out ImmutableArray<ImmutableArray<NodeId>> assignment)
+            CreateTopicsRequest.CreatableTopic topic, HashSet<string> twice, bool validateOnly,
+            out ImmutableArray<ImmutableArray<NodeId>> assignment)
         {
             assignment = [];
             if (twice.Contains(topic.Name))

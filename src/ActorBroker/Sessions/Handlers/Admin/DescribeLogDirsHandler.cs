@@ -7,7 +7,8 @@ using TopicResult = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeL
 
 namespace ActorBroker.Sessions.Handlers.Admin;
 
-/// <summary>Reports the size of each local replica and the free disk space (KIP-113, KIP-827). A failed partition is listed as a separate log directory with an error.</summary>
+/// <summary>Reports the size of each local replica and the free disk space (KIP-113, KIP-827). A failed partition is listed as a separate
+/// log directory with an error.</summary>
 internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsRequest>(ApiKey.DescribeLogDirs)
 {
     protected override void Handle(PendingRequest request, DescribeLogDirsRequest body) => new Call(request).Start(body);
@@ -38,7 +39,8 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
             }
             else
             {
-                foreach (var name in body.Topics.SelectMany(topic => topic.Partitions.Select(number => new TopicPartition(topic.Topic, number))).Distinct())
+                foreach (var name in body.Topics.SelectMany(
+                    topic => topic.Partitions.Select(number => new TopicPartition(topic.Topic, number))).Distinct())
                 {
                     if (routes.TryGetValue(name, out var route))
                     {
@@ -90,7 +92,8 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
         {
             if (route.Fenced is not null)
             {
-                _response.Results.Add(new FolderResult { LogDir = Request.Node.Storage.FolderOf(name), ErrorCode = (short)ErrorCode.KafkaStorageError });
+                _response.Results.Add(
+                    new FolderResult { LogDir = Request.Node.Storage.FolderOf(name), ErrorCode = (short)ErrorCode.KafkaStorageError });
                 return;
             }
 

@@ -27,7 +27,13 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
                 _response.Topics.Add(responses);
                 foreach (var partition in topic.Partitions)
                 {
-                    var response = new PartitionResult { PartitionIndex = partition.PartitionIndex, LeaderId = -1, LeaderEpoch = -1, HighWatermark = -1 };
+                    var response = new PartitionResult
+                    {
+                        PartitionIndex = partition.PartitionIndex,
+                        LeaderId = -1,
+                        LeaderEpoch = -1,
+                        HighWatermark = -1,
+                    };
                     responses.Partitions.Add(response);
                     if (topic.TopicName == InternalNames.ClusterMetadata && partition.PartitionIndex == 0)
                     {

@@ -7,7 +7,8 @@ using PartitionResult = ActorBroker.Kafka.Messages.ElectLeadersResponse.Partitio
 
 namespace ActorBroker.Sessions.Handlers.Admin;
 
-/// <summary>Runs preferred leader elections (KIP-183), and unclean elections among the remaining replicas when the majority is lost (KIP-460). Raft handles all other elections.</summary>
+/// <summary>Runs preferred leader elections (KIP-183), and unclean elections among the remaining replicas when the majority is lost
+/// (KIP-460). Raft handles all other elections.</summary>
 internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest>(ApiKey.ElectLeaders)
 {
     private const sbyte Preferred = 0;
@@ -18,20 +19,25 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
     /// <summary>The result for a partition that gets no election, or null if it needs one.</summary>
     private static PartitionResult? Respond(ClusterImage image, TopicPartition name, bool isPreferred)
     {
-        var (error, message) = image.Partition(name) is not { } partition ? (ErrorCode.UnknownTopicOrPartition, "there is no such partition")
+        var (error, message) = image.Partition(name) is not { } partition
+            ? (ErrorCode.UnknownTopicOrPartition, "there is no such partition")
             : isPreferred ? Preference(image, partition)
             : image.LeaderOf(partition) is var leader && leader != NodeId.None && partition.HasMajority(image.IsOnline)
                 ? (ErrorCode.ElectionNotNeeded, $"node {leader} leads it")
             : (ErrorCode.None, "");
-        return error == ErrorCode.None ? null : new PartitionResult { PartitionId = name.Partition, ErrorCode = (short)error, ErrorMessage = message };
+        return error == ErrorCode.None
+            ? null
+            : new PartitionResult { PartitionId = name.Partition, ErrorCode = (short)error, ErrorMessage = message };
     }
 
     private static (ErrorCode Error, string Message) Preference(ClusterImage image, PartitionImage partition)
     {
         var preferred = image.PreferredLeaderOf(partition);
-        return !image.IsOnline(preferred) ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader is node {preferred}, which is offline")
+        return !image.IsOnline(preferred)
+            ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader is node {preferred}, which is offline")
             : partition.Leader == preferred ? (ErrorCode.ElectionNotNeeded, "its preferred leader is already the leader")
-            : !image.IsInSync(partition, preferred) ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader, node {preferred}, lags behind")
+            : !image.IsInSync(partition, preferred)
+            ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader, node {preferred}, lags behind")
             : (ErrorCode.None, "");
     }
 
@@ -77,7 +83,9 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
             var elected = SelectForElection(Request.Node.Metadata.Current, body.TopicPartitions, isPreferred);
             if (elected.Count > 0)
             {
-                Ask(0, Request.Node.Metadata.Controller, isPreferred ? new ElectPreferred(Request.Part(0), [.. elected]) : new ElectRemaining(Request.Part(0), [.. elected]));
+                Ask(0, Request.Node.Metadata.Controller, isPreferred
+                    ? new ElectPreferred(Request.Part(0), [.. elected])
+                    : new ElectRemaining(Request.Part(0), [.. elected]));
             }
         }
 
@@ -92,7 +100,9 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
                 Check.That(refusals.Length == _submitted.Count);
                 for (var i = 0; i < _submitted.Count; i++)
                 {
-                    (_submitted[i].ErrorCode, _submitted[i].ErrorMessage) = refusals[i] is { } refusal ? ((short)refusal.Error.ToErrorCode(), refusal.Message) : ((short)0, null);
+                    (_submitted[i].ErrorCode, _submitted[i].ErrorMessage) = refusals[i] is { } refusal
+                        ? ((short)refusal.Error.ToErrorCode(), refusal.Message)
+                        : ((short)0, null);
                 }
             }
             else if (reply is ControllerRefused refused)
@@ -101,15 +111,18 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
             }
         }
 
-        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, "timed out waiting for the result of the election");
+        protected override void TimedOut(int part) =>
+            RefuseAll(ErrorCode.RequestTimedOut, "timed out waiting for the result of the election");
 
         /// <summary>Fills in the results of partitions that get no election.</summary>
         /// <returns>The partitions that need one.</returns>
-        private List<TopicPartition> SelectForElection(ClusterImage image, List<ElectLeadersRequest.TopicPartitionsData>? chosen, bool isPreferred)
+        private List<TopicPartition> SelectForElection(
+            ClusterImage image, List<ElectLeadersRequest.TopicPartitionsData>? chosen, bool isPreferred)
         {
             List<TopicPartition> elected = [];
             var names = chosen?.Select(topic => (topic.Topic, Partitions: topic.Partitions.Distinct()))
-                ?? image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(topic => (topic.Name, topic.Partitions.Select(partition => partition.Number)));
+                ?? image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)
+                    .Select(topic => (topic.Name, topic.Partitions.Select(partition => partition.Number)));
             foreach (var (topic, partitions) in names)
             {
                 List<PartitionResult> results = [];

@@ -34,7 +34,8 @@ internal sealed class ListPartitionReassignmentsHandler()
         request.Reply(response);
     }
 
-    private static void Add(ListPartitionReassignmentsResponse response, ClusterImage image, TopicImage topic, IEnumerable<PartitionImage> partitions)
+    private static void Add(
+        ListPartitionReassignmentsResponse response, ClusterImage image, TopicImage topic, IEnumerable<PartitionImage> partitions)
     {
         ListPartitionReassignmentsResponse.OngoingTopicReassignment? ongoing = null;
         foreach (var partition in partitions)

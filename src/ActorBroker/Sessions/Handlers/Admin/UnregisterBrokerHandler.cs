@@ -5,7 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers.Admin;
 
-/// <summary>Decommissions a permanently lost node (KIP-631). Unlike in Kafka, its replicas are reassigned, and data loss requires the extension field <see cref="UnregisterBrokerRequest.MayLoseData"/>.</summary>
+/// <summary>Decommissions a permanently lost node (KIP-631). Unlike in Kafka, its replicas are reassigned, and data loss requires the
+/// extension field <see cref="UnregisterBrokerRequest.MayLoseData"/>.</summary>
 internal sealed class UnregisterBrokerHandler() : RequestHandler<UnregisterBrokerRequest>(ApiKey.UnregisterBroker)
 {
     protected override void Handle(PendingRequest request, UnregisterBrokerRequest body) => new Call(request).Start(body);

@@ -20,7 +20,8 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
         };
         if (body.IncludeClusterAuthorizedOperations)
         {
-            response.ClusterAuthorizedOperations = request.Authentication.Permissions.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName);
+            response.ClusterAuthorizedOperations = request.Authentication.Permissions.OperationsOn(
+                ResourceKind.Cluster, AccessRule.ClusterName);
         }
 
         if (body.EndpointType != BrokerEndpoints)
@@ -34,7 +35,8 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
             var nodes = body.IncludeFencedBrokers ? image.Nodes.Values.OrderBy(node => node.Id.Value) : image.OnlineNodes;
             foreach (var node in nodes)
             {
-                response.Brokers.Add(new() { BrokerId = node.Id.Value, Host = node.Host, Port = node.Port, Rack = node.Rack, IsFenced = !node.IsOnline });
+                response.Brokers.Add(
+                    new() { BrokerId = node.Id.Value, Host = node.Host, Port = node.Port, Rack = node.Rack, IsFenced = !node.IsOnline });
             }
         }
 

@@ -20,8 +20,12 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
         var replicas = new ReplicaLists(image);
         var response = new Described();
         var room = Math.Clamp(body.ResponsePartitionLimit, 1, PartitionsMax);
-        var first = body.Cursor is { } cursor ? (Topic: cursor.TopicName, Partition: Math.Max(0, cursor.PartitionIndex)) : (Topic: "", Partition: 0);
-        var names = body.Topics.Count == 0 ? image.Topics.Keys.Where(name => request.Authentication.Permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, name)) : body.Topics.Select(topic => topic.Name).Distinct();
+        var first = body.Cursor is { } cursor
+            ? (Topic: cursor.TopicName, Partition: Math.Max(0, cursor.PartitionIndex))
+            : (Topic: "", Partition: 0);
+        var names = body.Topics.Count == 0
+            ? image.Topics.Keys.Where(name => request.Authentication.Permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, name))
+            : body.Topics.Select(topic => topic.Name).Distinct();
         foreach (var name in names.Where(name => string.CompareOrdinal(name, first.Topic) >= 0).Order(StringComparer.Ordinal))
         {
             if (room == 0)
@@ -47,7 +51,8 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
                 TopicId = topic.Id,
                 IsInternal = topic.IsInternal,
                 TopicAuthorizedOperations = request.Authentication.Permissions.OperationsOn(ResourceKind.Topic, name),
-                Partitions = [.. topic.Partitions[from..end].Select(partition => Describe(request.Node, image, topic, partition, replicas))],
+                Partitions =
+                    [.. topic.Partitions[from..end].Select(partition => Describe(request.Node, image, topic, partition, replicas))],
             });
             if (end < topic.Partitions.Length)
             {

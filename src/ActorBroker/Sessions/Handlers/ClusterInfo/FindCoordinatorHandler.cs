@@ -46,7 +46,9 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
                 }
                 else
                 {
-                    Ask(part, body.KeyType == Group ? Request.Node.Groups : Request.Node.Transactions, new PrepareCoordinator(Request.Part(part), key));
+                    Ask(part, body.KeyType == Group
+                        ? Request.Node.Groups
+                        : Request.Node.Transactions, new PrepareCoordinator(Request.Part(part), key));
                 }
             }
 
@@ -55,13 +57,16 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
 
         protected override void Take(int part, IReply reply)
         {
-            if (reply is CoordinatorReady ready && Request.Node.Metadata.Current.Nodes.GetValueOrDefault(ready.Coordinator) is { IsOnline: true } node)
+            if (reply is CoordinatorReady ready
+                && Request.Node.Metadata.Current.Nodes.GetValueOrDefault(ready.Coordinator) is { IsOnline: true } node)
             {
                 (_responses[part].NodeId, _responses[part].Host, _responses[part].Port) = (node.Id.Value, node.Host, node.Port);
             }
             else
             {
-                Refuse(part, ErrorCode.CoordinatorNotAvailable, reply is CoordinatorMissing missing ? missing.Reason : "the coordinator's node has just gone");
+                Refuse(
+                    part, ErrorCode.CoordinatorNotAvailable,
+                    reply is CoordinatorMissing missing ? missing.Reason : "the coordinator's node has just gone");
             }
         }
 

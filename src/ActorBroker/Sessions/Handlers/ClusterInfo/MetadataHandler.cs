@@ -22,7 +22,14 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
     {
         foreach (var online in image.OnlineNodes)
         {
-            response.Brokers.Add(new MetadataResponse.MetadataResponseBroker { NodeId = online.Id.Value, Host = online.Host, Port = online.Port, Rack = online.Rack });
+            response.Brokers.Add(
+                new MetadataResponse.MetadataResponseBroker
+                {
+                    NodeId = online.Id.Value,
+                    Host = online.Host,
+                    Port = online.Port,
+                    Rack = online.Rack,
+                });
         }
 
         response.ClusterId = image.ClusterIdText;
@@ -46,7 +53,8 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             _includesOperations = body.IncludeTopicAuthorizedOperations;
             if (body.IncludeClusterAuthorizedOperations)
             {
-                _response.ClusterAuthorizedOperations = Request.Authentication.Permissions.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName);
+                _response.ClusterAuthorizedOperations = Request.Authentication.Permissions.OperationsOn(
+                    ResourceKind.Cluster, AccessRule.ClusterName);
             }
 
             var replicas = new ReplicaLists(image);
@@ -73,10 +81,16 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             RespondWhenAllReplied(CreateTimeout);
         }
 
-        /// <summary>As in Kafka, a topic that did not exist at the time of the request is unknown even if it has now been created: frameworks test for existence this way. An existing topic that this node has not seen yet gets LEADER_NOT_AVAILABLE, because librdkafka would fail its queued records.</summary>
+        /// <summary>As in Kafka, a topic that did not exist at the time of the request is unknown even if it has now been created:
+        /// frameworks test for existence this way. An existing topic that this node has not seen yet gets LEADER_NOT_AVAILABLE, because
+        /// librdkafka would fail its queued records.</summary>
         protected override void Take(int part, IReply reply)
         {
-            if (reply is ControllerRefused { Error: ControllerError.TopicExists or ControllerError.NotAvailable or ControllerError.StorageFailed })
+            if (reply
+                is ControllerRefused
+                {
+                    Error: ControllerError.TopicExists or ControllerError.NotAvailable or ControllerError.StorageFailed,
+                })
             {
                 _response.Topics[part].ErrorCode = (short)ErrorCode.LeaderNotAvailable;
             }
@@ -94,7 +108,12 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             {
                 _response.Topics.Add(image.Topic(wanted.TopicId) is { } byId
                     ? Describe(image, byId, replicas)
-                    : new MetadataResponse.MetadataResponseTopic { Name = null, TopicId = wanted.TopicId, ErrorCode = (short)ErrorCode.UnknownTopicId });
+                    : new MetadataResponse.MetadataResponseTopic
+                    {
+                        Name = null,
+                        TopicId = wanted.TopicId,
+                        ErrorCode = (short)ErrorCode.UnknownTopicId,
+                    });
                 return;
             }
 
@@ -104,7 +123,8 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
                 return;
             }
 
-            var response = new MetadataResponse.MetadataResponseTopic { Name = wanted.Name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
+            var response =
+                new MetadataResponse.MetadataResponseTopic { Name = wanted.Name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
             _response.Topics.Add(response);
             if (TopicNames.Validate(wanted.Name) is not null)
             {
@@ -114,13 +134,15 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             {
                 var part = _response.Topics.Count - 1;
                 Ask(part, Request.Node.Metadata.Controller, new CreateTopic(
-                    Request.Part(part), wanted.Name, -1, -1, [], ImmutableDictionary<string, string>.Empty, ValidateOnly: !_mayCreate, IsInternal: false));
+                    Request.Part(part), wanted.Name, -1, -1, [], ImmutableDictionary<string, string>.Empty, ValidateOnly: !_mayCreate,
+                    IsInternal: false));
             }
         }
 
         private MetadataResponse.MetadataResponseTopic Describe(ClusterImage image, TopicImage topic, ReplicaLists replicas)
         {
-            var response = new MetadataResponse.MetadataResponseTopic { Name = topic.Name, TopicId = topic.Id, IsInternal = topic.IsInternal };
+            var response =
+                new MetadataResponse.MetadataResponseTopic { Name = topic.Name, TopicId = topic.Id, IsInternal = topic.IsInternal };
             if (_includesOperations)
             {
                 response.TopicAuthorizedOperations = Request.Authentication.Permissions.OperationsOn(ResourceKind.Topic, topic.Name);

@@ -7,7 +7,8 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
-/// <summary>Adds the node's metrics to a DescribeCluster response when the tagged field <c>IncludeFigures</c> is set. It reads published state, so no partition is activated. Topics that the client may not describe are omitted.</summary>
+/// <summary>Adds the node's metrics to a DescribeCluster response when the tagged field <c>IncludeFigures</c> is set. It reads published
+/// state, so no partition is activated. Topics that the client may not describe are omitted.</summary>
 internal sealed class NodeMetricsCall(PendingRequest request, DescribeClusterResponse response) : GatherCall(request)
 {
     private readonly FiguresData _metrics = new() { DiskBytes = -1, DiskFreeBytes = -1 };
@@ -41,7 +42,8 @@ internal sealed class NodeMetricsCall(PendingRequest request, DescribeClusterRes
     {
     }
 
-    private bool MayDescribe(ResourceKind resource, string name) => Request.Authentication.Permissions.Allows(AccessOperation.Describe, resource, name);
+    private bool MayDescribe(ResourceKind resource, string name) =>
+        Request.Authentication.Permissions.Allows(AccessOperation.Describe, resource, name);
 
     private void AddTopics(NodeServices node)
     {
@@ -87,9 +89,17 @@ internal sealed class NodeMetricsCall(PendingRequest request, DescribeClusterRes
         var image = node.Metadata.Current;
         foreach (var (group, partition, offset) in node.Positions.All.Concat(node.Positions.OfShareGroups(image)))
         {
-            if (offset.BelongsTo(image.Topic(partition.Topic)) && MayDescribe(ResourceKind.Group, group) && MayDescribe(ResourceKind.Topic, partition.Topic))
+            if (offset.BelongsTo(image.Topic(partition.Topic)) && MayDescribe(ResourceKind.Group, group)
+                && MayDescribe(ResourceKind.Topic, partition.Topic))
             {
-                _metrics.Positions.Add(new PositionData { GroupId = group, Topic = partition.Topic, PartitionIndex = partition.Partition, CommittedOffset = offset.Offset.Value });
+                _metrics.Positions.Add(
+                    new PositionData
+                    {
+                        GroupId = group,
+                        Topic = partition.Topic,
+                        PartitionIndex = partition.Partition,
+                        CommittedOffset = offset.Offset.Value,
+                    });
             }
         }
     }

@@ -4,7 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
-/// <summary>Builds the replica lists of a metadata response. Partitions with the same replicas and no lagging one share their lists, which saves allocations.</summary>
+/// <summary>Builds the replica lists of a metadata response. Partitions with the same replicas and no lagging one share their lists, which
+/// saves allocations.</summary>
 /// <remarks>Valid for one response and one image. The lists must not be modified.</remarks>
 internal sealed class ReplicaLists(ClusterImage image)
 {

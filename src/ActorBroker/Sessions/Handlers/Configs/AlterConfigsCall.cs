@@ -11,9 +11,11 @@ namespace ActorBroker.Sessions.Handlers.Configs;
 /// <param name="Fail">Puts an error into the resource's part of the response.</param>
 internal sealed record ResourceChanges(sbyte Type, string Name, SettingChange[] Changes, Action<ErrorCode, string> Fail);
 
-/// <summary>Carries out AlterConfigs and IncrementalAlterConfigs. The controller applies the changes, so concurrent ones are not lost.</summary>
+/// <summary>Carries out AlterConfigs and IncrementalAlterConfigs. The controller applies the changes, so concurrent ones are not
+/// lost.</summary>
 /// <param name="isWhole">AlterConfigs: settings that are not named return to their defaults.</param>
-internal sealed class AlterConfigsCall(PendingRequest request, IResponse response, bool isWhole, bool validateOnly) : ControllerCall(request)
+internal sealed class AlterConfigsCall(PendingRequest request, IResponse response, bool isWhole, bool validateOnly)
+    : ControllerCall(request)
 {
     /// <summary>The resource of each command; a broker resource may need several.</summary>
     private readonly List<ResourceChanges> _parts = [];

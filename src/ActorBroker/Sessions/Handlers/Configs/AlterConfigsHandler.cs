@@ -13,7 +13,8 @@ internal sealed class AlterConfigsHandler() : RequestHandler<AlterConfigsRequest
         List<ResourceChanges> resources = [];
         foreach (var resource in body.Resources)
         {
-            response.Responses.Add(new() { ResourceType = resource.ResourceType, ResourceName = resource.ResourceName, ErrorMessage = null });
+            response.Responses.Add(
+                new() { ResourceType = resource.ResourceType, ResourceName = resource.ResourceName, ErrorMessage = null });
             var result = response.Responses[^1];
             resources.Add(new ResourceChanges(
                 resource.ResourceType,

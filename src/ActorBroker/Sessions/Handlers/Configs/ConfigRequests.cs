@@ -9,7 +9,8 @@ internal static class ConfigRequests
     public const sbyte TopicResource = 2;
 
     /// <summary>A script whose variable is empty would change all topics.</summary>
-    public const string NamelessTopic = "a topic needs a name; what all topics have in common are settings of the broker (type 4) without a name, such as log.retention.ms";
+    public const string NamelessTopic =
+        "a topic needs a name; what all topics have in common are settings of the broker (type 4) without a name, such as log.retention.ms";
 
     public const sbyte NodeLogResource = 8;
     public const sbyte ClientMetricsResource = 16;
@@ -32,7 +33,9 @@ internal static class ConfigRequests
             return (ErrorCode.InvalidRequest, $"{twice} appears in the request more than once");
         }
 
-        return configs.FirstOrDefault(config => config.LacksValue) is { LacksValue: true, Name: var name } ? (ErrorCode.InvalidRequest, $"{name} needs a value") : null;
+        return configs.FirstOrDefault(config => config.LacksValue) is { LacksValue: true, Name: var name }
+            ? (ErrorCode.InvalidRequest, $"{name} needs a value")
+            : null;
     }
 
     /// <summary>Why there are no settings of a resource of this type.</summary>

@@ -16,7 +16,8 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
             {
                 ConfigRequests.TopicResource => DescribeTopic(request.Node, resource, body),
                 NodeConfigs.Resource => DescribeNode(request.Node, resource, body),
-                GroupConfigs.Resource when resource.ResourceName.Length == 0 => Refusal(resource, ErrorCode.InvalidRequest, GroupConfigs.Nameless),
+                GroupConfigs.Resource when resource.ResourceName.Length == 0 =>
+                    Refusal(resource, ErrorCode.InvalidRequest, GroupConfigs.Nameless),
                 GroupConfigs.Resource when request.Node.Settings.Groups is { } groups =>
                     Describe(GroupConfigs.Describe(request.Node.Metadata.Current, groups, resource.ResourceName), resource, body),
                 _ => Refusal(resource, ErrorCode.InvalidRequest, ConfigRequests.Unknown(resource.ResourceType)),
@@ -43,7 +44,8 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
 
         var result = Respond(resource);
         var sources = SettingSources.Of(node, topic);
-        foreach (var setting in TopicSetting.All.Values.Where(setting => IsChosen(resource, setting.Name)).OrderBy(setting => setting.Name, StringComparer.Ordinal))
+        foreach (var setting in TopicSetting.All.Values.Where(setting => IsChosen(resource, setting.Name))
+            .OrderBy(setting => setting.Name, StringComparer.Ordinal))
         {
             result.Configs.Add(Entry(setting.Name, setting.Type, setting.Documentation, isReadOnly: false, sources.Of(setting), body));
         }
@@ -95,7 +97,8 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
 
     /// <param name="synonyms">The first is in force.</param>
     private static DescribeConfigsResponse.DescribeConfigsResourceResult Entry(
-        string name, TopicSettingType type, string documentation, bool isReadOnly, IReadOnlyList<SettingSynonym> synonyms, DescribeConfigsRequest body) => new()
+        string name, TopicSettingType type, string documentation, bool isReadOnly, IReadOnlyList<SettingSynonym> synonyms,
+        DescribeConfigsRequest body) => new()
         {
             Name = name,
             Value = synonyms[0].Value,
@@ -105,7 +108,13 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
             ConfigType = (sbyte)type,
             Documentation = body.IncludeDocumentation ? documentation : null,
             Synonyms = body.IncludeSynonyms
-                ? [.. synonyms.Select(synonym => new DescribeConfigsResponse.DescribeConfigsSynonym { Name = synonym.Name, Value = synonym.Value, Source = (sbyte)synonym.Source })]
+                ? [.. synonyms.Select(
+                    synonym => new DescribeConfigsResponse.DescribeConfigsSynonym
+                    {
+                        Name = synonym.Name,
+                        Value = synonym.Value,
+                        Source = (sbyte)synonym.Source,
+                    })]
                 : [],
         };
 

@@ -18,9 +18,11 @@ internal readonly record struct NodeConfigChange(
     /// <summary>Topic defaults that are not named are reset.</summary>
     private bool ReplacesDefaults { get; init; }
 
-    /// <summary>Reads and validates a request. Any setting can be deleted, and set to the value that the node describes: tools do both.</summary>
+    /// <summary>Reads and validates a request. Any setting can be deleted, and set to the value that the node describes: tools do
+    /// both.</summary>
     /// <param name="resource">A node id; empty for the cluster-wide defaults.</param>
-    /// <param name="isWhole">AlterConfigs: unnamed dynamic settings are reset. A drain continues, because Kafka's tools do not know that setting.</param>
+    /// <param name="isWhole">AlterConfigs: unnamed dynamic settings are reset. A drain continues, because Kafka's tools do not know that
+    /// setting.</param>
     public static (ErrorCode Error, string Message)? Read(
         NodeServices node, string resource, SettingChange[] configs, bool isWhole, out NodeConfigChange change)
     {
@@ -53,7 +55,8 @@ internal readonly record struct NodeConfigChange(
             var wrong = config.Name == NodeConfigs.Drain && !isForAll ? ReadDrain(config, ref change)
                 : NodeConfigs.RateOf(config.Name) is { } rate ? ReadRate(config, rate, ref change)
                 : IsDeletion(config) || IsUnchanged(config, described) ? null
-                : NodeConfigs.DefaultOf(config.Name) is not null ? $"{config.Name} is cluster-wide: set it for the resource without a name (kafka-configs --entity-default)"
+                : NodeConfigs.DefaultOf(config.Name) is not null
+                ? $"{config.Name} is cluster-wide: set it for the resource without a name (kafka-configs --entity-default)"
                 : config.Name == NodeConfigs.Drain ? $"{config.Name} is for one node: name it"
                 : $"{config.Name} cannot be changed while the node runs; {NodeConfigs.Changeable}";
             if (wrong is not null)
@@ -112,12 +115,14 @@ internal readonly record struct NodeConfigChange(
     private static string? ReadRate(SettingChange config, ThrottledRate rate, ref NodeConfigChange change)
     {
         long bytes = 0;
-        if (!IsDeletion(config) && !(long.TryParse(config.Value, NumberStyles.Integer, CultureInfo.InvariantCulture, out bytes) && bytes > 0))
+        if (!IsDeletion(config)
+            && !(long.TryParse(config.Value, NumberStyles.Integer, CultureInfo.InvariantCulture, out bytes) && bytes > 0))
         {
             return $"{config.Name}: '{config.Value}' is not a whole number of bytes a second above 0";
         }
 
-        change = change with { Rates = change.Rates.Add(new RateChange(rate, IsDeletion(config) || bytes == long.MaxValue ? null : bytes)) };
+        change =
+            change with { Rates = change.Rates.Add(new RateChange(rate, IsDeletion(config) || bytes == long.MaxValue ? null : bytes)) };
         return null;
     }
 }

@@ -16,15 +16,21 @@ internal static class NodeConfigs
 
     private static readonly (ThrottledRate Rate, string Name, string Documentation)[] Rates =
     [
-        (ThrottledRate.Leader, "leader.replication.throttled.rate", "Bytes per second that the node sends to each new replica, for replicas in leader.replication.throttled.replicas."),
-        (ThrottledRate.Follower, "follower.replication.throttled.rate", "Bytes per second that the node receives for new replicas in follower.replication.throttled.replicas."),
-        (ThrottledRate.Folders, "replica.alter.log.dirs.io.max.bytes.per.second", "Without effect: a node has one data folder, and nothing moves within it."),
+        (ThrottledRate.Leader, "leader.replication.throttled.rate",
+            "Bytes per second that the node sends to each new replica, for replicas in leader.replication.throttled.replicas."),
+        (ThrottledRate.Follower, "follower.replication.throttled.rate",
+            "Bytes per second that the node receives for new replicas in follower.replication.throttled.replicas."),
+        (ThrottledRate.Folders, "replica.alter.log.dirs.io.max.bytes.per.second",
+            "Without effect: a node has one data folder, and nothing moves within it."),
     ];
 
     /// <summary>Lists the dynamic settings, for error messages.</summary>
     public static string Changeable =>
-        $"{string.Join(", ", RateNames.Prepend(Drain))} can, and for all nodes, the resource without a name (kafka-configs --entity-default), "
-        + string.Join(", ", TopicSetting.All.Values.Where(setting => !setting.IsIdle).Select(setting => setting.BrokerName).OfType<string>().Order(StringComparer.Ordinal));
+        $"{string.Join(", ", RateNames.Prepend(Drain))} can, and for all nodes, the resource without a name (kafka-configs "
+            + "--entity-default), "
+        + string.Join(
+            ", ", TopicSetting.All.Values.Where(setting => !setting.IsIdle).Select(setting => setting.BrokerName).OfType<string>()
+                .Order(StringComparer.Ordinal));
 
     public static IEnumerable<string> RateNames => Rates.Select(rate => rate.Name);
 
@@ -45,12 +51,15 @@ internal static class NodeConfigs
 
     /// <summary>All that this node knows of a node's settings.</summary>
     public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) =>
-        OfAnyNode(node, self.Listener).Concat(OfReplicas(self.Metadata.Current, node.Id)).Concat(node.Id == self.Node ? OfThisNode(self) : []);
+        OfAnyNode(node, self.Listener).Concat(OfReplicas(self.Metadata.Current, node.Id))
+            .Concat(node.Id == self.Node ? OfThisNode(self) : []);
 
     /// <param name="listener">The one that the client uses.</param>
     public static IEnumerable<NodeSetting> OfAnyNode(NodeImage node, ListenerSettings? listener)
     {
-        yield return Fixed("advertised.listeners", StaticNodeConfigs.Endpoint(listener, node.Host, node.Port), "Where clients of this listener reach the node.");
+        yield return Fixed(
+            "advertised.listeners", StaticNodeConfigs.Endpoint(listener, node.Host, node.Port),
+            "Where clients of this listener reach the node.");
         yield return StaticNodeConfigs.Int("broker.id", node.Id.Value, "The same as node.id.");
         yield return Fixed("akka.address", node.AkkaAddress, "The node's Akka address.");
         var isDraining = node.Status == NodeStatus.Draining;
@@ -88,10 +97,13 @@ internal static class NodeConfigs
             "Creates unknown topics on first use.");
         var replicas = node.DefaultReplicas.In(node.Metadata.Current).ToString(CultureInfo.InvariantCulture);
         yield return Started("default.replication.factor", replicas, TopicSettingType.Int, "Replicas of each partition of a new topic.");
-        yield return Started("num.partitions", node.DefaultPartitions.ToString(CultureInfo.InvariantCulture), TopicSettingType.Int, "Partitions of a new topic.");
+        yield return Started(
+            "num.partitions", node.DefaultPartitions.ToString(CultureInfo.InvariantCulture), TopicSettingType.Int,
+            "Partitions of a new topic.");
         yield return Fixed("log.dirs", node.Storage.DataFolder, "broker.data-dir");
         var defaults = node.TopicDefaults.With(node.Metadata.Current.TopicDefaults);
-        yield return StaticNodeConfigs.Int("log.retention.hours", defaults.RetentionAge?.TotalHours ?? -1, "log.retention.ms in whole hours.");
+        yield return StaticNodeConfigs.Int(
+            "log.retention.hours", defaults.RetentionAge?.TotalHours ?? -1, "log.retention.ms in whole hours.");
         yield return StaticNodeConfigs.Int("log.roll.hours", defaults.SegmentAge.TotalHours, "log.roll.ms in whole hours.");
         foreach (var setting in TopicDefaults(node).Concat(node.Settings.Described))
         {
@@ -100,7 +112,8 @@ internal static class NodeConfigs
     }
 
     /// <summary>The dynamic cluster-wide defaults.</summary>
-    public static IEnumerable<NodeSetting> OfAllNodes(NodeServices node) => TopicDefaults(node).Where(setting => setting.Source == ConfigSource.DynamicDefault);
+    public static IEnumerable<NodeSetting> OfAllNodes(NodeServices node) =>
+        TopicDefaults(node).Where(setting => setting.Source == ConfigSource.DynamicDefault);
 
     /// <summary>The topic setting whose default has this name; null: none.</summary>
     public static TopicSetting? DefaultOf(string name) => TopicSetting.All.Values.FirstOrDefault(setting => setting.BrokerName == name);
@@ -112,7 +125,8 @@ internal static class NodeConfigs
                where setting.BrokerName is not null
                let synonyms = sources.Of(setting)
                select new NodeSetting(
-                   setting.BrokerName!, synonyms[0].Value, synonyms[0].Source, setting.Type, $"Default of the topic setting {setting.Name}. {setting.Documentation}", IsReadOnly: false, synonyms);
+                   setting.BrokerName!, synonyms[0].Value, synonyms[0].Source, setting.Type,
+                   $"Default of the topic setting {setting.Name}. {setting.Documentation}", IsReadOnly: false, synonyms);
     }
 
     private static string StatusText(NodeStatus status) => status switch
@@ -133,7 +147,8 @@ internal static class NodeConfigs
         return image.Supports(IsrResets.Since) ? [Fixed("node.lost.topics", string.Join(',', topics), documentation)] : [];
     }
 
-    private static NodeSetting Fixed(string name, string value, string documentation) => Started(name, value, TopicSettingType.Text, documentation);
+    private static NodeSetting Fixed(string name, string value, string documentation) =>
+        Started(name, value, TopicSettingType.Text, documentation);
 
     private static NodeSetting Started(string name, string value, TopicSettingType type, string documentation) =>
         new(name, value, ConfigSource.StaticNode, type, documentation);

@@ -8,20 +8,26 @@ namespace ActorBroker.Sessions.Handlers.Configs;
 /// <param name="Name">The setting's name in that source.</param>
 internal readonly record struct SettingSynonym(ConfigSource Source, string Name, string Value);
 
-/// <summary>A topic's settings from all sources: the topic, the dynamic cluster defaults, the node's configuration and the built-in defaults.</summary>
+/// <summary>A topic's settings from all sources: the topic, the dynamic cluster defaults, the node's configuration and the built-in
+/// defaults.</summary>
 /// <param name="given">The topic's overrides.</param>
 /// <param name="shared">The dynamic cluster defaults.</param>
-internal sealed class SettingSources(NodeServices node, ImmutableDictionary<string, string> given, ImmutableDictionary<string, string> shared)
+internal sealed class SettingSources(
+    NodeServices node, ImmutableDictionary<string, string> given, ImmutableDictionary<string, string> shared)
 {
     private readonly ImmutableDictionary<string, string> _all = shared.SetItems(given);
     private readonly TopicSettings _effective = node.TopicDefaults.With(shared.SetItems(given));
 
     public static SettingSources Of(NodeServices node, TopicImage topic) => topic.IsInternal
-        ? new SettingSources(node, topic.Configs.SetItem("cleanup.policy", TopicNames.CleanupPolicyOf(topic.Name)), ImmutableDictionary<string, string>.Empty)    // an internal topic's policy cannot be overridden
+        // An internal topic's policy cannot be overridden.
+        ? new SettingSources(
+            node, topic.Configs.SetItem("cleanup.policy", TopicNames.CleanupPolicyOf(topic.Name)),
+            ImmutableDictionary<string, string>.Empty)
         : new SettingSources(node, topic.Configs, node.Metadata.Current.TopicDefaults);
 
     /// <summary>The sources for a topic without overrides.</summary>
-    public static SettingSources OfDefaults(NodeServices node) => new(node, ImmutableDictionary<string, string>.Empty, node.Metadata.Current.TopicDefaults);
+    public static SettingSources OfDefaults(NodeServices node) =>
+        new(node, ImmutableDictionary<string, string>.Empty, node.Metadata.Current.TopicDefaults);
 
     /// <summary>A setting's values from all sources, effective value first.</summary>
     public IReadOnlyList<SettingSynonym> Of(TopicSetting setting)

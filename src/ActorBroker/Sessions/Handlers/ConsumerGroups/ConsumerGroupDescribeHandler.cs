@@ -42,7 +42,9 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
             {
                 var error = (reply as ConsumerGroupDescribed)?.Error ?? (reply as GroupRefused)?.Error;
                 response.ErrorCode = (short)(error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
-                response.ErrorMessage = reply is ConsumerGroupDescribed ? $"there is no group {response.GroupId} of the consumer protocol" : null;
+                response.ErrorMessage = reply is ConsumerGroupDescribed
+                    ? $"there is no group {response.GroupId} of the consumer protocol"
+                    : null;
                 return;
             }
 

@@ -5,7 +5,8 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 
-/// <summary>A consumer-protocol heartbeat: the member reports its subscription and owned partitions, and receives its assignment (KIP-848).</summary>
+/// <summary>A consumer-protocol heartbeat: the member reports its subscription and owned partitions, and receives its assignment
+/// (KIP-848).</summary>
 internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerGroupHeartbeatRequest>(ApiKey.ConsumerGroupHeartbeat)
 {
     private const short FirstVersionWithOwnMemberId = 1;
@@ -46,7 +47,8 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
                 body.SubscribedTopicRegex,
                 body.ServerAssignor,
                 body.TopicPartitions is { } owned
-                    ? PartitionSet.Of(owned.SelectMany(topic => topic.Partitions.Select(partition => new GroupPartition(topic.TopicId, partition))))
+                    ? PartitionSet.Of(
+                        owned.SelectMany(topic => topic.Partitions.Select(partition => new GroupPartition(topic.TopicId, partition))))
                     : null)
             {
                 EndsWithConnection = body.EndsWithConnection,
@@ -70,11 +72,13 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
         body.GroupId.Length == 0 ? "the group id is empty"
         : body.InstanceId?.Length == 0 ? "the instance id is empty"
         : body.RackId?.Length == 0 ? "the rack id is empty"
-        : body.MemberId.Length == 0 && (version >= FirstVersionWithOwnMemberId || body.MemberEpoch != ConsumerHeartbeat.Join) ? "the member id is empty"
+        : body.MemberId.Length == 0 && (version >= FirstVersionWithOwnMemberId || body.MemberEpoch != ConsumerHeartbeat.Join)
+        ? "the member id is empty"
         : body.MemberEpoch switch
         {
             < ConsumerHeartbeat.LeaveTemporarily => $"there is no member epoch {body.MemberEpoch}",
-            ConsumerHeartbeat.LeaveTemporarily when body.InstanceId is null => "only a member with an instance id can leave for a while (member epoch -2)",
+            ConsumerHeartbeat.LeaveTemporarily when body.InstanceId is null =>
+                "only a member with an instance id can leave for a while (member epoch -2)",
             ConsumerHeartbeat.Join when body.RebalanceTimeoutMs < 0 => "a joining member must send its rebalance timeout",
             ConsumerHeartbeat.Join when body.TopicPartitions is not { Count: 0 } => "a joining member must send an empty partition list",
             ConsumerHeartbeat.Join when body is { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
@@ -99,7 +103,9 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
         {
             TopicPartitions =
             [
-                .. assigned.ByTopic().Select(topic => new ConsumerGroupHeartbeatResponse.TopicPartitionsData { TopicId = topic.TopicId, Partitions = topic.Numbers }),
+                .. assigned.ByTopic().Select(
+                    topic =>
+                        new ConsumerGroupHeartbeatResponse.TopicPartitionsData { TopicId = topic.TopicId, Partitions = topic.Numbers }),
             ],
         },
     };

@@ -53,7 +53,8 @@ internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsReq
 
             if (described.State == nameof(GroupState.Dead) && Request.Header.Version >= FirstVersionWithNotFound)
             {
-                (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.GroupIdNotFound, $"group {response.GroupId} does not exist");
+                (response.ErrorCode, response.ErrorMessage) =
+                    ((short)ErrorCode.GroupIdNotFound, $"group {response.GroupId} does not exist");
             }
 
             response.GroupState = described.State;

@@ -7,7 +7,8 @@ namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 /// <summary>A request that is one command to one group's coordinator.</summary>
 /// <param name="response">Converts the coordinator's reply to the response.</param>
 /// <param name="refusal">Builds the response for a rejected or timed-out command.</param>
-internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IResponse> response, Func<GroupError, IResponse> refusal) : IReplyTarget
+internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IResponse> response, Func<GroupError, IResponse> refusal)
+    : IReplyTarget
     where TReply : class, IReply
 {
     private string _group = "";

@@ -9,7 +9,10 @@ internal sealed class HeartbeatHandler() : RequestHandler<HeartbeatRequest>(ApiK
 {
     protected override void Handle(PendingRequest request, HeartbeatRequest body) =>
         new GroupCall<GroupAnswered>(request, responded => Respond(responded.Error), Respond)
-            .Send(new GroupHeartbeat(request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId) { ClientHost = request.Client });
+            .Send(
+                new GroupHeartbeat(
+                    request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId)
+                { ClientHost = request.Client });
 
     private static HeartbeatResponse Respond(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
 }

@@ -16,7 +16,8 @@ internal sealed class LeaveGroupHandler() : RequestHandler<LeaveGroupRequest>(Ap
         ImmutableArray<LeavingMember> members = isMany
             ? [.. body.Members.Select(member => new LeavingMember(member.MemberId, member.GroupInstanceId, member.Reason))]
             : [new LeavingMember(body.MemberId, null)];
-        new GroupCall<LeftGroup>(request, left => Respond(left, members, isMany), error => new LeaveGroupResponse { ErrorCode = (short)error.ToErrorCode() })
+        new GroupCall<LeftGroup>(
+            request, left => Respond(left, members, isMany), error => new LeaveGroupResponse { ErrorCode = (short)error.ToErrorCode() })
             .Send(new LeaveGroup(request.Part(0), body.GroupId, members));
     }
 

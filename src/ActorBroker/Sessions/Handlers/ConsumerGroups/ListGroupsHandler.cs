@@ -43,13 +43,15 @@ internal sealed class ListGroupsHandler() : RequestHandler<ListGroupsRequest>(Ap
                 var type = group.IsClassic ? ClassicType : group.ProtocolType == ShareGroup.Type ? ShareGroup.Type : ConsumerType;
                 if (Fits(body.StatesFilter, group.State) && Fits(body.TypesFilter, type))
                 {
-                    _response.Groups.Add(new() { GroupId = group.GroupId, ProtocolType = group.ProtocolType, GroupState = group.State, GroupType = type });
+                    _response.Groups.Add(
+                        new() { GroupId = group.GroupId, ProtocolType = group.ProtocolType, GroupState = group.State, GroupType = type });
                 }
             }
         }
 
         protected override void TimedOut(int part) => _response.ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;
 
-        private static bool Fits(List<string> filter, string value) => filter.Count == 0 || filter.Contains(value, StringComparer.OrdinalIgnoreCase);
+        private static bool Fits(List<string> filter, string value) =>
+            filter.Count == 0 || filter.Contains(value, StringComparer.OrdinalIgnoreCase);
     }
 }

@@ -36,7 +36,9 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
             request,
             committed => Respond(body, committed.Outcomes),
             error => Respond(body, [.. offsets.Select(_ => error)]))
-            .Send(new CommitOffsets(request.Part(0), body.GroupId, body.GenerationIdOrMemberEpoch, body.MemberId, body.GroupInstanceId, offsets));
+            .Send(
+                new CommitOffsets(
+                    request.Part(0), body.GroupId, body.GenerationIdOrMemberEpoch, body.MemberId, body.GroupInstanceId, offsets));
     }
 
     /// <summary>A commit without membership comes from a consumer that uses assign(), or from a tool that copies another cluster's

@@ -12,7 +12,8 @@ internal sealed class OffsetDeleteHandler() : RequestHandler<OffsetDeleteRequest
     protected override void Handle(PendingRequest request, OffsetDeleteRequest body)
     {
         ImmutableArray<TopicPartition> partitions =
-            [.. body.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)))];
+            [.. body.Topics.SelectMany(
+                topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)))];
         new GroupCall<OffsetsCommitted>(
             request,
             deleted => Respond(partitions, deleted.Outcomes),

@@ -93,14 +93,19 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
                     ? [.. topics.SelectMany(topic => topic.PartitionIndexes.Select(partition => new TopicPartition(topic.Name, partition)))]
                     : null;
                 Ask(part, Request.Node.Groups,
-                    new FetchOffsets(Request.Part(part), group.GroupId, wanted, group.MemberId ?? "", group.MemberEpoch) { IsStable = body.RequireStable });
+                    new FetchOffsets(
+                        Request.Part(part), group.GroupId, wanted, group.MemberId ?? "",
+                        group.MemberEpoch)
+                    { IsStable = body.RequireStable });
             }
 
             RespondWhenAllReplied();
         }
 
         /// <summary>Resolves topic IDs to the names that the coordinator uses. Unknown IDs get their error here.</summary>
-        private void FindNames(List<OffsetFetchRequest.OffsetFetchRequestTopics>? topics, OffsetFetchResponse.OffsetFetchResponseGroup response) => topics?.RemoveAll(topic =>
+        private void FindNames(
+            List<OffsetFetchRequest.OffsetFetchRequestTopics>? topics, OffsetFetchResponse.OffsetFetchResponseGroup response) =>
+                topics?.RemoveAll(topic =>
         {
             if (Request.Node.Metadata.Current.Topic(topic.TopicId) is { } known)
             {

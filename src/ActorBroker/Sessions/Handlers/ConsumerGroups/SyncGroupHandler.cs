@@ -18,7 +18,8 @@ internal sealed class SyncGroupHandler() : RequestHandler<SyncGroupRequest>(ApiK
         }
 
         call.Send(new SyncGroup(
-            request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId, body.ProtocolType, body.ProtocolName, assignments.ToImmutable()));
+            request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId, body.ProtocolType, body.ProtocolName,
+            assignments.ToImmutable()));
     }
 
     private static SyncGroupResponse Respond(SyncedGroup synced) => new()

@@ -45,13 +45,16 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
             // Raft resends dropped records. Pausing the connection instead would stall all other partitions.
             if (envelope.Records is null || hasRoom)
             {
-                peers.Replicas.Deliver(new ReplicaEnvelope(topicId, envelope.Partition, envelope.LogStart, message, envelope.Records is { } records ? request.Lease(records) : null)
-                {
-                    Session = new PeerSession(envelope.ReceiverNumber, envelope.SenderNumber),
-                    CleanedTo = envelope.CleanedTo,
-                    RemoteRoot = envelope.RemoteRoot.IsEmpty ? null : envelope.RemoteRoot.ToArray(),
-                    Producers = envelope.Producers.IsEmpty ? null : envelope.Producers.ToArray(),
-                });
+                peers.Replicas.Deliver(
+                    new ReplicaEnvelope(
+                        topicId, envelope.Partition, envelope.LogStart, message,
+                        envelope.Records is { } records ? request.Lease(records) : null)
+                    {
+                        Session = new PeerSession(envelope.ReceiverNumber, envelope.SenderNumber),
+                        CleanedTo = envelope.CleanedTo,
+                        RemoteRoot = envelope.RemoteRoot.IsEmpty ? null : envelope.RemoteRoot.ToArray(),
+                        Producers = envelope.Producers.IsEmpty ? null : envelope.Producers.ToArray(),
+                    });
             }
         }
 

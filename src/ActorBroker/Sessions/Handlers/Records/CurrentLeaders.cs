@@ -14,7 +14,8 @@ internal static class CurrentLeaders
     private const short FirstFetchVersionWithEndpoints = 16;
 
     /// <summary>A partition's leader, or <see cref="NodeId.None"/> if none is online.</summary>
-    public static (NodeId Leader, LeaderEpoch Epoch) Of(NodeServices node, ClusterImage image, TopicImage topic, PartitionImage partition) =>
+    public static (NodeId Leader, LeaderEpoch Epoch) Of(
+        NodeServices node, ClusterImage image, TopicImage topic, PartitionImage partition) =>
         node.Partitions.LeaderOf(image, topic, partition, node.Node);
 
     public static void AddTo(ProduceResponse response, short version, NodeServices node)

@@ -27,7 +27,11 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
                 _response.Topics.Add(topicResponse);
                 foreach (var partition in topic.Partitions)
                 {
-                    var response = new DeleteRecordsResponse.DeleteRecordsPartitionResult { PartitionIndex = partition.PartitionIndex, LowWatermark = -1 };
+                    var response = new DeleteRecordsResponse.DeleteRecordsPartitionResult
+                    {
+                        PartitionIndex = partition.PartitionIndex,
+                        LowWatermark = -1,
+                    };
                     topicResponse.Partitions.Add(response);
                     _responses.Add(response);
                     var name = new TopicPartition(topic.Name, partition.PartitionIndex);

@@ -11,13 +11,15 @@ using ActorBroker.Sessions.Fetching;
 namespace ActorBroker.Sessions.Handlers.Records;
 
 /// <summary>Serves consumers.</summary>
-/// <remarks>Batches are served as stored. Kafka refuses zstd batches below Fetch version 10, but this broker serves them, because kafka-python uses version 4 and can read zstd. A client that cannot read them reports that itself.</remarks>
+/// <remarks>Batches are served as stored. Kafka refuses zstd batches below Fetch version 10, but this broker serves them, because
+/// kafka-python uses version 4 and can read zstd. A client that cannot read them reports that itself.</remarks>
 internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch)
 {
     private const short FirstVersionWithTopicIds = 13;
     private const sbyte CommittedOnly = 1;
 
-    /// <summary>kafka-python up to 2.0 uses this version, and throws on a response that has batches but no records. Clients of later versions skip empty batches, so they get all of them.</summary>
+    /// <summary>kafka-python up to 2.0 uses this version, and throws on a response that has batches but no records. Clients of later
+    /// versions skip empty batches, so they get all of them.</summary>
     private const short LastVersionThatNeedsRecords = 4;
 
     protected override void Handle(PendingRequest request, FetchRequest body)
@@ -30,7 +32,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             return;
         }
 
-        var error = request.Node.FetchSessions.Open(body, request.Header.Version >= FirstVersionWithTopicIds, request.Node.Now(), request.Authentication.Permissions.User, out var session);
+        var error = request.Node.FetchSessions.Open(
+            body, request.Header.Version >= FirstVersionWithTopicIds, request.Node.Now(), request.Authentication.Permissions.User,
+            out var session);
         if (error != ErrorCode.None)
         {
             request.Reply(new FetchResponse { ErrorCode = (short)error });
@@ -48,7 +52,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
     }
 
     /// <summary>One fetch request in progress.</summary>
-    /// <remarks>If there are few partitions and their limits fit into the response, each replies as soon as it has enough data. Otherwise they first report their available bytes, and those with data are read in request order while space remains, so that empty partitions reserve none. Unread partitions stay parked for the next request.</remarks>
+    /// <remarks>If there are few partitions and their limits fit into the response, each replies as soon as it has enough data. Otherwise
+    /// they first report their available bytes, and those with data are read in request order while space remains, so that empty partitions
+    /// reserve none. Unread partitions stay parked for the next request.</remarks>
     /// <param name="session">Null for a sessionless fetch, which lists all its partitions.</param>
     private sealed class Call(PendingRequest request, FetchRequest body, FetchSession? session) : IReplyTarget
     {
@@ -124,7 +130,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     break;
                 case FetchRefused refused:
                     Forget(sent);
-                    Finish(part, refused.Error.ToErrorCode().OrElsewhere(request.Node, part.Name), refused.HighWatermark, refused.HighWatermark, refused.LogStart);
+                    Finish(
+                        part, refused.Error.ToErrorCode().OrElsewhere(request.Node, part.Name), refused.HighWatermark,
+                        refused.HighWatermark, refused.LogStart);
                     _mustResponse = true;
                     break;
                 default:
@@ -173,7 +181,8 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 error = image is null ? ErrorCode.UnknownTopicId : ErrorCode.None;
             }
 
-            // Authorized here instead of in RequestRules: the partitions may come from the fetch session, and topic IDs are resolved only now.
+            // Authorized here instead of in RequestRules: the partitions may come from the fetch session, and topic IDs are
+            // resolved only now.
             if (error == ErrorCode.None && !MayRead(topic))
             {
                 error = ErrorCode.TopicAuthorizationFailed;
@@ -188,7 +197,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 AbortedTransactions = body.IsolationLevel == CommittedOnly ? [] : null,
             };
             var name = new TopicPartition(topic, partition.Key.Partition);
-            var route = error == ErrorCode.None ? request.Node.Partitions.FindLeader(name) ?? NearReplicas.FindFollower(request.Node, name, body.RackId) : null;
+            var route = error == ErrorCode.None
+                ? request.Node.Partitions.FindLeader(name) ?? NearReplicas.FindFollower(request.Node, name, body.RackId)
+                : null;
             if (hasTopicId && route?.TopicId != partition.Key.TopicId)
             {
                 route = null;    // the route still belongs to a deleted topic
@@ -199,7 +210,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             _open++;
             if (route is not { ServesReaders: true })
             {
-                Finish(part, error == ErrorCode.None ? MissingRoute.ErrorFor(request.Node, name) : error, Offset.None, Offset.None, Offset.None);
+                Finish(
+                    part, error == ErrorCode.None ? MissingRoute.ErrorFor(request.Node, name) : error, Offset.None, Offset.None,
+                    Offset.None);
             }
         }
 
@@ -230,7 +243,8 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 }
 
                 var wanted = part.Asked.Wanted;
-                var fetch = new Fetch(request.Part(i), new Offset(wanted.FetchOffset), part.BytesMax, bytesMin, new LeaderEpoch(wanted.CurrentLeaderEpoch))
+                var fetch = new Fetch(
+                    request.Part(i), new Offset(wanted.FetchOffset), part.BytesMax, bytesMin, new LeaderEpoch(wanted.CurrentLeaderEpoch))
                 {
                     Memory = request.Replies,
                     WaitsForCompletion = !_fits,
@@ -256,7 +270,8 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private NodeId NearReplicaOf(Part part) =>
             part.Route!.Role == PartitionRole.Follower ? request.Node.Node
-            : body.RackId.Length > 0 && request.Standing.Referrals.MayRedirect(part.Name, request.Node.Now()) ? NearReplicas.Find(request.Node, part.Name, body.RackId)
+            : body.RackId.Length > 0 && request.Standing.Referrals.MayRedirect(part.Name, request.Node.Now())
+            ? NearReplicas.Find(request.Node, part.Name, body.RackId)
             : NodeId.None;
 
         private Part? FindPart(RequestId id) =>
@@ -338,7 +353,8 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             }
         }
 
-        /// <summary>Reads parked partitions while their limits fit into the response. The rest wait until the actual sizes are known.</summary>
+        /// <summary>Reads parked partitions while their limits fit into the response. The rest wait until the actual sizes are
+        /// known.</summary>
         private void CompleteParked()
         {
             var isRead = false;

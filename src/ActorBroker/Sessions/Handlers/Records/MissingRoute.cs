@@ -31,7 +31,8 @@ internal static class MissingRoute
             : RouteGap.Elsewhere;
     }
 
-    /// <summary>The error for a Kafka client. NOT_LEADER_OR_FOLLOWER also covers a missing leader, since it triggers a metadata refresh.</summary>
+    /// <summary>The error for a Kafka client. NOT_LEADER_OR_FOLLOWER also covers a missing leader, since it triggers a metadata
+    /// refresh.</summary>
     public static ErrorCode ErrorFor(NodeServices node, TopicPartition partition) => Gap(node, partition) switch
     {
         RouteGap.Fenced => ErrorCode.KafkaStorageError.OrElsewhere(node, partition),
@@ -39,7 +40,10 @@ internal static class MissingRoute
         RouteGap.Unknown => ErrorCode.UnknownTopicOrPartition,
     };
 
-    /// <summary>Turns a storage error of a replicated partition into NOT_LEADER_OR_FOLLOWER, because it will fail over. kafka-python up to 2.0 does not know KAFKA_STORAGE_ERROR, and would give up.</summary>
+    /// <summary>Turns a storage error of a replicated partition into NOT_LEADER_OR_FOLLOWER, because it will fail over. kafka-python up to
+    /// 2.0 does not know KAFKA_STORAGE_ERROR, and would give up.</summary>
     public static ErrorCode OrElsewhere(this ErrorCode error, NodeServices node, TopicPartition partition) =>
-        error == ErrorCode.KafkaStorageError && node.Metadata.Current.Partition(partition) is { Replicas.Length: > 1 } ? ErrorCode.NotLeaderOrFollower : error;
+        error == ErrorCode.KafkaStorageError && node.Metadata.Current.Partition(partition) is { Replicas.Length: > 1 }
+            ? ErrorCode.NotLeaderOrFollower
+            : error;
 }

@@ -20,12 +20,14 @@ internal static class NearReplicas
         return near.IsEmpty ? NodeId.None : near[name.Partition % near.Length];
     }
 
-    /// <summary>The local replica if it is an in-sync follower in the consumer's rack. Otherwise null: the consumer must use the leader.</summary>
+    /// <summary>The local replica if it is an in-sync follower in the consumer's rack. Otherwise null: the consumer must use the
+    /// leader.</summary>
     public static PartitionRoute? FindFollower(NodeServices node, TopicPartition name, string rack) =>
         rack.Length > 0 && IsIn(node, node.Node, rack)
         && node.Partitions.Find(name) is { Role: PartitionRole.Follower } route && route.Followed != NodeId.None
         && node.Metadata.Current is var image && image.Partition(name) is { } partition && image.IsInSync(partition, node.Node)
             ? route : null;
 
-    private static bool IsIn(NodeServices node, NodeId replica, string rack) => node.Metadata.Current.Nodes.GetValueOrDefault(replica)?.Rack == rack;
+    private static bool IsIn(NodeServices node, NodeId replica, string rack) =>
+        node.Metadata.Current.Nodes.GetValueOrDefault(replica)?.Rack == rack;
 }

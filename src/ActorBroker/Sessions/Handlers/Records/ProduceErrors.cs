@@ -44,7 +44,8 @@ internal static class ProduceErrors
         BatchError.UnknownMagic => ErrorCode.CorruptMessage,
         BatchError.BadRecordCount or BatchError.ControlBatch or BatchError.BadSequence or BatchError.BadRecords
             or BatchError.MoreThanOneBatch or BatchError.MissingKey => ErrorCode.InvalidRecord,
-        BatchError.BadCompression or BatchError.BytesAfterStream or BatchError.WrongContent or BatchError.LinkedBlocks or BatchError.WindowTooLarge
+        BatchError.BadCompression or BatchError.BytesAfterStream or BatchError.WrongContent or BatchError.LinkedBlocks
+            or BatchError.WindowTooLarge
             => ErrorCode.InvalidRecord,    // not a corrupt message: clients would send the same bytes again and again
         BatchError.UnknownCodec => ErrorCode.UnsupportedCompressionType,
         BatchError.BadTimestamp => ErrorCode.InvalidTimestamp,

@@ -10,7 +10,8 @@ using ActorBroker.Topics;
 namespace ActorBroker.Sessions.Handlers.Records;
 
 /// <summary>Handles Produce requests.</summary>
-/// <remarks>Versions 0 to 2 carry unsupported record formats and get an error. They are still advertised, because librdkafka up to 2.11 stops compressing, or falls back to such a format, if the minimum version is above 0.</remarks>
+/// <remarks>Versions 0 to 2 carry unsupported record formats and get an error. They are still advertised, because librdkafka up to 2.11
+/// stops compressing, or falls back to such a format, if the minimum version is above 0.</remarks>
 internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.Produce)
 {
     private const short FirstVersionWithBatches = 3;
@@ -28,7 +29,10 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         var call = new Call(request, body);
         if (request.Header.Version < FirstVersionWithBatches)
         {
-            call.RefuseAll(ErrorCode.UnsupportedVersion, $"it carries a record format from before Kafka 0.11, which is not kept; clients that speak version {FirstVersionWithBatches} can write");
+            call.RefuseAll(
+                ErrorCode.UnsupportedVersion,
+                $"it carries a record format from before Kafka 0.11, which is not kept; clients that speak version "
+                    + $"{FirstVersionWithBatches} can write");
             return;
         }
 
@@ -74,7 +78,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 }
             }
 
-            RespondWhenAllReplied(TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds)));
+            RespondWhenAllReplied(
+                TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds)));
         }
 
         public void RefuseAll(ErrorCode error, string message)
@@ -117,7 +122,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         }
 
         /// <summary>The batch may still have been written. Sequence numbers deduplicate the client's retry.</summary>
-        protected override void TimedOut(int part) => Refuse(_parts[part].Response, ErrorCode.RequestTimedOut, _parts[part].Sent.Partition.ToString());
+        protected override void TimedOut(int part) =>
+            Refuse(_parts[part].Response, ErrorCode.RequestTimedOut, _parts[part].Sent.Partition.ToString());
 
         private void Append(TopicPartition partition, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse response)
         {
@@ -148,7 +154,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             });
         }
 
-        private void Copy(TopicPartition partition, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse response)
+        private void Copy(
+            TopicPartition partition, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse response)
         {
             var part = _parts.Count;
             _parts.Add((SentBatch.Of(partition, default), response));
@@ -193,7 +200,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         /// <param name="taken">The batch to append, or null.</param>
         /// <param name="split">Null if the batch has no delayed records.</param>
         private ErrorCode Admit(
-            TopicPartition partition, PartitionRoute? route, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse response,
+            TopicPartition partition, PartitionRoute? route, ReadOnlyMemory<byte>? records,
+            ProduceResponse.PartitionProduceResponse response,
             out BatchLease? taken, out SplitBatch? split, out string? message)
         {
             (taken, split, message) = (null, null, null);
@@ -232,7 +240,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return ErrorCode.InvalidRecord;
             }
 
-            if (BatchAdmission.Check(partition, route.Settings, bytes.Span, Request.Node.Clock, out var batch, out var times) is { } refusal)
+            if (BatchAdmission.Check(
+                partition, route.Settings, bytes.Span, Request.Node.Clock, out var batch, out var times) is { } refusal)
             {
                 return Refuse(refusal, response, out message);
             }
@@ -249,16 +258,22 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             }
 
             times = times with { MayAskForDelay = times.MayAskForDelay && !CopyAdmission.IsMirrored(body.TransactionalId, batch) };
-            var error = DelayAdmission.MayWait(route.Settings, times) ? Split(partition, route.Settings, batch, response, out split, out message) : ErrorCode.None;
-            return error != ErrorCode.None ? error : Take(partition, route.Settings, bytes, split, times.Newest, response, out taken, out message);
+            var error = DelayAdmission.MayWait(route.Settings, times)
+                ? Split(partition, route.Settings, batch, response, out split, out message)
+                : ErrorCode.None;
+            return error != ErrorCode.None
+                ? error
+                : Take(partition, route.Settings, bytes, split, times.Newest, response, out taken, out message);
         }
 
         private ErrorCode Split(
-            TopicPartition partition, TopicSettings topic, BatchView batch, ProduceResponse.PartitionProduceResponse response, out SplitBatch? split, out string? message)
+            TopicPartition partition, TopicSettings topic, BatchView batch, ProduceResponse.PartitionProduceResponse response,
+            out SplitBatch? split, out string? message)
         {
             var node = Request.Node;
             var admission = new DelayAdmission(node.Node, node.Metadata, node.TopicDefaults, Request.Authentication.Permissions);
-            var refusal = admission.Split(partition, topic, batch, node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), Request.RoomLeft, out split);
+            var refusal = admission.Split(
+                partition, topic, batch, node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), Request.RoomLeft, out split);
             message = refusal?.Message;
             if (refusal?.Record is { } record)
             {

@@ -14,16 +14,21 @@ internal sealed class AddPartitionsToTxnHandler() : RequestHandler<AddPartitions
     protected override void Handle(PendingRequest request, AddPartitionsToTxnRequest body)
     {
         var image = request.Node.Metadata.Current;
-        var partitions = body.V3AndBelowTopics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition))).ToImmutableArray();
+        var partitions = body.V3AndBelowTopics.SelectMany(
+            topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition))).ToImmutableArray();
         if (partitions.Any(partition => image.Partition(partition) is null))
         {
-            request.Reply(Respond(body, partition => image.Partition(partition) is null ? ErrorCode.UnknownTopicOrPartition : ErrorCode.OperationNotAttempted));
+            request.Reply(
+                Respond(
+                    body,
+                    partition => image.Partition(partition) is null ? ErrorCode.UnknownTopicOrPartition : ErrorCode.OperationNotAttempted));
             return;
         }
 
         new TransactionCall<TransactionAnswered>(
             request,
-            _ => new AddToTransaction(request.Part(0), body.V3AndBelowTransactionalId, body.V3AndBelowProducerId, body.V3AndBelowProducerEpoch, partitions),
+            _ => new AddToTransaction(
+                request.Part(0), body.V3AndBelowTransactionalId, body.V3AndBelowProducerId, body.V3AndBelowProducerEpoch, partitions),
             _ => Respond(body, _ => ErrorCode.None),
             error => Respond(body, _ => error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced))).Start();
     }

@@ -44,13 +44,15 @@ internal sealed class DescribeTransactionsHandler() : RequestHandler<DescribeTra
 
             state.TransactionState = described.Status.ToString();
             state.TransactionTimeoutMs = (int)described.Timeout.TotalMilliseconds;
-            (state.TransactionStartTimeMs, state.ProducerId, state.ProducerEpoch) = (described.StartedAt, described.ProducerId, described.ProducerEpoch);
+            (state.TransactionStartTimeMs, state.ProducerId, state.ProducerEpoch) =
+                (described.StartedAt, described.ProducerId, described.ProducerEpoch);
             foreach (var topic in described.Partitions.GroupBy(partition => partition.Topic, StringComparer.Ordinal))
             {
                 state.Topics.Add(new() { Topic = topic.Key, Partitions = [.. topic.Select(partition => partition.Partition)] });
             }
         }
 
-        protected override void TimedOut(int part) => _response.TransactionStates[part].ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;
+        protected override void TimedOut(int part) =>
+            _response.TransactionStates[part].ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;
     }
 }

@@ -13,7 +13,8 @@ internal sealed class EndTxnHandler() : RequestHandler<EndTxnRequest>(ApiKey.End
     protected override void Handle(PendingRequest request, EndTxnRequest body) => new TransactionCall<ProducerBegun>(
         request,
         fresh => new FinishTransaction(
-            request.Part(0), body.TransactionalId, body.ProducerId, body.ProducerEpoch, body.Committed, request.Header.Version >= FirstVersionWithEpochBump, fresh),
+            request.Part(0), body.TransactionalId, body.ProducerId, body.ProducerEpoch, body.Committed,
+            request.Header.Version >= FirstVersionWithEpochBump, fresh),
         ended => new EndTxnResponse { ProducerId = ended.ProducerId, ProducerEpoch = ended.ProducerEpoch },
         error => new EndTxnResponse { ErrorCode = (short)error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced) }).Start();
 }

@@ -5,7 +5,8 @@ using ActorBroker.Transactions;
 
 namespace ActorBroker.Sessions.Handlers.Transactional;
 
-/// <summary>Gives an idempotent producer a new ID (KIP-98). A transactional producer gets its ID and a new epoch, which fences earlier instances.</summary>
+/// <summary>Gives an idempotent producer a new ID (KIP-98). A transactional producer gets its ID and a new epoch, which fences earlier
+/// instances.</summary>
 internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdRequest>(ApiKey.InitProducerId)
 {
     private const short FirstVersionWithFenced = 4;
@@ -30,7 +31,8 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
         {
             new TransactionCall<ProducerBegun>(
                 request,
-                fresh => new BeginProducer(request.Part(0), id, TimeSpan.FromMilliseconds(body.TransactionTimeoutMs), body.ProducerId, body.ProducerEpoch, fresh)
+                fresh => new BeginProducer(
+                    request.Part(0), id, TimeSpan.FromMilliseconds(body.TransactionTimeoutMs), body.ProducerId, body.ProducerEpoch, fresh)
                 {
                     ClientId = request.Header.ClientId ?? "",
                     ClientHost = request.Client,
@@ -40,7 +42,8 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
         }
     }
 
-    private static InitProducerIdResponse Refusal(ErrorCode error) => new() { ErrorCode = (short)error, ProducerId = -1, ProducerEpoch = -1 };
+    private static InitProducerIdResponse Refusal(ErrorCode error) =>
+        new() { ErrorCode = (short)error, ProducerId = -1, ProducerEpoch = -1 };
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {

@@ -5,11 +5,13 @@ using ActorBroker.Transactions;
 namespace ActorBroker.Sessions.Handlers.Transactional;
 
 /// <summary>A request that is one command to a transactional id's coordinator.</summary>
-/// <param name="command">Builds the command from an unused producer ID, or −1. The few commands that need an ID are resent with one.</param>
+/// <param name="command">Builds the command from an unused producer ID, or −1. The few commands that need an ID are resent with
+/// one.</param>
 /// <param name="response">Converts the coordinator's reply to the response.</param>
 /// <param name="refusal">Builds the error response.</param>
 internal sealed class TransactionCall<TReply>(
-    PendingRequest request, Func<long, ITransactionCommand> command, Func<TReply, IResponse> response, Func<TransactionError, IResponse> refusal) : IReplyTarget
+    PendingRequest request, Func<long, ITransactionCommand> command, Func<TReply, IResponse> response,
+    Func<TransactionError, IResponse> refusal) : IReplyTarget
     where TReply : class, IReply
 {
     public void Start()
@@ -53,7 +55,8 @@ internal sealed class TransactionCall<TReply>(
 
     private void Refuse(TransactionError error)
     {
-        if (error is TransactionError.ProducerFenced or TransactionError.InvalidTimeout or TransactionError.InvalidTransactionState or TransactionError.InvalidProducerIdMapping)
+        if (error is TransactionError.ProducerFenced or TransactionError.InvalidTimeout or TransactionError.InvalidTransactionState
+            or TransactionError.InvalidProducerIdMapping)
         {
             request.LogRejection($"transactional id {command(-1).TransactionalId}: {error.ToErrorCode()}");
         }

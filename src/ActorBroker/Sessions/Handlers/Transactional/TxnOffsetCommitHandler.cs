@@ -19,14 +19,17 @@ internal sealed class TxnOffsetCommitHandler() : RequestHandler<TxnOffsetCommitR
         var now = request.Node.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var offsets = body.Topics.SelectMany(topic => topic.Partitions.Select(partition => (
             new TopicPartition(topic.Name, partition.PartitionIndex),
-            new CommittedOffset(new Offset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), partition.CommittedMetadata ?? "", now)))).ToImmutableArray();
+            new CommittedOffset(
+                new Offset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), partition.CommittedMetadata ?? "",
+                now)))).ToImmutableArray();
         new GroupCall<OffsetsCommitted>(
             request,
             committed => Respond(body, committed.Outcomes),
             error => Respond(body, [.. offsets.Select(_ => error)]))
             .Send(new CommitOffsets(request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId, offsets)
             {
-                Transaction = new BatchTransaction(body.TransactionalId, body.ProducerId, body.ProducerEpoch, request.Header.Version >= FirstVersionThatJoins),
+                Transaction = new BatchTransaction(
+                    body.TransactionalId, body.ProducerId, body.ProducerEpoch, request.Header.Version >= FirstVersionThatJoins),
             });
     }
 

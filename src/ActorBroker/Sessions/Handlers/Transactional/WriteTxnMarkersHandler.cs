@@ -54,7 +54,9 @@ internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersR
 
         protected override void TimedOut(int part) => _responses[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
 
-        private void End(WriteTxnMarkersRequest.WritableTxnMarker marker, TopicPartition partition, WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult response)
+        private void End(
+            WriteTxnMarkersRequest.WritableTxnMarker marker, TopicPartition partition,
+            WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult response)
         {
             if (marker.ProducerId < 0 || marker.ProducerEpoch < 0)
             {
@@ -75,7 +77,8 @@ internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersR
             var part = _responses.Count - 1;
             if (partition.Topic == TopicNames.ConsumerOffsets)
             {
-                Ask(part, Request.Node.Groups, new EndGroupTransaction(Request.Part(part), partition.Partition, marker.ProducerId, marker.TransactionResult, bytes));
+                Ask(part, Request.Node.Groups,
+                    new EndGroupTransaction(Request.Part(part), partition.Partition, marker.ProducerId, marker.TransactionResult, bytes));
             }
             else
             {

@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+
+namespace ActorBroker.Tests.Conventions;
+
+/// <summary>The line width, and the words that identifiers must not contain.</summary>
+public static partial class Readability
+{
+    /// <summary>The same as <c>max_line_length</c> in .editorconfig.</summary>
+    public const int ColumnsMax = 140;
+
+    /// <summary>Each retired word, with the standard terms that replace it.</summary>
+    private static readonly Dictionary<string, string> Retired = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["answer"] = "response",
+        ["answered"] = "responded",
+        ["asleep"] = "passivated",
+        ["awake"] = "active",
+        ["board"] = "table or shared state",
+        ["book"] = "table or registry",
+        ["desk"] = "manager or registry",
+        ["door"] = "gateway",
+        ["figure"] = "metric",
+        ["handover"] = "leadership transfer",
+        ["keeper"] = "manager",
+        ["life"] = "simulation run, or process",
+        ["lives"] = "simulation runs, or processes",
+        ["login"] = "authentication",
+        ["mail"] = "message or envelope",
+        ["nobody"] = "the actual subject",
+        ["question"] = "request",
+        ["rights"] = "permissions",
+        ["somebody"] = "the actual subject",
+        ["stranger"] = "unauthenticated client",
+        ["whoever"] = "the actual subject",
+        ["wish"] = "request",
+        ["wishes"] = "requests",
+    };
+
+    /// <summary>The lines of a multi-line string are exempt, because breaking one would change the string.</summary>
+    public static IEnumerable<Finding> LongLines(SourceFile file)
+    {
+        var (lines, code, comments) = (file.Text.Split('\n'), file.Code.Split('\n'), file.Comments.Split('\n'));
+        var isInString = false;
+        for (var i = 0; i < lines.Length && !file.IsGenerated; i++)
+        {
+            var isOnlyText = isInString && string.IsNullOrWhiteSpace(code[i]) && string.IsNullOrWhiteSpace(comments[i]);
+            isInString = isOnlyText || lines[i].EndsWith("\"\"\"", StringComparison.Ordinal);
+            if (lines[i].Length > ColumnsMax && !isOnlyText)
+            {
+                yield return new Finding(file.Path, i + 1, $"{lines[i].Length} columns, at most {ColumnsMax}: give its steps names.");
+            }
+        }
+    }
+
+    /// <param name="isReleased">Whether an identifier is a released name, which has to stay.</param>
+    public static IEnumerable<Finding> RetiredWords(SourceFile file, Func<string, bool> isReleased) =>
+        from identifier in Identifier().Matches(file.IsGenerated ? "" : file.Code)
+        from word in Word().Matches(identifier.Value.Replace("andOver", "andover", StringComparison.Ordinal))
+        let term = Retired.GetValueOrDefault(word.Value) ?? Retired.GetValueOrDefault(word.Value.TrimEnd('s'))
+        where term is not null && !isReleased(identifier.Value)
+        select new Finding(file.Path, file.LineAt(identifier.Index), $"`{identifier.Value}` has a retired word: write {term}.");
+
+    /// <summary>The names in a list of public API: types and members, and each parameter as <c>Type:parameter</c>.</summary>
+    public static IEnumerable<string> ReleasedNames(SourceFile list) => list.Text.Split('\n').SelectMany(line =>
+    {
+        var names = Identifier().Matches(line).Select(name => name.Value).ToLookup(name => char.IsUpper(name[0]));
+        return names[true].Concat(names[true].SelectMany(_ => names[false], (type, parameter) => $"{type}:{parameter}"));
+    });
+
+    [GeneratedRegex(@"\b[A-Za-z_]\w*")]
+    private static partial Regex Identifier();
+
+    [GeneratedRegex("[A-Z]?[a-z]+")]
+    private static partial Regex Word();
+}
