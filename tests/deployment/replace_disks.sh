@@ -85,6 +85,7 @@ echo "$(wc -l < sent.txt) lines are intact after three disks were replaced"
 for node in 1 2 3; do await responds 200 "$node" /health/ready; done
 actorbroker cluster ok-to-stop 1 --wait
 await responds 200 1 /health/ok-to-stop
+responds 400 1 '/health/ok-to-stop?node=2'
 
 # At once, while all ISRs still list the node that has died.
 kill -9 "${pids[3]}"

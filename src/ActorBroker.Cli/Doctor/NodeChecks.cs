@@ -19,7 +19,8 @@ internal static class NodeChecks
             yield return new(
                 Problem, "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
                 load.Absent.ToArray() is [_, ..] absent
-                    ? $"start {Words.Nodes(absent)} (if most are gone for good, see `actorbroker-node force-new-quorum`), and check again"
+                    ? $"start {Words.Nodes(absent)} (if most are gone for good or have lost their data, see "
+                        + "`actorbroker-node force-new-quorum`), and check again"
                 : "all nodes respond: check again in a moment, and then see their logs", "doctor");
         }
 
@@ -130,7 +131,9 @@ internal static class NodeChecks
         return bytes < disk.Bytes / 20
             ? new(severity, check, id, text, "no topic takes much of it: make room, or drain the node", "cluster", "drain", id, "--wait")
             : new(
-                severity, check, id, text, $"make room; or delete the older half of {largest!.Name}, which takes {Words.Size(bytes)} there",
+                severity, check, id, text,
+                $"make room; or delete the older half of {largest!.Name}, which takes {Words.Size(bytes)} there. Only whole segments are "
+                    + "deleted, so a partition below segment.bytes frees nothing until retention.ms expires all its records",
                 "topics", "alter", largest.Name, "--config", $"retention.bytes={largest.Replicas.Max(replica => replica.Bytes) / 2}");
     }
 }

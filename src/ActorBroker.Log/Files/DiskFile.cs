@@ -42,7 +42,7 @@ internal sealed class DiskFile : ILogFile
                 }
                 catch (Exception cause) when (IsIOFailure(cause))
                 {
-                    if (!WasEvicted(handle)) throw DiskFiles.ToLogException("get the length of", Path, cause);
+                    if (!WasEvicted(handle)) throw DiskFiles.ToLogException("get the length", Path, cause);
                 }
             }
         }
@@ -62,7 +62,7 @@ internal sealed class DiskFile : ILogFile
                 }
                 catch (Exception cause) when (IsIOFailure(cause))
                 {
-                    if (!WasEvicted(handle)) throw DiskFiles.ToLogException("get the modification time of", Path, cause);
+                    if (!WasEvicted(handle)) throw DiskFiles.ToLogException("get the modification time", Path, cause);
                 }
             }
         }
@@ -83,7 +83,7 @@ internal sealed class DiskFile : ILogFile
             }
             catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"read {buffer.Length} bytes at {position} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"read {buffer.Length} bytes at {position}", Path, cause);
             }
         }
 
@@ -103,7 +103,7 @@ internal sealed class DiskFile : ILogFile
             }
             catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"write {bytes.Length} bytes at {position} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"write {bytes.Length} bytes at {position}", Path, cause);
             }
         }
     }
@@ -129,7 +129,7 @@ internal sealed class DiskFile : ILogFile
             }
             catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"write {buffers.Count} buffers at {position} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"write {buffers.Count} buffers at {position}", Path, cause);
             }
         }
     }
@@ -147,7 +147,7 @@ internal sealed class DiskFile : ILogFile
             }
             catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"set the length to {length} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"set the length to {length}", Path, cause);
             }
         }
     }

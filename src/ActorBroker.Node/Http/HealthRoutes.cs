@@ -40,7 +40,15 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
             return;
         }
 
-        var allowsDowntime = context.Request.Query["allow-downtime"] == "true";
+        var query = context.Request.Query;
+        if (query.Any(parameter => parameter.Key != "allow-downtime" || (string?)parameter.Value is not ("true" or "false")))
+        {
+            const string Usage = "This route checks the node that serves it. Its only parameter is allow-downtime, which is true or false.";
+            await HttpApi.Data.RefuseAsync(context, new HttpRefusal(StatusCodes.Status400BadRequest, Usage));
+            return;
+        }
+
+        var allowsDowntime = query["allow-downtime"] == "true";
         var found = await ReplicasOf(node).FindStopObstaclesAsync(context.RequestAborted);
         var all = found.Where(obstacle => !(allowsDowntime && obstacle.IsByDesign)).ToArray();
         var status = all.Length == 0 ? "ok to stop" : "not ok to stop";

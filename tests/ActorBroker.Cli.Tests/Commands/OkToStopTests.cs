@@ -90,7 +90,10 @@ public sealed class OkToStopTests
         Assert.Contains("orders may have lost committed records with the data of node 1", doctor.Output, StringComparison.Ordinal);
         Assert.Contains("topics elect orders --accept-loss", doctor.Output, StringComparison.Ordinal);
 
-        (await CliRun.OfAsync("topics", "elect", "orders", "--accept-loss", "-b", node.Bootstrap)).Ok();
+        var preferred = await CliRun.OfAsync("topics", "elect", "orders", "-b", node.Bootstrap);
+        Assert.Contains("stays offline until the loss is accepted", preferred.FailedWith(1).Error, StringComparison.Ordinal);
+        var accepted = await CliRun.OfAsync("topics", "elect", "orders", "--accept-loss", "-b", node.Bootstrap);
+        Assert.Contains("which may be none: orders-0", accepted.Ok().Output, StringComparison.Ordinal);
         (await CliRun.WithInputAsync("two\n", "produce", "orders", "-b", node.Bootstrap)).Ok();
         Assert.Equal(["two"], (await CliRun.OfAsync("consume", "orders", "-b", node.Bootstrap)).Ok().Lines);
     }

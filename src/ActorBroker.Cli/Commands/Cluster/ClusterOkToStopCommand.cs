@@ -81,8 +81,8 @@ internal static class ClusterOkToStopCommand
 
         if (obstacles.Count(obstacle => obstacle.IsByDesign) is > 0 and var count)
         {
-            context.Output.WriteLine($"Waiting does not help {count} of these, which cannot do without any replica. Add nodes or replicas, "
-                + "lower min.insync.replicas, or accept that with --allow-downtime.");
+            context.Output.WriteLine($"{count} of these would be unavailable without any one replica, so waiting does not help. "
+                + "Give them three replicas and a min.insync.replicas below that, or pass --allow-downtime.");
         }
     }
 }

@@ -16,17 +16,21 @@ internal static class TopicsElectCommand
         {
             var topic = context.Get(name) is { } named ? await context.Admin.TopicAsync(named, context.Cancellation) : null;
             var partitions = topic?.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)).ToArray();
+            var state = context.Get(accept) ? await ClusterState.ReadAsync(context.Admin, allowPartial: true, context.Cancellation) : null;
             var elections = await context.Admin.ElectLeadersAsync(partitions, context.Get(accept), ct: context.Cancellation);
             var elected = elections.Where(election => election.Refusal is null).Select(election => election.Partition.ToString()).ToArray();
             var refused = elections.Where(election => election.Refusal is not null).ToArray();
             if (refused.Length == 0 || (context.Get(accept) && elected.Length > 0))
             {
                 var names = string.Join(", ", elected);
+                var source = elections.Any(
+                    election => election.Refusal is null && state?.LostTopics.Contains(election.Partition.Topic) == true)
+                    ? "with the records that are left on one replica, which may be none"
+                    : "from one surviving replica, which may lack the latest records";
                 context.Report(
                     elected.Length == 0 ? "all have their leaders"
                     : context.Get(accept)
-                    ? $"{Words.Count(elected.Length, "partition")} {(elected.Length == 1 ? "continues" : "continue")} from one surviving "
-                        + $"replica, which may lack the latest records: {names}"
+                    ? $"{Words.Count(elected.Length, "partition")} {(elected.Length == 1 ? "continues" : "continue")} {source}: {names}"
                     : $"elected: {names}",
                     new() { ["elected"] = elected.ToJson(name => name) });
             }

@@ -33,6 +33,13 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
     private static (ErrorCode Error, string Message) Preference(ClusterImage image, PartitionImage partition)
     {
         var preferred = image.PreferredLeaderOf(partition);
+        if (image.IsOnline(preferred) && image.LeaderOf(partition) == NodeId.None)
+        {
+            return (ErrorCode.PreferredLeaderNotAvailable, partition.MayHaveLostRecords
+                ? "it may have lost committed records, and stays offline until the loss is accepted (--accept-loss)"
+                : "it is offline until most of its replicas have elected a leader");
+        }
+
         return !image.IsOnline(preferred)
             ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader is node {preferred}, which is offline")
             : partition.Leader == preferred ? (ErrorCode.ElectionNotNeeded, "its preferred leader is already the leader")
