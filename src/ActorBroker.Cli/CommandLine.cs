@@ -117,21 +117,8 @@ internal static class CommandLine
                 TransactionsHangingCommand.Create(io),
             },
             WhyCommand.Create(io),
-            new Command(
-                "quotas", "Manage client quotas.")
-                {
-                    QuotasListCommand.Create(io),
-                    QuotasSetCommand.Create(io),
-                    QuotasRemoveCommand.Create(io),
-                },
-            new Command(
-                "users", "Manage SASL users and their passwords.")
-                {
-                    UsersListCommand.Create(io),
-                    UsersSetCommand.Create(io),
-                    UsersRemoveCommand.Create(io),
-                    UsersHashCommand.Create(io),
-                },
+            Quotas(io),
+            Users(io),
             new Command("acls", "Manage access control lists (ACLs).")
             {
                 AclsListCommand.Create(io), AclsChangeCommand.Allow(io), AclsChangeCommand.Deny(io), AclsChangeCommand.Remove(io),
@@ -156,6 +143,21 @@ internal static class CommandLine
         root.HelpName = Name;
         return root;
     }
+
+    private static Command Quotas(CliIo io) => new("quotas", "Manage client quotas.")
+    {
+        QuotasListCommand.Create(io),
+        QuotasSetCommand.Create(io),
+        QuotasRemoveCommand.Create(io),
+    };
+
+    private static Command Users(CliIo io) => new("users", "Manage SASL users and their passwords.")
+    {
+        UsersListCommand.Create(io),
+        UsersSetCommand.Create(io),
+        UsersRemoveCommand.Create(io),
+        UsersHashCommand.Create(io),
+    };
 
     private static Command Benchmarks(CliIo io) => new("bench", "Benchmark one or more brokers: throughput, latency, connections.")
     {

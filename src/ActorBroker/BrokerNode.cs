@@ -338,16 +338,7 @@ public sealed class BrokerNode : IAsyncDisposable
         var isTrusted = options is { Clock: not null, ChecksClock: false };
         var nodeClock = isTrusted ? clock : ClusterClock.Open(clock, settings.Clock, options.Files!, data.Path);
         var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket };
-        try
-        {
-            storage.TakeOver();
-            bucket.Cache.Clear();
-        }
-        catch (LogIOException cause)
-        {
-            throw new NodeStartException($"data folder {data.Path} cannot be brought up to date: {cause.Message}", cause);
-        }
-
+        PrepareStorage(storage, bucket, data);
         NodeStorage.Register(system, storage);
         var cluster = Akka.Cluster.Cluster.Get(system);
         var peers = PeersFile.Read(options.Files!, data.Path);
@@ -397,6 +388,19 @@ public sealed class BrokerNode : IAsyncDisposable
         security.WarnOfUncoveredHosts(listeners.Where(listener => listener.IsTls).Select(listener => listener.AdvertisedHost));
         security.WarnIfUnsecured(settings);
         return new BrokerNode(system, settings, data, broker, views, listeners, security);
+    }
+
+    private static void PrepareStorage(NodeStorage storage, NodeBucket bucket, DataFolder data)
+    {
+        try
+        {
+            storage.TakeOver();
+            bucket.Cache.Clear();
+        }
+        catch (LogIOException cause)
+        {
+            throw new NodeStartException($"data folder {data.Path} cannot be brought up to date: {cause.Message}", cause);
+        }
     }
 
     /// <summary>One for each name: a host may have several addresses.</summary>

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.Benchmarks.Cluster;
-using ActorBroker.Client;
-using ActorBroker.Clients.Acceptance.Drivers;
 using ActorBroker.Chaos.Checks;
 using ActorBroker.Chaos.Faults;
 using ActorBroker.Chaos.Loads;
+using ActorBroker.Client;
+using ActorBroker.Clients.Acceptance.Drivers;
 using ActorBroker.Messages;
 using ActorBroker.MultiNode.Conducting;
 using ActorBroker.MultiNode.Support;

@@ -14,8 +14,8 @@ public sealed class OutageTests
     public async Task The_console_shows_the_outage_while_it_lasts_and_the_history_afterwards()
     {
         var folder = Directory.CreateTempSubdirectory("actorbroker-outage-");
-        int[] kafka = [.. Enumerable.Range(0, 3).Select(_ => FreePorts.Take())], akka =
-            [.. Enumerable.Range(0, 3).Select(_ => FreePorts.Take())];
+        int[] kafka = [.. Enumerable.Range(0, 3).Select(_ => FreePorts.Take())];
+        int[] akka = [.. Enumerable.Range(0, 3).Select(_ => FreePorts.Take())];
         var httpPort = FreePorts.Take();
         NodeProcess[] nodes = [Start(0), Start(1), Start(2)];
         try
@@ -38,7 +38,8 @@ public sealed class OutageTests
             (nodes[1], nodes[2]) = (Start(1), Start(2));
 
             var events = await Eventually.GetAsync(
-                HistoryAsync, all => all.Any(reported => reported.What == "node 1 rejoined the majority" && reported.Time > back),
+                () => HistoryAsync(admin),
+                all => all.Any(reported => reported.What == "node 1 rejoined the majority" && reported.Time > back),
                 TimeLimit);
             Assert.Contains(
                 events, reported => reported.Time < back
@@ -57,18 +58,6 @@ public sealed class OutageTests
                     return refused.Message;
                 }
             }
-
-            async Task<IReadOnlyList<CausalEvent>> HistoryAsync()
-            {
-                try
-                {
-                    return await admin.ReadEventsAsync(new EventFilter { Node = 2 });
-                }
-                catch (BrokerException)
-                {
-                    return [];
-                }
-            }
         }
         finally
         {
@@ -82,5 +71,17 @@ public sealed class OutageTests
             $"{akka[at]}", "--http-port", $"{(at == 0 ? httpPort : -1)}",
             .. akka.SelectMany(port => (string[])["--seed", $"akka.tcp://ActorBroker@127.0.0.1:{port}"]),
         ]);
+    }
+
+    private static async Task<IReadOnlyList<CausalEvent>> HistoryAsync(BrokerAdmin admin)
+    {
+        try
+        {
+            return await admin.ReadEventsAsync(new EventFilter { Node = 2 });
+        }
+        catch (BrokerException)
+        {
+            return [];
+        }
     }
 }

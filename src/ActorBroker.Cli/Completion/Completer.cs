@@ -96,9 +96,10 @@ internal static class Completer
     private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, TimeSpan timeout, CancellationToken ct) =>
         kind switch
         {
-            "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name),
-            DeadLetterOptions.NameHelp =>
-                (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
+            "TOPIC" or "topic" or "TOPIC[-PARTITION]" =>
+                (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name),
+            DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: timeout, ct: ct))
+                .Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
             "partition" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct))
                 .SelectMany(topic => topic.Partitions, (topic, partition) => $"{topic.Name}-{partition.Number}"),
             "KIND[,KIND]" => EventKinds.All,

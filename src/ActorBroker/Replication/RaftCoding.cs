@@ -87,16 +87,7 @@ internal static class RaftCoding
                 };
                 break;
             case AppendResponse m:
-                wire.AppendResponse = new()
-                {
-                    Outcome = (sbyte)m.Outcome,
-                    RequestOffset = m.RequestOffset,
-                    EndOffset = m.EndOffset,
-                    HintEpoch = m.HintEpoch,
-                    SentAt = m.SentAt,
-                    PowerCuts = m.PowerCuts,
-                    IsQuiet = m.IsQuiet,
-                };
+                wire.AppendResponse = ToWire(m);
                 break;
             case TimeoutNow m:
                 wire.TimeoutNow = new() { Commit = m.Commit };
@@ -188,6 +179,17 @@ internal static class RaftCoding
         RegainedAfter = request.RegainedAfter,
         LossEpoch = request.LossEpoch,
         IsLast = request.IsLast,
+    };
+
+    private static Wire.AppendResponseData ToWire(AppendResponse response) => new()
+    {
+        Outcome = (sbyte)response.Outcome,
+        RequestOffset = response.RequestOffset,
+        EndOffset = response.EndOffset,
+        HintEpoch = response.HintEpoch,
+        SentAt = response.SentAt,
+        PowerCuts = response.PowerCuts,
+        IsQuiet = response.IsQuiet,
     };
 
     private static Wire.MembershipAt ToWire(MembershipAt at) => new()

@@ -116,11 +116,11 @@ internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, O
         }
 
         return false;
+    }
 
-        static void Drop(object instance, LogMessage message)
-        {
-            // Expected while nodes fail.
-        }
+    private static void Drop(object instance, LogMessage message)
+    {
+        // Expected while nodes fail.
     }
 
     /// <summary>librdkafka may stay in send_offsets_to_transaction beyond its timeout when the group's coordinator was away: its issue

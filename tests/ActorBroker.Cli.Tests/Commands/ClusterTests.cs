@@ -113,14 +113,14 @@ public sealed class ClusterTests
     public async Task Accepted_data_loss_is_reported()
     {
         await using var cluster = Orders();
+        var run = (await cluster.RunAsync("topics elect --accept-loss")).FailedWith(1);
+        Assert.Equal("1 partition continues from one surviving replica, which may lack the latest records: orders-0\n", run.Output);
+        Assert.Contains("orders-2 has no new leader", run.Error, StringComparison.Ordinal);
+
         cluster.Loss = "1 partition restarts empty (orders-2)";
         Assert.Equal(
             "removing node 3; without it, 1 partition restarts empty (orders-2)\n",
             (await cluster.RunAsync("cluster remove 3 --accept-loss")).Ok().Output);
-
-        var run = (await cluster.RunAsync("topics elect --accept-loss")).FailedWith(1);
-        Assert.Equal("1 partition continues from one surviving replica, which may lack the latest records: orders-0\n", run.Output);
-        Assert.Contains("orders-2 has no new leader", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

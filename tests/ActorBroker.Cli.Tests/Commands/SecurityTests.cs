@@ -80,8 +80,14 @@ public sealed class SecurityTests : IDisposable
         Assert.Contains(
             "wrong user or password", (await RunAsync(shop, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
 
-        // Everything is in the audit log, without any password.
-        var entries = (await RunAsync(administrator, "", "consume", "__audit")).Ok().Output;
+        AssertAuditedWithoutPasswords((await RunAsync(administrator, "", "consume", "__audit")).Ok().Output);
+
+        Task<CliRun> RunAsync(string client, string input, params string[] args) =>
+            CliRun.WithInputAsync(input, [.. args, "-b", node.Bootstrap, "-F", client]);
+    }
+
+    private void AssertAuditedWithoutPasswords(string entries)
+    {
         Assert.Matches("\"user\":\"shop\",\"address\":\"127.0.0.1\",[^}]*Topic orders\",\"allowed\":false", entries);
         Assert.Contains(
             "\"action\":\"AlterUserScramCredentials\",\"what\":\"shop: a new password for Sha256\",\"allowed\":true", entries,
@@ -89,9 +95,6 @@ public sealed class SecurityTests : IDisposable
         Assert.Contains("wrong user or password", entries, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", entries, StringComparison.Ordinal);
         Assert.Empty(entries.Split('\n').Except(File.ReadAllText(Directory.EnumerateFiles(_folder["data/audit"]).Single()).Split('\n')));
-
-        Task<CliRun> RunAsync(string client, string input, params string[] args) =>
-            CliRun.WithInputAsync(input, [.. args, "-b", node.Bootstrap, "-F", client]);
     }
 
     [Fact]

@@ -91,7 +91,11 @@ internal sealed class StateFilesTarget : FuzzTarget
         using var states = HardStates.Open(storage);
         states.Write([Events[0] with { Id = NodeStorage.MetadataId }]);
         states.Close();
-        if (HardStatesFile.Read(disk.ReadAll(HardStates.PathIn(storage))) is not { DamagedAt: -1, Events.Count: 1 })
+
+        // The state of a partition without a folder is kept: it shows that the replica has lost its log.
+        var expected = read.Select(each => each.Id).Distinct().Append(NodeStorage.MetadataId).Order(StringComparer.Ordinal);
+        var rewritten = HardStatesFile.Read(disk.ReadAll(HardStates.PathIn(storage)));
+        if (rewritten.DamagedAt != -1 || !rewritten.Events.Select(each => each.Id).Order(StringComparer.Ordinal).SequenceEqual(expected))
         {
             throw new FuzzFailure("events: the new file is not as it was written");
         }

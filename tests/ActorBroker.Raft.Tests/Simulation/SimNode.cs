@@ -306,11 +306,7 @@ internal sealed class SimNode
                 _world.Send(send.Message, []);
                 break;
             case SendEntries send:
-                _read.Remove(send.ReadId, out var entries);
-                Checker.Require(
-                    entries!.Length == send.Message.RecordsEnd - send.Message.RecordsFrom, this,
-                    $"sends {send.Message.FromOffset}..{send.Message.EndOffset}, read {entries.Length}");
-                _world.Send(send.Message, entries);
+                SendRead(send);
                 break;
             case ReadEntries read:
                 Read(core, read);
@@ -361,6 +357,15 @@ internal sealed class SimNode
                 _world.Trace($"{Id} is in group {changed.InForce.Membership}, from record {changed.InForce.Offset}");
                 break;
         }
+    }
+
+    private void SendRead(SendEntries send)
+    {
+        _read.Remove(send.ReadId, out var entries);
+        Checker.Require(
+            entries!.Length == send.Message.RecordsEnd - send.Message.RecordsFrom, this,
+            $"sends {send.Message.FromOffset}..{send.Message.EndOffset}, read {entries.Length}");
+        _world.Send(send.Message, entries);
     }
 
     private static string TextOf(RoleChanged changed) => changed.Role switch

@@ -304,7 +304,8 @@ public sealed class TopicTests
             Name = name,
             NumPartitions = partitions,
             ReplicationFactor = copies,
-            Configs = [.. configs.Select(config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Name, Value = config.Value })],
+            Configs =
+                [.. configs.Select(config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Name, Value = config.Value })],
         };
 
     private static async Task<List<string>> NamesAsync(KafkaClient client) =>

@@ -103,7 +103,11 @@ internal sealed class ProduceCommand
             await context.Io.WarnAsync($"line {binary} is not UTF-8, and was not converted: give --encoding, or --input bytes");
         }
 
-        var took = context.Io.Clock.GetElapsedTime(started).TotalSeconds;
+        await ReportAsync(context, topic, outcomes, lines.BytesRead, context.Io.Clock.GetElapsedTime(started).TotalSeconds);
+    }
+
+    private static async Task ReportAsync(CommandContext context, string topic, ProduceOutcomes outcomes, long bytes, double seconds)
+    {
         if (context.IsJson)
         {
             await PrintAcknowledgedAsync(context, topic, outcomes);
@@ -112,14 +116,14 @@ internal sealed class ProduceCommand
                 {
                     ["topic"] = topic,
                     ["records"] = outcomes.Acknowledged,
-                    ["bytes"] = lines.BytesRead,
-                    ["seconds"] = Math.Round(took, 3),
+                    ["bytes"] = bytes,
+                    ["seconds"] = Math.Round(seconds, 3),
                 });
             return;
         }
 
         await context.Io.Error.WriteLineAsync(
-            $"{Words.Count(outcomes.Acknowledged, "record")}, {Words.Size(lines.BytesRead)} in {took:0.0} s");
+            $"{Words.Count(outcomes.Acknowledged, "record")}, {Words.Size(bytes)} in {seconds:0.0} s");
     }
 
     private void CheckKeyOptions(CommandContext context, bool hasRows)

@@ -95,7 +95,8 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
     private Mismatch? FollowsDirectly(string keyword, JsonObject reader, JsonObject writer) =>
         !_limits.Concerns(keyword, writer) ? null : keyword switch
         {
-            "anyOf" or "oneOf" => Any(reader[keyword].Items().Select(choice => Compare(choice, writer)), new(reader, writer, $".{keyword}")),
+            "anyOf" or "oneOf" =>
+                Any(reader[keyword].Items().Select(choice => Compare(choice, writer)), new(reader, writer, $".{keyword}")),
             "properties" or "patternProperties" or "additionalProperties" => All(CompareProperties(keyword, reader, writer)),
             "items" or "prefixItems" => CompareItems(reader, writer),
             "unevaluatedProperties" when PropertiesOf(reader).Others is not null => All(CompareProperties(keyword, reader, writer)),

@@ -137,7 +137,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (command.Assignment.Length > 0
             && (command.Assignment.Length != added || WrongAssignment(command.Assignment, factor) is not null))
         {
-            var problem = WrongAssignment(command.Assignment, factor) ?? $"{command.Assignment.Length} assignments for {added} new partitions.";
+            var problem = WrongAssignment(command.Assignment, factor)
+                ?? $"{command.Assignment.Length} assignments for {added} new partitions.";
             Refuse(sender, command.Id, ControllerError.InvalidAssignment, $"Topic {topic.Name}: {problem}");
             return;
         }

@@ -16,16 +16,18 @@ internal static class RequestRules
     private const sbyte GroupConfig = 32;
     private const sbyte TransactionCoordinator = 1;
 
-    private static readonly RequestRule[] All =
+    // Version negotiation and authentication come before authorization.
+    private static readonly RequestRule[] ConnectionRules =
     [
-        // Version negotiation and authentication come before authorization.
         Free<ApiVersionsRequest>(ApiKey.ApiVersions),
         Free<SaslHandshakeRequest>(ApiKey.SaslHandshake),
         Free<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
         new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster)
             .Whole(body => body.IncludeFigures ? RequiredPermission.OnCluster(Describe) : null),
+    ];
 
-        // Records.
+    private static readonly RequestRule[] RecordRules =
+    [
         new RequestRule<ProduceRequest>(ApiKey.Produce)
             .Whole(body => body.TransactionalId is { } id ? new RequiredPermission(Write, TransactionalId, id) : null)
             .Each(body => body.TopicData, (_, _, topic) => On(Write, topic.Name)),
@@ -38,8 +40,10 @@ internal static class RequestRules
         new RequestRule<OffsetForLeaderEpochRequest>(ApiKey.OffsetForLeaderEpoch)
             .Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Topic)),
         new RequestRule<DeleteRecordsRequest>(ApiKey.DeleteRecords).Each(body => body.Topics, (_, _, topic) => On(Delete, topic.Name)),
+    ];
 
-        // Topics.
+    private static readonly RequestRule[] TopicRules =
+    [
         new RequestRule<MetadataRequest>(ApiKey.Metadata)
             .Each(body => body.Topics, (node, body, topic) => NameOf(node, topic.Name, topic.TopicId) is not { } name ? null
                 : body.AllowAutoTopicCreation && node.AutoCreate && node.Metadata.Current.Topic(name) is null
@@ -65,8 +69,10 @@ internal static class RequestRules
             .Each(body => body.Resources, (_, _, each) => OnConfig(AlterConfigs, each.ResourceType, each.ResourceName)),
         new RequestRule<DescribeProducersRequest>(ApiKey.DescribeProducers)
             .Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
+    ];
 
-        // Groups.
+    private static readonly RequestRule[] GroupRules =
+    [
         new RequestRule<FindCoordinatorRequest>(ApiKey.FindCoordinator)
             .Whole(body => body.CoordinatorKeys.Count == 0 ? OfCoordinator(body, body.Key) : null)
             .Each(body => body.CoordinatorKeys, (_, body, key) => OfCoordinator(body, key)),
@@ -98,8 +104,11 @@ internal static class RequestRules
             group => new RequiredPermission(Describe, Group, group.GroupId, OrOnCluster: true)),
         new RequestRule<DeleteGroupsRequest>(ApiKey.DeleteGroups)
             .Each(body => body.GroupsNames, (_, _, group) => new RequiredPermission(Delete, Group, group)),
+    ];
 
-        // Share groups. Where a request need not name its topics, its handler authorizes them.
+    // Where a request need not name its topics, its handler authorizes them.
+    private static readonly RequestRule[] ShareGroupRules =
+    [
         OnGroup<ShareGroupHeartbeatRequest>(ApiKey.ShareGroupHeartbeat, Read, body => body.GroupId)
             .Requires(
                 (_, permissions, body) =>
@@ -114,8 +123,11 @@ internal static class RequestRules
             .Each(body => body.Topics, (_, _, topic) => On(Read, topic.TopicName)),
         OnGroup<DeleteShareGroupOffsetsRequest>(ApiKey.DeleteShareGroupOffsets, Delete, body => body.GroupId)
             .Each(body => body.Topics, (_, _, topic) => On(Read, topic.TopicName)),
+    ];
 
-        // Transactions. Write permission on any topic implies idempotent writes.
+    // Write permission on any topic implies idempotent writes.
+    private static readonly RequestRule[] TransactionRules =
+    [
         new RequestRule<InitProducerIdRequest>(ApiKey.InitProducerId)
             .Whole(body => body.TransactionalId is { } id ? new RequiredPermission(Write, TransactionalId, id) : null)
             .Requires(
@@ -138,8 +150,10 @@ internal static class RequestRules
             .Shows(
                 (ListTransactionsResponse response) => response.TransactionStates,
                 each => new RequiredPermission(Describe, TransactionalId, each.TransactionalId)),
+    ];
 
-        // The cluster.
+    private static readonly RequestRule[] ClusterRules =
+    [
         OnCluster<WriteTxnMarkersRequest>(ApiKey.WriteTxnMarkers, ClusterAction),
         OnCluster<DescribeLogDirsRequest>(ApiKey.DescribeLogDirs, Describe),
         OnCluster<ElectLeadersRequest>(ApiKey.ElectLeaders, Alter),
@@ -159,7 +173,9 @@ internal static class RequestRules
         OnCluster<DeleteAclsRequest>(ApiKey.DeleteAcls, Alter),
     ];
 
-    private static readonly FrozenDictionary<ApiKey, RequestRule> ByKey = All.ToFrozenDictionary(rule => rule.Key);
+    private static readonly FrozenDictionary<ApiKey, RequestRule> ByKey =
+        new[] { ConnectionRules, RecordRules, TopicRules, GroupRules, ShareGroupRules, TransactionRules, ClusterRules }
+            .SelectMany(rules => rules).ToFrozenDictionary(rule => rule.Key);
 
     /// <exception cref="KeyNotFoundException">The API has no rule, so it is never served.</exception>
     public static RequestRule Of(ApiKey key) => ByKey[key];
