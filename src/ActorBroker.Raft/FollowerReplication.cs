@@ -10,7 +10,8 @@ internal sealed class FollowerReplication(RaftState state, Election election)
     private long _leaderStart;
     private long _acknowledged;
 
-    /// <summary>Handles entries or a heartbeat of the current epoch (AppendEntries in the paper).</summary>
+    /// <summary>Handles entries or a heartbeat of the current epoch (AppendEntries in the paper). This is the Raft half of the
+    /// produce path's step 6 (c): it checks the entries and emits <see cref="AppendReceived"/>.</summary>
     public void OnAppend(AppendRequest request)
     {
         Check.That(request.FromOffset >= 0 && request.EndOffset >= request.FromOffset);

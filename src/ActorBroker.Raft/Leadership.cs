@@ -186,7 +186,7 @@ internal sealed class Leadership
 
     /// <summary>Produce path 7/8: advances the commit index to what a majority holds durably, provided that the last such entry is of the
     /// current epoch (§5.4.2). The broker's <c>ReplicatedLog</c> turns the resulting <see cref="CommitMoved"/> into the high watermark.
-    /// Next: <c>PendingAcks.Release</c>, by way of <c>Replica.Settle</c>.</summary>
+    /// Next: <c>PendingAcks.Release</c>, by way of <c>Replica.Settle</c> and <c>LeaderState.AfterRaftInput</c>.</summary>
     public void AdvanceCommit()
     {
         var end = ReachedByMajority();

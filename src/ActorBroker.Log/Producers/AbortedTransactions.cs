@@ -10,7 +10,7 @@ namespace ActorBroker.Log;
 ///  0  8  producer id
 ///  8  8  first offset
 /// 16  8  offset of the marker
-/// 24  8  first offset of the transactions that were open then; that after the marker, if none was
+/// 24  8  last stable offset once the marker was appended
 /// 32  4  CRC-32C of all before
 /// </code></remarks>
 internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDisposable
@@ -26,7 +26,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
     private int _count = -1;
     private bool _isDirty;
 
-    /// <summary>Offset of the last one's marker; <see cref="Offset.None"/>: there is none.</summary>
+    /// <summary>The offset of the newest abort marker, or <see cref="Offset.None"/>.</summary>
     public Offset Newest => Count == 0 ? Offset.None : Read(Count - 1, out _).Last;
 
     /// <summary>Most logs have no aborted transactions and no file.</summary>
@@ -43,14 +43,14 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
 
     private ILogFile File => (_file ??= new SharedFile(files.Open(PathOfFile))).File;
 
-    /// <param name="openSince">First offset of the transactions that are still open; that after the marker, if none is.</param>
-    public void Add(in AbortedTransaction aborted, Offset openSince)
+    /// <param name="lastStableOffset">The first offset of the oldest open transaction, or else the offset after the marker.</param>
+    public void Add(in AbortedTransaction aborted, Offset lastStableOffset)
     {
         Span<byte> entry = stackalloc byte[EntryBytes];
         BinaryPrimitives.WriteInt64BigEndian(entry, aborted.ProducerId);
         BinaryPrimitives.WriteInt64BigEndian(entry[8..], aborted.First.Value);
         BinaryPrimitives.WriteInt64BigEndian(entry[16..], aborted.Last.Value);
-        BinaryPrimitives.WriteInt64BigEndian(entry[24..], openSince.Value);
+        BinaryPrimitives.WriteInt64BigEndian(entry[24..], lastStableOffset.Value);
         BinaryPrimitives.WriteUInt32BigEndian(entry[32..], Crc32C.Of(entry[..32]));
         File.Write(entry, (long)Count * EntryBytes);
         (_count, _isDirty) = (Count + 1, true);
@@ -63,9 +63,9 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
         List<AbortedTransaction> found = [];
         for (var i = FirstFrom(from); i < Count; i++)
         {
-            var aborted = Read(i, out var openSince);
+            var aborted = Read(i, out var lastStableOffset);
             if (aborted.First < end) found.Add(aborted);
-            if (openSince >= end) break;
+            if (lastStableOffset >= end) break;
         }
 
         return found;
@@ -137,17 +137,17 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
         return low;
     }
 
-    private AbortedTransaction Read(int index, out Offset openSince) => TryRead(index, out var aborted, out openSince)
+    private AbortedTransaction Read(int index, out Offset lastStableOffset) => TryRead(index, out var aborted, out lastStableOffset)
         ? aborted
         : throw new LogCorruptException(
             PathOfFile, (long)index * EntryBytes, "an entry about an aborted transaction is damaged; without this file it is rebuilt");
 
-    private bool TryRead(int index, out AbortedTransaction aborted, out Offset openSince)
+    private bool TryRead(int index, out AbortedTransaction aborted, out Offset lastStableOffset)
     {
         Span<byte> entry = stackalloc byte[EntryBytes];
         var isWhole = File.Read(entry, (long)index * EntryBytes) == EntryBytes
             && BinaryPrimitives.ReadUInt32BigEndian(entry[32..]) == Crc32C.Of(entry[..32]);
-        openSince = new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[24..]));
+        lastStableOffset = new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[24..]));
         aborted = new AbortedTransaction(
             BinaryPrimitives.ReadInt64BigEndian(entry), new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[8..])),
             new Offset(BinaryPrimitives.ReadInt64BigEndian(entry[16..])));

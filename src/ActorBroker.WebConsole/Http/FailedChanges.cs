@@ -10,7 +10,7 @@ internal sealed class FailedChanges(TimeProvider clock)
     public const string Refusal =
         "Too many of this user's changes have failed: the limit is 30, and then one a second. Try again in a moment.";
 
-    private static readonly TimeSpan Burst = TimeSpan.FromSeconds(30) - RateBudget.Saved;
+    private static readonly TimeSpan Burst = TimeSpan.FromSeconds(30) - RateBudget.BurstWindow;
     private readonly RateBudgets _budgets = new(max: 10_000);
 
     private TimeSpan Now => clock.GetElapsedTime(0);

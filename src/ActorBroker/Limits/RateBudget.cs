@@ -7,7 +7,7 @@ namespace ActorBroker.Limits;
 internal sealed class RateBudget(double perSecond)
 {
     /// <summary>The burst allowance, as a duration at the full rate.</summary>
-    public static readonly TimeSpan Saved = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan BurstWindow = TimeSpan.FromSeconds(1);
 
     /// <summary>Caps the debt. Only a misconfigured limit causes more.</summary>
     private static readonly TimeSpan DebtMax = TimeSpan.FromMinutes(10);
@@ -22,7 +22,7 @@ internal sealed class RateBudget(double perSecond)
         var paidAt = Interlocked.Read(ref _paidAt);
         while (true)
         {
-            var next = Math.Min(Math.Max(paidAt, now.Ticks) + cost, (now + Saved + DebtMax).Ticks);
+            var next = Math.Min(Math.Max(paidAt, now.Ticks) + cost, (now + BurstWindow + DebtMax).Ticks);
             var found = Interlocked.CompareExchange(ref _paidAt, next, paidAt);
             if (found == paidAt)
             {
@@ -34,7 +34,7 @@ internal sealed class RateBudget(double perSecond)
     }
 
     /// <summary>The time until the debt is repaid, or zero.</summary>
-    public TimeSpan DebtAt(TimeSpan now) => new(Math.Max(0, Interlocked.Read(ref _paidAt) - (now + Saved).Ticks));
+    public TimeSpan DebtAt(TimeSpan now) => new(Math.Max(0, Interlocked.Read(ref _paidAt) - (now + BurstWindow).Ticks));
 
     /// <summary>Whether the budget is fully replenished.</summary>
     public bool IsReplenished(TimeSpan now) => Interlocked.Read(ref _paidAt) <= now.Ticks;

@@ -76,7 +76,7 @@ internal sealed class PeerTransportActor : ReceiveActor
     private void OnDelivery(PeerDelivery delivery)
     {
         var link = LinkTo(delivery.From);
-        foreach (var encoded in delivery.Letters)
+        foreach (var encoded in delivery.Messages)
         {
             try
             {
@@ -173,7 +173,7 @@ internal sealed class PeerTransportActor : ReceiveActor
             if (AddressOf(node) is { } address)
             {
                 var ticket = _tickets.GetValueOrDefault(node);
-                links[node] = new PeerLink(LinkTo(node), address, ticket?.Events, ticket is { KeepsReceipts: true });
+                links[node] = new PeerLink(LinkTo(node), address, ticket?.EventsVersion, ticket is { DeduplicatesCommands: true });
             }
         }
 
@@ -203,12 +203,13 @@ internal sealed class PeerTransportActor : ReceiveActor
         }
 
         _remote.At(address).Tell(new PeerTicket(
-            Identity.Node, Identity.Places, Identity.Key.TicketFor(node), MetadataState.EventsVersion, KeepsReceipts: true, For: node));
+            Identity.Node, Identity.Endpoints, Identity.Key.TicketFor(node), MetadataState.EventsVersion, DeduplicatesCommands: true,
+            For: node));
     }
 
     private void OnTicket(PeerTicket ticket)
     {
-        if (KnowsRegisteredNodes && !ticket.Places.IsDefaultOrEmpty && (ticket.For ?? Identity.Node) == Identity.Node
+        if (KnowsRegisteredNodes && !ticket.Endpoints.IsDefaultOrEmpty && (ticket.For ?? Identity.Node) == Identity.Node
             && MemberOf(ticket.Node) is { } issuer && Sender.Path.Address.Equals(issuer.Address))
         {
             _ticketIssuers[ticket.Node] = (issuer.Address, issuer.Folder);
@@ -225,7 +226,7 @@ internal sealed class PeerTransportActor : ReceiveActor
         {
             _log.Warning(
                 "Node {0} cannot be reached at {1}: {2}. Nodes talk to each other at their Kafka listeners, see broker.kafka.listeners",
-                failure.Node, failure.Places, failure.Reason);
+                failure.Node, failure.Endpoints, failure.Reason);
         }
     }
 

@@ -22,6 +22,6 @@ internal sealed record PeersChanged(MembershipView Members, ImmutableDictionary<
 
 /// <param name="Actor">A <see cref="PeerLinkActor"/>.</param>
 /// <param name="Address">Of the member that is this node.</param>
-/// <param name="EventsVersion">See <see cref="PeerTicket.Events"/>; null until the node has sent a ticket.</param>
-/// <param name="KeepsReceipts">See <see cref="PeerTicket.KeepsReceipts"/>.</param>
-internal sealed record PeerLink(IActorRef Actor, Address Address, int? EventsVersion, bool KeepsReceipts);
+/// <param name="EventsVersion">See <see cref="PeerTicket.EventsVersion"/>; null until the node has sent a ticket.</param>
+/// <param name="DeduplicatesCommands">See <see cref="PeerTicket.DeduplicatesCommands"/>.</param>
+internal sealed record PeerLink(IActorRef Actor, Address Address, int? EventsVersion, bool DeduplicatesCommands);

@@ -145,7 +145,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private void OnTicket(PeerTicket? ticket)
     {
         if (_ticket is null || ticket is null
-            || !_ticket.Ticket.AsSpan().SequenceEqual(ticket.Ticket) || !_ticket.Places.SequenceEqual(ticket.Places))
+            || !_ticket.Ticket.AsSpan().SequenceEqual(ticket.Ticket) || !_ticket.Endpoints.SequenceEqual(ticket.Endpoints))
         {
             _ticket = ticket;
             _short.CloseUnlessOpenedWith(ticket);
@@ -184,7 +184,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         }
         else
         {
-            lane.Open(_ticket, _ticket.Places[lane.FailuresTotal % _ticket.Places.Length]);
+            lane.Open(_ticket, _ticket.Endpoints[lane.FailuresTotal % _ticket.Endpoints.Length]);
         }
     }
 
@@ -195,14 +195,14 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         var lane = lost.Lane;
         if (lane.OnLost(lost) && _ticket is not null)
         {
-            if (lane.FailuresTotal % _ticket.Places.Length == 0)
+            if (lane.FailuresTotal % _ticket.Endpoints.Length == 0)
             {
                 Context.Parent.Tell(new TicketWanted(_node));    // the node may have restarted
             }
 
             if (lane == _short && lane.Failures % FailuresPerReport == 0)
             {
-                Context.Parent.Tell(new PeerUnreachable(_node, string.Join(", ", _ticket.Places), lost.Cause.Message));
+                Context.Parent.Tell(new PeerUnreachable(_node, string.Join(", ", _ticket.Endpoints), lost.Cause.Message));
             }
         }
 

@@ -8,16 +8,16 @@ namespace ActorBroker.Replication;
 internal sealed record AskPeerTicket([property: JsonPropertyName("Node")] int Node) : IPeerMessage;
 
 /// <summary>Reply: the sender's addresses, and the ticket that authenticates a link to it.</summary>
-/// <param name="Places">To be tried in this order.</param>
-/// <param name="Events">The node's <see cref="Cluster.MetadataState.EventsVersion"/>.</param>
-/// <param name="KeepsReceipts">As metadata leader it recognises commands that other leaders have executed.</param>
+/// <param name="Endpoints">To be tried in this order.</param>
+/// <param name="EventsVersion">The node's <see cref="Cluster.MetadataState.EventsVersion"/>.</param>
+/// <param name="DeduplicatesCommands">As metadata leader it recognises commands that other leaders have executed.</param>
 /// <param name="For">The node that may use it; another may have taken over its address. Null before release 1.2.0.</param>
 internal sealed record PeerTicket(
     [property: JsonPropertyName("Node")] int Node,
-    [property: JsonPropertyName("Places")] ImmutableArray<PeerEndpoint> Places,
+    [property: JsonPropertyName("Places")] ImmutableArray<PeerEndpoint> Endpoints,
     [property: JsonPropertyName("Ticket")] byte[] Ticket,
-    [property: JsonPropertyName("Events")] int Events = 0,
-    [property: JsonPropertyName("KeepsReceipts")] bool KeepsReceipts = false,
+    [property: JsonPropertyName("Events")] int EventsVersion = 0,
+    [property: JsonPropertyName("KeepsReceipts")] bool DeduplicatesCommands = false,
     [property: JsonPropertyName("For")] int? For = null) : IPeerMessage;
 
 /// <summary>Event to a <see cref="PeerLinkActor"/>: its node is now another process than the one that issued its ticket.</summary>
@@ -27,10 +27,10 @@ internal sealed record TicketRevoked;
 internal sealed record TicketWanted(int Node);
 
 /// <summary>Event from a <see cref="PeerLinkActor"/> to its parent: connecting to the node keeps failing. Repeated.</summary>
-internal sealed record PeerUnreachable(int Node, string Places, string Reason);
+internal sealed record PeerUnreachable(int Node, string Endpoints, string Reason);
 
 /// <summary>Event: a node has sent messages on its link to this one.</summary>
-internal sealed record PeerDelivery(int From, ImmutableArray<InboundPeerRpc> Letters);
+internal sealed record PeerDelivery(int From, ImmutableArray<InboundPeerRpc> Messages);
 
 /// <summary>A serialized peer message.</summary>
 /// <param name="Kind">The serializer's manifest.</param>

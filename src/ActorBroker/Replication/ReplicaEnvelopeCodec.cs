@@ -7,6 +7,8 @@ using Wire = ActorBroker.Kafka.Messages.PeerMessagesRequest.PartitionMail;
 namespace ActorBroker.Replication;
 
 /// <summary>Encodes a <see cref="ReplicaEnvelope"/>: the Raft message, with the topic's id as its group, and the raw records.</summary>
+/// <remarks>The wire type keeps its released names. <c>PartitionMail</c> is one message for one partition, and <c>SenderNumber</c> and
+/// <c>ReceiverNumber</c> are the session numbers of the two replicas.</remarks>
 internal static class ReplicaEnvelopeCodec
 {
     /// <summary>The approximate encoded size of a message without records.</summary>

@@ -49,9 +49,9 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         {
             _hasFirstRequest = true;
             Resolve(null, _user);
-            var place = DebtOf(QuotaKey.ConnectionCreationRate);
-            wait = place < ConnectionDelayMax ? place : ConnectionDelayMax;
-            Spend(QuotaKey.ConnectionCreationRate, place < ConnectionDelayMax ? 1 : 0);
+            var delay = DebtOf(QuotaKey.ConnectionCreationRate);
+            wait = delay < ConnectionDelayMax ? delay : ConnectionDelayMax;
+            Spend(QuotaKey.ConnectionCreationRate, delay < ConnectionDelayMax ? 1 : 0);
         }
         else if (request == ApiKey.Produce && !_hasProduced)
         {
@@ -86,7 +86,8 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         }
     }
 
-    /// <param name="limit">One of <see cref="QuotaKey"/>, in its unit, for a second.</param>
+    /// <param name="limit">One of <see cref="QuotaKey"/>.</param>
+    /// <param name="amount">In the unit that this quota limits per second, such as bytes.</param>
     public void Spend(string limit, double amount)
     {
         foreach (var (client, limits) in _applicable)
@@ -123,7 +124,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         {
             if (limits.TryGetValue(limit, out var perSecond))
             {
-                max = (int)Math.Clamp(perSecond * RateBudget.Saved.TotalSeconds, 1, max);
+                max = (int)Math.Clamp(perSecond * RateBudget.BurstWindow.TotalSeconds, 1, max);
             }
         }
 

@@ -51,6 +51,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         Receive<Appended>(appended => OnMarkerResult(appended.Id.Call, isDone: true));
         // The partition already has a newer producer epoch.
         Receive<AppendRefused>(refused => OnMarkerResult(refused.Id.Call, refused.Error == AppendError.InvalidProducerEpoch));
+        // The topic still exists, so the marker is retried.
         Receive<TopicReady>(ready => OnMarkerResult(ready.Id.Call, isDone: false));
         Receive<ControllerRefused>(refused => OnMarkerResult(refused.Id.Call, refused.Error == ControllerError.UnknownTopic));
         Receive<SweepTick>(_ => Sweep());

@@ -17,7 +17,7 @@ internal sealed class Checker
     /// <summary>Whether an operator has accepted the loss of the records on the nodes that are down.</summary>
     public bool AcceptsLoss { get; set; }
 
-    public ulong CommittedChainBefore(long offset) => offset == 0 ? 0 : _committed[(int)offset - 1].Chain;
+    public ulong CommittedPrefixHashBefore(long offset) => offset == 0 ? 0 : _committed[(int)offset - 1].Chain;
 
     public long ProposalsCommitted => _committed.Count(entry => entry.Value > 0);
 
@@ -50,7 +50,8 @@ internal sealed class Checker
     public void ResetsLog(SimNode node, long start)
     {
         Require(start <= CommittedEnd, node, $"starts over at {start}, committed to {CommittedEnd}");
-        var holdsSame = node.Log.End >= start && node.Log.Start <= start && node.Log.ChainBefore(start) == CommittedChainBefore(start);
+        var holdsSame = node.Log.End >= start && node.Log.Start <= start
+            && node.Log.PrefixHashBefore(start) == CommittedPrefixHashBefore(start);
         Require(!holdsSame, node, $"starts over at {start} and gives up records that may count in a commit");
     }
 
@@ -59,7 +60,7 @@ internal sealed class Checker
     public void Committed(SimNode node, long commit, IReadOnlyCollection<SimNode> nodes)
     {
         Require(commit > node.CommitSeen, node, $"commit goes back from {node.CommitSeen} to {commit}");
-        Require(commit <= node.Log.End, node, $"commit {commit} behind the log's end {node.Log.End}");
+        Require(commit <= node.Log.End, node, $"commit {commit} is beyond the log's end {node.Log.End}");
         if (node.Core.Epoch < _lossEpoch)
         {
             node.CommitSeen = commit;    // this commit was valid, and the node has not yet learned of the loss
@@ -83,7 +84,7 @@ internal sealed class Checker
             }
         }
 
-        Require(node.Log.ChainBefore(commit) == CommittedChainBefore(commit), node, $"another history before commit {commit}");
+        Require(node.Log.PrefixHashBefore(commit) == CommittedPrefixHashBefore(commit), node, $"another history before commit {commit}");
         node.CommitSeen = commit;
         if (isFirst)
         {
@@ -139,7 +140,7 @@ internal sealed class Checker
     }
 
     private bool Holds(SimNode node, long end) =>
-        node.Log.End >= end && (node.Log.Start > end || node.Log.ChainBefore(end) == CommittedChainBefore(end));
+        node.Log.End >= end && (node.Log.Start > end || node.Log.PrefixHashBefore(end) == CommittedPrefixHashBefore(end));
 
     /// <summary>Checks that the core's view of its log is correct, and that only the current leader has a lease.</summary>
     public void AfterStep(SimNode node, bool hasSteadyClocks)

@@ -35,13 +35,13 @@ internal sealed class SimLog
     public SimEntry this[long offset] => _entries[(int)(offset - Start)];
 
     /// <summary>The hash of all records before an offset.</summary>
-    public ulong ChainBefore(long offset) => offset == Start ? _startChain : this[offset - 1].Chain;
+    public ulong PrefixHashBefore(long offset) => offset == Start ? _startChain : this[offset - 1].Chain;
 
     public SimEntry[] Slice(long from, long end) => [.. _entries.GetRange((int)(from - Start), (int)(end - from))];
 
     public SimEntry Append(int epoch, long value)
     {
-        var entry = SimEntry.After(ChainBefore(End), epoch, value);
+        var entry = SimEntry.After(PrefixHashBefore(End), epoch, value);
         _epochs.Append(epoch, End);
         _entries.Add(entry);
         return entry;
@@ -61,7 +61,7 @@ internal sealed class SimLog
 
     public void DeleteBefore(long start)
     {
-        _startChain = ChainBefore(start);
+        _startChain = PrefixHashBefore(start);
         _entries.RemoveRange(0, (int)(start - Start));
         _epochs.DropBefore(start);
         Start = start;

@@ -505,7 +505,7 @@ internal sealed class SimNode
             return;
         }
 
-        Log.ResetTo(over.StartOffset, _world.Checker.CommittedChainBefore(over.StartOffset), over.Epochs);
+        Log.ResetTo(over.StartOffset, _world.Checker.CommittedPrefixHashBefore(over.StartOffset), over.Epochs);
         CommitSeen = over.StartOffset;
         if (_world.DiesNow())
         {

@@ -102,7 +102,7 @@ internal abstract class World
     /// <summary>Whether a node may delete its records before an offset: they are committed, and no replica has lost them to a power
     /// failure.</summary>
     public bool IsSettled(SimNode at, long end) =>
-        end <= Checker.CommittedEnd && at.Log.ChainBefore(end) == Checker.CommittedChainBefore(end)
+        end <= Checker.CommittedEnd && at.Log.PrefixHashBefore(end) == Checker.CommittedPrefixHashBefore(end)
         && Nodes.All(node => !node.MayLackTail || node.Log.End >= end);
 
     public void Deletes(long end)

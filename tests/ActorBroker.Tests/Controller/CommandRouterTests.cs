@@ -15,7 +15,7 @@ public sealed class CommandRouterTests
 
     public CommandRouterTests()
     {
-        _link = new LeaderLink(_leader, KeepsReceipts: true);
+        _link = new LeaderLink(_leader, DeduplicatesCommands: true);
         _router = new CommandRouter(Guid.Empty, Akka.Actor.ActorRefs.Nobody, () => _link, (client, reply) =>
         {
             Assert.Same(_client, client);

@@ -97,10 +97,10 @@ public sealed class PeerTransportTests : TestKit
     public void A_restarted_controller_gets_the_links_and_versions_of_its_predecessor()
     {
         Attach(ClusterImage.Empty);
-        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], Events: 7, KeepsReceipts: true), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], EventsVersion: 7, DeduplicatesCommands: true), _peer);
         var link = _controller.ExpectMsg<PeersChanged>().Links[Peer];
 
-        Assert.True(link is { EventsVersion: 7, KeepsReceipts: true });
+        Assert.True(link is { EventsVersion: 7, DeduplicatesCommands: true });
         Assert.Equal(link, Attach(ClusterImage.Empty).Links[Peer]);
     }
 
@@ -109,7 +109,7 @@ public sealed class PeerTransportTests : TestKit
     {
         Attach(ClusterImage.Empty);
 
-        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], Events: 7, For: 9), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], EventsVersion: 7, For: 9), _peer);
 
         Assert.Null(Attach(ClusterImage.Empty).Links[Peer].EventsVersion);
     }

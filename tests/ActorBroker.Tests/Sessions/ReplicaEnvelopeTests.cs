@@ -61,7 +61,7 @@ public sealed class ReplicaEnvelopeTests
 
         using var records = (await NextAsync(nodes)).Records;
         var letters = await nodes.ControllerMessages.Reader.ReadAsync().AsTask().WaitAsync(TimeLimit);
-        Assert.Equal((LinkedNodes.Sender, "leaving"), (letters.From, Assert.Single(letters.Letters).Kind));
+        Assert.Equal((LinkedNodes.Sender, "leaving"), (letters.From, Assert.Single(letters.Messages).Kind));
     }
 
     [Fact]

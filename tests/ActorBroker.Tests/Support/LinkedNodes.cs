@@ -96,7 +96,7 @@ internal sealed class LinkedNodes : IAsyncDisposable
     /// <summary>A connection authenticated as node 1.</summary>
     public async Task<IPeerConnection> ConnectAsync()
     {
-        var connection = await _sender.Network.ConnectAsync(_ticket.Places[0], CancellationToken.None);
+        var connection = await _sender.Network.ConnectAsync(_ticket.Endpoints[0], CancellationToken.None);
         return await PeerHandshake.RunAsync(connection, Sender, Receiver, _ticket.Ticket, _sender.Key.NewNonce()) is not null
             ? connection
             : throw new InvalidOperationException("node 2 does not know its own ticket");

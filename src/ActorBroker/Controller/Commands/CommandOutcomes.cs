@@ -4,7 +4,8 @@ using ActorBroker.Controller.Replication;
 
 namespace ActorBroker.Controller.Commands;
 
-/// <summary>Converts between the outcome of a command and its <see cref="CommandReceipt"/>.</summary>
+/// <summary>Converts between the outcome of a command and its <see cref="CommandReceipt"/>: the result that is stored in the
+/// metadata log, so that a retried command is answered instead of being executed again.</summary>
 internal static class CommandOutcomes
 {
     /// <returns>Null if these events need no receipt.</returns>

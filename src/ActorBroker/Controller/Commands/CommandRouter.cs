@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace ActorBroker.Controller.Commands;
 
 /// <summary>The route to the metadata leader's controller.</summary>
-/// <param name="KeepsReceipts">It recognises commands that other leaders have executed. False up to release 1.0.0.</param>
-internal readonly record struct LeaderLink(IActorRef Controller, bool KeepsReceipts);
+/// <param name="DeduplicatesCommands">It recognises commands that other leaders have executed. False up to release 1.0.0.</param>
+internal readonly record struct LeaderLink(IActorRef Controller, bool DeduplicatesCommands);
 
 /// <summary>Sends this node's commands to the metadata leader, and delivers each reply once this node's image shows its effect.</summary>
 /// <remarks>Owner: the controller. A command with a timeout is retried across leader changes; <see cref="CommandExecutor"/> executes it
@@ -132,14 +132,14 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
 
     private void Send(Call call, LeaderLink leader, TimeSpan now)
     {
-        if (call.IsRetriable && !leader.KeepsReceipts)
+        if (call.IsRetriable && !leader.DeduplicatesCommands)
         {
             Complete(call, CommandOutcomes.Unknown(call.Command));    // this leader could execute it a second time
             return;
         }
 
         leader.Controller.Tell(new ForwardedCommand(call.Number, call.Command, origin, call.RetrySince), self);
-        if (call is { SentAt: null, Timeout: not null } && leader.KeepsReceipts)
+        if (call is { SentAt: null, Timeout: not null } && leader.DeduplicatesCommands)
         {
             call.RetrySince = _version;
         }

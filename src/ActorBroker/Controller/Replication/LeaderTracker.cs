@@ -26,8 +26,8 @@ internal sealed class LeaderTracker(ControllerContext context, MetadataReplica r
     /// <summary>There has been no leader for so long that an election seems impossible.</summary>
     public bool IsQuorumLost => !IsKnown && context.Now - _lastContact > context.Settings.Timing.MetadataLeaderAbsence;
 
-    public LeaderLink? Find() => Local is not null ? new LeaderLink(context.Self, KeepsReceipts: true)
-        : Remote is { } link ? new LeaderLink(link.Actor, link.KeepsReceipts)
+    public LeaderLink? Find() => Local is not null ? new LeaderLink(context.Self, DeduplicatesCommands: true)
+        : Remote is { } link ? new LeaderLink(link.Actor, link.DeduplicatesCommands)
         : null;
 
     /// <summary>Drops the message if no leader is known.</summary>
