@@ -43,6 +43,13 @@ public sealed class ReleasedDataSpec
             await WithNodeAsync(data, WriteAsync);
             await WithNodeAsync(data, WriteKeysAsync);
             await WithNodeAsync(data, WriteNewerAsync);
+
+            // The reserves only occupy space, with megabytes of random bytes that no archive can shrink.
+            foreach (var reserve in new DirectoryInfo(data).GetFiles("*.reserve"))
+            {
+                await File.WriteAllBytesAsync(reserve.FullName, new byte[reserve.Length]);
+            }
+
             var zip = Path.Combine(Path.GetDirectoryName(ThisFile())!, "..", "Data", name);
             File.Delete(zip);
             ZipFile.CreateFromDirectory(data, zip, CompressionLevel.SmallestSize, includeBaseDirectory: false);
