@@ -205,13 +205,16 @@ internal sealed class CompactionCheck(BrokerAdmin source, BrokerAdmin target, To
             foreach (var batch in new BatchSequence(batches, int.MaxValue))
             {
                 using var records = new RecordReader(batch);
-                foreach (var record in records)
+                while (records.MoveNext())
                 {
+                    var record = records.Current;
                     if (!record.Key.IsNull)
                     {
                         _records.Enqueue(new(record.Offset.Value, XxHash3.HashToUInt64(record.Key.Span), record.Value.IsNull));
                     }
                 }
+
+                if (records.Error != BatchError.None) throw CopySlice.Unreadable(batch.BaseOffset.Value, records.Error);
             }
         }
     }

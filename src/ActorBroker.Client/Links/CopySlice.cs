@@ -85,7 +85,7 @@ internal readonly record struct CopySlice(ReadOnlyMemory<byte> Batches, long Fro
             : new CopySlice(rest.Count == 0 ? null : rest.ToArray(), from.Value, batch.NextOffset.Value);
     }
 
-    private static LinkException Unreadable(long offset, BatchError error) => new(
+    public static LinkException Unreadable(long offset, BatchError error) => new(
         $"the batch at offset {offset} is "
             + $"{(error == BatchError.UnknownMagic ? "in a format from before Kafka 0.11" : $"corrupt ({error})")}: "
         + "delete the source's records up to there, or exclude the topic");

@@ -62,4 +62,6 @@ public sealed class BatchLease : IDisposable
             ArrayPool<byte>.Shared.Return(buffer);
         }
     }
+
+    internal void ThrowIfDisposed() => ObjectDisposedException.ThrowIf(_buffer is null, this);
 }

@@ -17,7 +17,7 @@ public static class CompactedBatch
         using var given = batches;
         using (var records = new RecordReader(first))
         {
-            foreach (var record in records) Check.That(record.Offset < offset);
+            while (records.MoveNext()) Check.That(records.Current.Offset < offset);
         }
 
         var rest = new BatchWriter

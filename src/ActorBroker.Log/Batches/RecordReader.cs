@@ -1,8 +1,9 @@
 namespace ActorBroker.Log;
 
 /// <summary>Reads the records of one batch, decompressing first when needed.</summary>
-/// <remarks>Never throws on hostile bytes: <see cref="MoveNext"/> turns false and <see cref="Error"/> says why. Allocates nothing
-/// on an uncompressed batch; on a compressed one it holds a pooled buffer until it is disposed.
+/// <remarks>Allocates nothing on an uncompressed batch. On a compressed one it holds a pooled buffer until its creator disposes it; a
+/// copy or a <c>foreach</c> only borrows that buffer. At a record that cannot be decoded, <c>foreach</c> throws. To get the error as a
+/// value, call <see cref="MoveNext"/> directly:
 /// <code>
 /// using var records = new RecordReader(batch);
 /// while (records.MoveNext()) Use(records.Current);
@@ -23,6 +24,7 @@ public ref struct RecordReader
     private int _at;
     private int _left;
     private int _lastDelta;
+    private bool _isEnumerator;
 
     /// <param name="batch">A whole batch, its CRC checked; its bytes must outlive the reader.</param>
     /// <param name="decompressedBytesMax">Bound on the decompressed payload, in bytes; above it the error is
@@ -47,22 +49,19 @@ public ref struct RecordReader
     public BatchError Error { get; private set; }
 
     /// <summary>Steps to the next record. False after the last, and from the first error on.</summary>
+    /// <exception cref="ObjectDisposedException">The decompression buffer has been released.</exception>
     public bool MoveNext()
     {
-        if (Error != BatchError.None) return false;
-        if (_left == 0)
-        {
-            if (_at != _payload.Length) Error = BatchError.BadRecords;
-            return false;
-        }
+        _decompressed?.ThrowIfDisposed();
+        if (Error != BatchError.None) return Fail(Error);
+        if (_left == 0) return _at != _payload.Length && Fail(BatchError.BadRecords);
 
         // Offsets must increase and stay inside the batch. Compaction may leave gaps.
         if (!RecordLayout.TryRead(_payload, ref _at, out _record)
             || _record.OffsetDelta <= _lastDelta
             || _record.OffsetDelta > _batch.LastOffsetDelta)
         {
-            Error = BatchError.BadRecords;
-            return false;
+            return Fail(BatchError.BadRecords);
         }
 
         _lastDelta = _record.OffsetDelta;
@@ -74,14 +73,14 @@ public ref struct RecordReader
     /// before it are read.</summary>
     public bool MoveTo(Offset offset)
     {
+        _decompressed?.ThrowIfDisposed();
         var hasGaps = _batch.RecordCount != _batch.LastOffsetDelta + 1L;
         var skipped = hasGaps || Error != BatchError.None ? 0 : Math.Min(offset - _batch.BaseOffset - _lastDelta - 1, _left);
         for (; skipped > 0; skipped--)
         {
             if (!VarInt.TryRead(_payload, ref _at, out int bytes) || bytes < 1 || bytes > _payload.Length - _at)
             {
-                Error = BatchError.BadRecords;
-                return false;
+                return Fail(BatchError.BadRecords);
             }
 
             (_at, _left, _lastDelta) = (_at + bytes, _left - 1, _lastDelta + 1);
@@ -95,11 +94,23 @@ public ref struct RecordReader
         return false;
     }
 
-    /// <summary>For <c>foreach</c>, which iterates over a copy: call <see cref="MoveNext"/> directly to see the error.</summary>
-    public readonly RecordReader GetEnumerator() => this;
+    /// <summary>For <c>foreach</c>, which iterates over a copy and leaves this reader as it is. The copy's <see cref="Error"/> is out of
+    /// reach, so it throws an <see cref="InvalidDataException"/> at a record that cannot be decoded.</summary>
+    public readonly RecordReader GetEnumerator() => this with { _isEnumerator = true };
 
     /// <summary>Returns the decompression buffer, which invalidates the records that were read. Idempotent.</summary>
-    public readonly void Dispose() => _decompressed?.Dispose();
+    public readonly void Dispose()
+    {
+        if (!_isEnumerator) _decompressed?.Dispose();
+    }
+
+    private bool Fail(BatchError error)
+    {
+        Error = error;
+        return _isEnumerator
+            ? throw new InvalidDataException($"the records of offsets {_batch.BaseOffset}..{_batch.LastOffset} cannot be decoded ({error})")
+            : false;
+    }
 
     private readonly Offset OffsetOf(in RecordLayout record) => new(unchecked(_batch.BaseOffset.Value + record.OffsetDelta));
 

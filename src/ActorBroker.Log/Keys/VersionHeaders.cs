@@ -43,14 +43,15 @@ public static class VersionHeaders
     /// <summary>Copies a validated batch, and replaces the version headers of its records with <c>key-version</c>.</summary>
     /// <param name="records">A new reader of the batch.</param>
     /// <param name="versions">One for each record that has a key.</param>
+    /// <exception cref="InvalidDataException">A record cannot be decoded.</exception>
     public static BatchLease Stamp(BatchView batch, RecordReader records, ReadOnlySpan<long> versions)
     {
         var expectedBytes = Math.Min(batch.SizeInBytes + ((long)versions.Length * AddedBytesMax), Array.MaxLength);
         using var output = new OutputBuffer(Array.MaxLength, (int)expectedBytes);
         output.TryWrite(batch.Bytes[..PayloadAt]);
-        for (var next = 0; records.MoveNext();)
+        var next = 0;
+        foreach (var record in records)
         {
-            var record = records.Current;
             Write(record, record.Key.IsNull ? Absent : versions[next++], output);
         }
 
