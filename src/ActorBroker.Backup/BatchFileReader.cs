@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorBroker.Log;
 
 namespace ActorBroker.Backup;
@@ -9,7 +8,7 @@ internal sealed class BatchFileReader : IDisposable
     private const int ReadBytes = 4 * ByteSizes.MiB;
     private readonly Stream _file;
     private readonly long _length;
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(ReadBytes);
+    private byte[] _buffer = BufferPool<byte>.Shared.Rent(ReadBytes);
     private int _start;
     private int _end;
 
@@ -59,7 +58,7 @@ internal sealed class BatchFileReader : IDisposable
     public void Dispose()
     {
         _file.Dispose();
-        ArrayPool<byte>.Shared.Return(_buffer);
+        BufferPool<byte>.Shared.Return(_buffer);
         _buffer = [];
     }
 
@@ -72,9 +71,9 @@ internal sealed class BatchFileReader : IDisposable
     {
         var wanted = BytesNeeded();
         var old = _buffer;
-        if (wanted > old.Length) _buffer = ArrayPool<byte>.Shared.Rent(wanted);
+        if (wanted > old.Length) _buffer = BufferPool<byte>.Shared.Rent(wanted);
         old.AsSpan(_start, buffered).CopyTo(_buffer);
-        if (old != _buffer) ArrayPool<byte>.Shared.Return(old);
+        if (old != _buffer) BufferPool<byte>.Shared.Return(old);
         (_start, _end) = (0, buffered);
         while (_end < wanted)
         {

@@ -9,7 +9,7 @@ internal sealed class PageWriter : IDisposable
 {
     private const int NumberBytesMax = 32;
     private static readonly SearchValues<char> Escaped = SearchValues.Create("\\\"\n");
-    private byte[] _bytes = ArrayPool<byte>.Shared.Rent(64 * 1024);
+    private byte[] _bytes = BufferPool<byte>.Shared.Rent(64 * 1024);
     private int _length;
 
     public ReadOnlyMemory<byte> Bytes => _bytes.AsMemory(0, _length);
@@ -73,7 +73,7 @@ internal sealed class PageWriter : IDisposable
 
     public void Dispose()
     {
-        ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool<byte>.Shared.Return(_bytes);
         (_bytes, _length) = ([], 0);
     }
 
@@ -112,9 +112,9 @@ internal sealed class PageWriter : IDisposable
             return;
         }
 
-        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(_bytes.Length * 2, _length + bytes));
+        var larger = BufferPool<byte>.Shared.Rent(Math.Max(_bytes.Length * 2, _length + bytes));
         Bytes.Span.CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool<byte>.Shared.Return(_bytes);
         _bytes = larger;
     }
 }

@@ -150,7 +150,7 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
             to.Write(buffer, 0, count);
         }
 
-        Buffers.Return(buffer);
+        Buffers.Return(buffer, clearArray: true);
     }
 
     private static string[] Entries(string folder)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
 
@@ -138,11 +137,11 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
         for (; chunk is not null; chunk = _chunks.TakeDownload())
         {
             ObjectStoreException? failure = null;
-            var buffer = ArrayPool<byte>.Shared.Rent(chunk.Length);
             try
             {
-                await ReadExactlyAsync(chunk.Source, chunk.Start, buffer.AsMemory(0, chunk.Length), _closed.Token).ConfigureAwait(false);
-                chunk.IsOnDisk = await WriteAsync(chunk, buffer).ConfigureAwait(false);
+                using var buffer = BatchLease.Rent(chunk.Length);
+                await ReadExactlyAsync(chunk.Source, chunk.Start, buffer.Bytes, _closed.Token).ConfigureAwait(false);
+                chunk.IsOnDisk = await WriteAsync(chunk, buffer.Bytes).ConfigureAwait(false);
                 _isDiskFailing = !chunk.IsOnDisk;
             }
             catch (Exception cause)
@@ -151,7 +150,6 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
                     ?? new(ObjectStoreError.Unavailable, $"cannot read {store.Location}/{chunk.Source.Name}: {cause.Message}", cause);
             }
 
-            ArrayPool<byte>.Shared.Return(buffer);
             _chunks.EndDownload(chunk);
             if (!chunk.IsOnDisk)
             {
@@ -170,10 +168,10 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
         }
     }
 
-    private Task<bool> WriteAsync(Chunk chunk, byte[] buffer) =>
+    private Task<bool> WriteAsync(Chunk chunk, ReadOnlyMemory<byte> buffer) =>
         DiskThreads?.RunAsync(() => TryWrite(chunk, buffer), _closed.Token) ?? Task.FromResult(TryWrite(chunk, buffer));
 
-    private bool TryWrite(Chunk chunk, byte[] buffer)
+    private bool TryWrite(Chunk chunk, ReadOnlyMemory<byte> buffer)
     {
         try
         {
@@ -183,7 +181,7 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
             using var file = files.Open(PathOf(chunk));
             foreach (var piece in BlockingCalls.Pieces(chunk.Length))
             {
-                file.Write(buffer.AsSpan(piece), piece.Start.Value);
+                file.Write(buffer.Span[piece], piece.Start.Value);
             }
 
             return true;

@@ -1,4 +1,4 @@
-using System.Buffers;
+using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Tables.Catalogs;
 
@@ -62,8 +62,8 @@ internal sealed class FileCache(string? parent, TimeProvider clock)
         if (!OperatingSystem.IsWindows()) Directory.CreateDirectory(_root, OwnerOnly);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         var partial = $"{path}.{Path.GetRandomFileName()}";
-        using var rented = MemoryPool<byte>.Shared.Rent(TableLocator.ReadBytesMax);
-        var buffer = rented.Memory[..TableLocator.ReadBytesMax];
+        using var rented = BatchLease.Rent(TableLocator.ReadBytesMax);
+        var buffer = rented.Bytes;
         try
         {
             await using (var file = File.Create(partial))

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
@@ -58,13 +57,13 @@ internal sealed class DataFileReader : IAsyncDisposable
                 where T : struct
             {
                 var count = (int)group.GetMetadata(field)!.MetaData!.NumValues;
-                var values = ArrayPool<T>.Shared.Rent(count);
+                var values = BufferPool<T>.Shared.Rent(count);
                 _levels.Reset(count);
                 await group.ReadRawAsync(field, values.AsMemory(0, count), _levels.Definitions, _levels.Repetitions, ct);
                 _levels.ToRows(path, first, elementCounts);
                 var slots = _levels.Slots;
                 for (var i = 0; i < slots.Length; i++) set(slots[i], values[i]);
-                ArrayPool<T>.Shared.Return(values, RuntimeHelpers.IsReferenceOrContainsReferences<T>());
+                BufferPool<T>.Shared.Return(values, RuntimeHelpers.IsReferenceOrContainsReferences<T>());
             }
         }
 

@@ -35,6 +35,7 @@ internal sealed class BatchPool(int batchBytes)
     /// otherwise keep one for each such batch.</remarks>
     public void Return(byte[] buffer)
     {
+        BufferChecks.Overwrite(buffer);
         if (buffer.Length != batchBytes)
         {
             return;
@@ -42,6 +43,7 @@ internal sealed class BatchPool(int batchBytes)
 
         lock (_gate)
         {
+            Check.That(!BufferChecks.AreOn || !_free.Contains(buffer), "a batch's buffer is released only once");
             if (_rented > 0)
             {
                 _rented--;

@@ -25,6 +25,8 @@ internal sealed class ScratchWriter : IBufferWriter<byte>
 
     public void Return()
     {
+        Check.That(_free != this);
+        BufferChecks.Overwrite(_bytes.AsSpan(0, Count));
         if (_bytes.Length <= KeptBytesMax)
         {
             _free = this;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
@@ -93,7 +92,7 @@ internal sealed class SocketNetwork : IBrokerNetwork
 
         private async Task<int> SendCopyAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments, int bytes)
         {
-            var copy = ArrayPool<byte>.Shared.Rent(bytes);
+            var copy = BufferPool<byte>.Shared.Rent(bytes);
             var at = 0;
             foreach (var segment in segments)
             {
@@ -102,7 +101,7 @@ internal sealed class SocketNetwork : IBrokerNetwork
             }
 
             var sent = await socket.SendAsync(new ArraySegment<byte>(copy, 0, bytes)).ConfigureAwait(false);
-            ArrayPool<byte>.Shared.Return(copy);
+            BufferPool<byte>.Shared.Return(copy);
             return sent;
         }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Rows;
 using Parquet;
@@ -137,10 +136,10 @@ internal sealed class ParquetFileWriter(
             where T : struct
         {
             var slots = _levels.Slots;
-            var values = ArrayPool<T>.Shared.Rent(slots.Length);
+            var values = BufferPool<T>.Shared.Rent(slots.Length);
             for (var i = 0; i < slots.Length; i++) values[i] = valueAt(slots[i]);
             await group.WriteAllPartsAsync<T>(field, values.AsMemory(0, slots.Length), _levels.Definitions, _levels.Repetitions, ct);
-            ArrayPool<T>.Shared.Return(values, RuntimeHelpers.IsReferenceOrContainsReferences<T>());
+            BufferPool<T>.Shared.Return(values, RuntimeHelpers.IsReferenceOrContainsReferences<T>());
         }
     }
 }

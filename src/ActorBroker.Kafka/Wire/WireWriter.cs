@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -199,10 +198,10 @@ public sealed class WireWriter : IDisposable
     {
         if (_chunk.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_chunk);
+            BufferPool<byte>.Shared.Return(_chunk);
         }
 
-        _filled?.ForEach(static chunk => ArrayPool<byte>.Shared.Return(chunk));
+        _filled?.ForEach(static chunk => BufferPool<byte>.Shared.Return(chunk));
         _filled?.Clear();
         _segments?.Clear();
         _chunk = [];
@@ -245,7 +244,7 @@ public sealed class WireWriter : IDisposable
             size = Math.Min(_chunk.Length * 4, ChunkBytesMax);
         }
 
-        _chunk = ArrayPool<byte>.Shared.Rent(Math.Max(size, bytesMin));
+        _chunk = BufferPool<byte>.Shared.Rent(Math.Max(size, bytesMin));
         (_sealed, _position) = (0, 0);
     }
 

@@ -23,10 +23,13 @@ public sealed class BatchLease : IDisposable
     /// <exception cref="ObjectDisposedException">The lease is disposed.</exception>
     public Memory<byte> Bytes => (_buffer ?? throw new ObjectDisposedException(nameof(BatchLease))).AsMemory(_start, _length);
 
+    /// <summary><paramref name="length"/> pooled bytes with undefined content, for the caller to fill.</summary>
+    public static BatchLease Rent(int length) => new(BufferPool<byte>.Shared.Rent(length), length);
+
     /// <summary>A pooled copy of <paramref name="batch"/>.</summary>
     public static BatchLease CopyOf(ReadOnlySpan<byte> batch)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(batch.Length);
+        var buffer = BufferPool<byte>.Shared.Rent(batch.Length);
         batch.CopyTo(buffer);
         return new BatchLease(buffer, batch.Length);
     }
@@ -59,7 +62,7 @@ public sealed class BatchLease : IDisposable
         }
         else
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool<byte>.Shared.Return(buffer);
         }
     }
 

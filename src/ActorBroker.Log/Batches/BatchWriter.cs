@@ -79,10 +79,10 @@ public sealed class BatchWriter
             return;
         }
 
-        var rented = ArrayPool<byte>.Shared.Rent(RecordWriter.SizeOfHeaders(headers));
+        var rented = BufferPool<byte>.Shared.Rent(RecordWriter.SizeOfHeaders(headers));
         var sectionBytes = RecordWriter.WriteHeaders(rented, headers);
         Add(_lastDelta + 1, timestampMs, key, value, rented.AsSpan(0, sectionBytes));
-        ArrayPool<byte>.Shared.Return(rented);
+        BufferPool<byte>.Shared.Return(rented);
     }
 
     /// <summary>Adds a copy of a record at its own offset, which is above the last one's and not below <see cref="BaseOffset"/>.</summary>

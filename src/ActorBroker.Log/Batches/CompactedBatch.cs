@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ActorBroker.Log;
 
 /// <summary>A batch whose offset range also covers later batches that compaction removed.</summary>
@@ -27,7 +25,7 @@ public static class CompactedBatch
             Epoch = first.Epoch,
         }.ToArray();
         var following = given.Bytes.Span[first.SizeInBytes..];
-        var buffer = ArrayPool<byte>.Shared.Rent(rest.Length + following.Length);
+        var buffer = BufferPool<byte>.Shared.Rent(rest.Length + following.Length);
         rest.CopyTo(buffer, 0);
         following.CopyTo(buffer.AsSpan(rest.Length));
         return BatchLease.Over(buffer, rest.Length + following.Length);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using static ActorBroker.Log.BatchHeaderLayout;
 
@@ -28,7 +27,7 @@ public static class OwnRecords
     public static BatchLease Without(BatchLease batches)
     {
         using var given = batches;
-        var (buffer, length) = (ArrayPool<byte>.Shared.Rent(given.Length), 0);
+        var (buffer, length) = (BufferPool<byte>.Shared.Rent(given.Length), 0);
         for (var rest = given.Bytes.Span; !rest.IsEmpty;)
         {
             Check.That(BatchView.ReadHeader(rest, rest.Length, out var batch) == BatchError.None);

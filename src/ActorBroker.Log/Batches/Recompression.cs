@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using static ActorBroker.Log.BatchHeaderLayout;
 
@@ -17,7 +16,7 @@ public static class Recompression
         using var payload = PayloadCodec.Exchange(batch.Codec, batch.Payload, codec, level, batchBytesMax - PayloadAt);
         if (payload is null) return null;
         var size = PayloadAt + payload.Length;
-        var rented = ArrayPool<byte>.Shared.Rent(size);
+        var rented = BufferPool<byte>.Shared.Rent(size);
         var written = rented.AsSpan(0, size);
         batch.Bytes[..PayloadAt].CopyTo(written);
         payload.Bytes.Span.CopyTo(written[PayloadAt..]);

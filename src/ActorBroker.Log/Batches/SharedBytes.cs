@@ -30,7 +30,7 @@ public class SharedBytes(byte[] rented)
         Check.That(left >= 0);
         if (left == 0)
         {
-            ArrayPool<byte>.Shared.Return(Array);
+            BufferPool<byte>.Shared.Return(Array);
             OnReturned();
         }
     }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using ActorBroker.Log.Files;
 using static ActorBroker.Log.BatchHeaderLayout;
@@ -135,7 +134,7 @@ internal sealed class DamageExtent(ILogFile file, int size, Offset end, OffsetIn
     private int FindHeader(int from, Offset expected, out Offset offset)
     {
         const int ChunkBytes = 8 * BatchWalk.NearbyChunkBytes;
-        var buffer = ArrayPool<byte>.Shared.Rent(ChunkBytes);
+        var buffer = BufferPool<byte>.Shared.Rent(ChunkBytes);
         try
         {
             for (long at = from; at <= size - BatchView.HeaderBytes; at += ChunkBytes - BatchView.HeaderBytes + 1)
@@ -158,7 +157,7 @@ internal sealed class DamageExtent(ILogFile file, int size, Offset end, OffsetIn
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool<byte>.Shared.Return(buffer);
         }
     }
 

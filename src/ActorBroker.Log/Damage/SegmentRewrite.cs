@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
@@ -93,7 +92,7 @@ internal sealed class SegmentRewrite(ILogFiles files, string folder, Segment ori
 
     private void Copy(ILogFile source, int end)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(ChunkBytes);
+        var buffer = BufferPool<byte>.Shared.Rent(ChunkBytes);
         try
         {
             for (var stop = Math.Min(end, (long)_copied + StepBytes); _copied < stop;)
@@ -108,7 +107,7 @@ internal sealed class SegmentRewrite(ILogFiles files, string folder, Segment ori
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool<byte>.Shared.Return(buffer);
         }
     }
 

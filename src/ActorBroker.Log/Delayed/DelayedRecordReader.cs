@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ActorBroker.Log.Delayed;
 
 /// <summary>Reads delayed records from the control batches that store them in a log's segments.</summary>
@@ -7,7 +5,7 @@ internal sealed class DelayedRecordReader(SegmentList segments)
 {
     /// <summary>Reads the stored bytes of one delayed record. This takes one system call, unless compaction has moved the record's
     /// batch.</summary>
-    /// <param name="buffer">From <see cref="ArrayPool{T}.Shared"/>; replaced if it is too small.</param>
+    /// <param name="buffer">From <see cref="BufferPool{T}.Shared"/>; replaced if it is too small.</param>
     /// <returns>The entry's bytes; none if an operator has accepted the loss of its batch.</returns>
     /// <exception cref="LogCorruptException">The entry's checksum does not match.</exception>
     public ReadOnlySpan<byte> Read(scoped in DelayedIndexEntry record, scoped ref byte[] buffer)
@@ -16,8 +14,8 @@ internal sealed class DelayedRecordReader(SegmentList segments)
         var segment = segments.ForReading(segments.IndexOf(batch));
         if (buffer.Length < record.Length)
         {
-            ArrayPool<byte>.Shared.Return(buffer);
-            buffer = ArrayPool<byte>.Shared.Rent(record.Length);
+            BufferPool<byte>.Shared.Return(buffer);
+            buffer = BufferPool<byte>.Shared.Rent(record.Length);
         }
 
         var bytes = buffer.AsSpan(0, record.Length);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log.Delayed;
@@ -84,7 +83,7 @@ internal sealed class DueQueue(IndexFolder folder)
     {
         var merged = _runs.FindAll(run => run.Level == level);
         if (merged.Count < MergedAtOnce) return;
-        var records = ArrayPool<DelayedIndexEntry>.Shared.Rent(merged.Sum(run => run.Remaining));
+        var records = BufferPool<DelayedIndexEntry>.Shared.Rent(merged.Sum(run => run.Remaining));
         var count = 0;
         foreach (var run in merged)
         {
@@ -95,7 +94,7 @@ internal sealed class DueQueue(IndexFolder folder)
 
         Array.Sort(records, 0, count);
         _runs.Add(SortedRun.Write(folder, level + 1, records.AsSpan(0, count)));
-        ArrayPool<DelayedIndexEntry>.Shared.Return(records);
+        BufferPool<DelayedIndexEntry>.Shared.Return(records);
     }
 
     private void Retire(SortedRun run)

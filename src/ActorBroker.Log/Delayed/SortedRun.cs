@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log.Delayed;
@@ -31,7 +30,7 @@ internal sealed class SortedRun
     {
         var run = new SortedRun(folder, folder.NewNumber(), level, records.Length, 0);
         using var file = folder.Open(run.Number);
-        var bytes = ArrayPool<byte>.Shared.Rent(records.Length * EntryBytes);
+        var bytes = BufferPool<byte>.Shared.Rent(records.Length * EntryBytes);
         for (var i = 0; i < records.Length; i++)
         {
             var entry = bytes.AsSpan(i * EntryBytes, EntryBytes);
@@ -40,7 +39,7 @@ internal sealed class SortedRun
         }
 
         file.Write(bytes.AsSpan(0, records.Length * EntryBytes), 0);
-        ArrayPool<byte>.Shared.Return(bytes);
+        BufferPool<byte>.Shared.Return(bytes);
         return run;
     }
 
@@ -78,7 +77,7 @@ internal sealed class SortedRun
     public void Read(Span<DelayedIndexEntry> records)
     {
         using var file = _folder.Open(Number);
-        var bytes = ArrayPool<byte>.Shared.Rent(records.Length * EntryBytes);
+        var bytes = BufferPool<byte>.Shared.Rent(records.Length * EntryBytes);
         var whole = file.Read(bytes.AsSpan(0, records.Length * EntryBytes), (long)_next * EntryBytes) / EntryBytes;
         for (var i = 0; i < records.Length; i++)
         {
@@ -88,7 +87,7 @@ internal sealed class SortedRun
                 : throw _folder.Damaged(file, (long)(_next + i) * EntryBytes);
         }
 
-        ArrayPool<byte>.Shared.Return(bytes);
+        BufferPool<byte>.Shared.Return(bytes);
     }
 
     /// <summary>The checksum includes the file number and the entry's index, so that an entry written to the wrong place is detected

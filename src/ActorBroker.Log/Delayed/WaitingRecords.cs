@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorBroker.Log.Delayed;
 using ActorBroker.Log.Files;
 
@@ -121,7 +120,7 @@ public sealed class WaitingRecords : IDisposable
             TimestampType = isStamped ? TimestampType.LogAppendTime : TimestampType.CreateTime,
             MaxTimestamp = nowMs,
         };
-        var buffer = ArrayPool<byte>.Shared.Rent(ByteSizes.KiB);
+        var buffer = BufferPool<byte>.Shared.Rent(ByteSizes.KiB);
         while (taken.Count < ReleasedMax && queue.TryPeek(out var next) && next.DueMs <= nowMs
             && (batch.Count == 0 || (long)batch.SizeInBytes + next.Length <= bytesMax))
         {
@@ -138,7 +137,7 @@ public sealed class WaitingRecords : IDisposable
             batch.Add(record);
         }
 
-        ArrayPool<byte>.Shared.Return(buffer);
+        BufferPool<byte>.Shared.Return(buffer);
         var marker = new ReleaseMarker(destination, taken[^1], _indexedTo)
             .ToBatch(isFollowed: destination == Destination.Partition && batch.Count > 0, nowMs);
         return new Release(

@@ -28,7 +28,7 @@ internal static unsafe class GatherWrite
 
     private static long WriteSome(SafeFileHandle handle, IReadOnlyList<ReadOnlyMemory<byte>> buffers, int first, int count, long position)
     {
-        var pins = ArrayPool<MemoryHandle>.Shared.Rent(count);
+        var pins = BufferPool<MemoryHandle>.Shared.Rent(count);
         var pinned = 0;
         try
         {
@@ -47,7 +47,7 @@ internal static unsafe class GatherWrite
         finally
         {
             for (var i = 0; i < pinned; i++) pins[i].Dispose();
-            ArrayPool<MemoryHandle>.Shared.Return(pins, clearArray: true);
+            BufferPool<MemoryHandle>.Shared.Return(pins, clearArray: true);
         }
     }
 

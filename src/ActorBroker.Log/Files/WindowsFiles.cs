@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.ComponentModel;
 using System.Globalization;
 
@@ -204,7 +203,7 @@ public sealed class WindowsFiles(ILogFiles disk) : ILogFiles
     {
         using var source = disk.OpenExisting(from);
         using var target = disk.Open(to);
-        var buffer = ArrayPool<byte>.Shared.Rent(ByteSizes.MiB);
+        var buffer = BufferPool<byte>.Shared.Rent(ByteSizes.MiB);
         try
         {
             for (var position = 0L; source.Read(buffer, position) is > 0 and var read; position += read)
@@ -214,7 +213,7 @@ public sealed class WindowsFiles(ILogFiles disk) : ILogFiles
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool<byte>.Shared.Return(buffer);
         }
     }
 

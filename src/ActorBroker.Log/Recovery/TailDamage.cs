@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using ActorBroker.Log.Files;
 
@@ -53,7 +52,7 @@ internal static class TailDamage
         const int Overlap = BatchView.HeaderBytes - 1;
         var checkedBytesMax = (long)CheckedBytesPerByte * (size - position);
         var (inside, next) = Extent(file, position, expected);
-        var buffer = ArrayPool<byte>.Shared.Rent(ChunkBytes);
+        var buffer = BufferPool<byte>.Shared.Rent(ChunkBytes);
         try
         {
             for (var at = position + 1; at <= size - BatchView.HeaderBytes; at += ChunkBytes - Overlap)
@@ -73,7 +72,7 @@ internal static class TailDamage
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool<byte>.Shared.Return(buffer);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
@@ -33,7 +32,7 @@ internal ref struct BatchWalk
         (_file, _next, _end, _chunkBytes) = (file, from, end, chunkBytes);
         Position = from;
         NextOffset = expected;
-        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(Math.Min(chunkBytes, end - from), BatchView.HeaderBytes));
+        _buffer = BufferPool<byte>.Shared.Rent(Math.Max(Math.Min(chunkBytes, end - from), BatchView.HeaderBytes));
     }
 
     /// <summary>Where the current batch begins; after the end or a problem, where walking stopped.</summary>
@@ -141,7 +140,7 @@ internal ref struct BatchWalk
     public void Dispose()
     {
         if (_buffer.Length == 0) return;
-        ArrayPool<byte>.Shared.Return(_buffer);
+        BufferPool<byte>.Shared.Return(_buffer);
         _buffer = [];
     }
 
@@ -179,8 +178,8 @@ internal ref struct BatchWalk
         var wanted = Math.Min(Math.Max(count, _chunkBytes), _end - Position);
         if (wanted > _buffer.Length)
         {
-            var larger = ArrayPool<byte>.Shared.Rent(wanted);
-            ArrayPool<byte>.Shared.Return(_buffer);
+            var larger = BufferPool<byte>.Shared.Rent(wanted);
+            BufferPool<byte>.Shared.Return(_buffer);
             _buffer = larger;
         }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using ActorBroker.Log.Files;
 
@@ -30,7 +29,7 @@ public sealed class ColdRead
     /// <summary>Blocks; call once, on any thread. It reads ahead as much again, and at least a megabyte for a large first batch.</summary>
     public void Run()
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(PieceBytes);
+        var buffer = BufferPool<byte>.Shared.Rent(PieceBytes);
         try
         {
             var position = FindPosition(mayWait: true)!.Value;
@@ -43,7 +42,7 @@ public sealed class ColdRead
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool<byte>.Shared.Return(buffer);
             Release();
         }
     }

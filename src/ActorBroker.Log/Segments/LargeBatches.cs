@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using ActorBroker.Log.Files;
 using static ActorBroker.Log.BatchHeaderLayout;
@@ -26,7 +25,7 @@ internal static class LargeBatches
     /// <summary>Continues a CRC over a part of a file, which it reads in small chunks.</summary>
     public static uint AppendCrc(uint crc, ILogFile file, long from, long end)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(BatchWalk.SequentialChunkBytes);
+        var buffer = BufferPool<byte>.Shared.Rent(BatchWalk.SequentialChunkBytes);
         try
         {
             for (int read; from < end; from += read)
@@ -39,7 +38,7 @@ internal static class LargeBatches
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool<byte>.Shared.Return(buffer);
         }
     }
 }

@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ActorBroker.Log;
 
 /// <summary>Reads whole batches out of segments into pooled buffers, and verifies each.</summary>
@@ -86,7 +84,7 @@ internal sealed class LogReader(SegmentList segments)
     {
         var (position, left) = (place.Position, segment.SizeInBytes - place.Position);
         var wanted = Math.Min(Math.Max(bytesMax, BatchView.HeaderBytes), left);
-        var buffer = ArrayPool<byte>.Shared.Rent(wanted);
+        var buffer = BufferPool<byte>.Shared.Rent(wanted);
         BatchLease? lease = null;
         try
         {
@@ -112,9 +110,9 @@ internal sealed class LogReader(SegmentList segments)
                 }
 
                 wanted = first.SizeInBytes;
-                ArrayPool<byte>.Shared.Return(buffer);
+                BufferPool<byte>.Shared.Return(buffer);
                 buffer = [];
-                buffer = ArrayPool<byte>.Shared.Rent(wanted);
+                buffer = BufferPool<byte>.Shared.Rent(wanted);
                 segment.Read(buffer.AsSpan(0, wanted), position);
             }
 
@@ -126,7 +124,7 @@ internal sealed class LogReader(SegmentList segments)
         }
         finally
         {
-            if (lease is null && buffer.Length > 0) ArrayPool<byte>.Shared.Return(buffer);
+            if (lease is null && buffer.Length > 0) BufferPool<byte>.Shared.Return(buffer);
         }
     }
 

@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ActorBroker.Log;
 
 /// <summary>One batch that has its offsets and waits for the write.</summary>
@@ -21,7 +19,7 @@ internal readonly record struct StagedBatch(ReadOnlyMemory<byte> Bytes, Offset B
             return null;
         }
 
-        var (buffer, at) = (ArrayPool<byte>.Shared.Rent((int)length), 0);
+        var (buffer, at) = (BufferPool<byte>.Shared.Rent((int)length), 0);
         foreach (var batch in batches)
         {
             batch.Bytes.Span.CopyTo(buffer.AsSpan(at));

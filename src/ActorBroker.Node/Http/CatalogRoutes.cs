@@ -1,9 +1,9 @@
 extern alias Connect;
 
-using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using ActorBroker.Cluster;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
 using ActorBroker.Sessions.Authorization;
@@ -161,11 +161,11 @@ internal sealed class CatalogRoutes(BrokerNode node, InternalClient client, Requ
         var name = ObjectOf(TopicOf(context, caller, AccessOperation.Read), context.Request.Query["url"].ToString())
             ?? throw HttpRefusal.BadRequest("The parameter url must be the URL of a file of this table.");
         var (position, length) = (Number(context, "position", 1L << 40), (int)Number(context, "length", TableLocator.ReadBytesMax));
-        using var buffer = MemoryPool<byte>.Shared.Rent(length);
+        using var buffer = BatchLease.Rent(length);
         int count;
         try
         {
-            count = await Store.ReadAsync(name, position, buffer.Memory[..length], ct);
+            count = await Store.ReadAsync(name, position, buffer.Bytes, ct);
         }
         catch (ObjectStoreException missing) when (missing.Error == ObjectStoreError.NotFound)
         {
@@ -173,7 +173,7 @@ internal sealed class CatalogRoutes(BrokerNode node, InternalClient client, Requ
         }
 
         (context.Response.ContentType, context.Response.ContentLength) = ("application/octet-stream", count);
-        await context.Response.Body.WriteAsync(buffer.Memory[..count], ct);
+        await context.Response.Body.WriteAsync(buffer.Bytes[..count], ct);
     }
 
     /// <summary>Checks the ACL first, so that the response does not reveal whether a forbidden topic exists.</summary>

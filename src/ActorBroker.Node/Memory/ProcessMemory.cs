@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ActorBroker.Node.Memory;
 
 /// <summary>The garbage collector and the C library's allocator.</summary>
@@ -18,7 +16,7 @@ internal sealed class ProcessMemory : IProcessMemory
         }
     }
 
-    public void DiscardPooledBuffers() => PooledBuffers.Discard(ArrayPool<byte>.Shared);
+    public void DiscardPooledBuffers() => PooledBuffers.Discard(BufferPool<byte>.Shared);
 
     public void CollectInBackground() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 

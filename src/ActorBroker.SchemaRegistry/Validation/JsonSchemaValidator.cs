@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
@@ -24,7 +23,7 @@ internal sealed class JsonSchemaValidator(JsonSchema schema) : IDataValidator
     {
         if (json.Length > BytesMax) return new(Mismatch.Bytes(json.Length), $"at most {BytesMax}, the limit for validating JSON");
         if (!Utf8.IsValid(json)) return new("bytes that are not UTF-8", "JSON");
-        var (bytes, text) = (ArrayPool<byte>.Shared.Rent(json.Length), ArrayPool<char>.Shared.Rent(json.Length));
+        var (bytes, text) = (BufferPool<byte>.Shared.Rent(json.Length), BufferPool<char>.Shared.Rent(json.Length));
         try
         {
             json.CopyTo(bytes);
@@ -48,8 +47,8 @@ internal sealed class JsonSchemaValidator(JsonSchema schema) : IDataValidator
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(bytes);
-            ArrayPool<char>.Shared.Return(text);
+            BufferPool<byte>.Shared.Return(bytes);
+            BufferPool<char>.Shared.Return(text);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.InteropServices;
@@ -196,7 +195,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitW
             return false;
         }
 
-        var other = new Memory(ArrayPool<byte>.Shared.Rent(size), total);
+        var other = new Memory(BufferPool<byte>.Shared.Rent(size), total);
         total.ForceAcquire(other.Array.Length - size);
         var (start, length) = (_start, _end - _start);
         _bytes.AsSpan(start, length).CopyTo(other.Array);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using ActorBroker.Log;
 
@@ -164,9 +163,9 @@ internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
     {
         if (_length + bytes > _buffer.Length)
         {
-            var larger = ArrayPool<byte>.Shared.Rent(_length + bytes);
+            var larger = BufferPool<byte>.Shared.Rent(_length + bytes);
             _buffer.AsSpan(0, _length).CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_buffer);
+            BufferPool<byte>.Shared.Return(_buffer);
             _buffer = larger;
         }
 

@@ -17,4 +17,17 @@ public sealed class BatchPoolTests
 
         Assert.Equal(1, reused);
     }
+
+    [Fact]
+    public void In_tests_a_released_buffer_is_overwritten_and_cannot_be_released_again()
+    {
+        var pool = new BatchPool(BatchBytes);
+        var buffer = pool.Rent(BatchBytes);
+        Array.Clear(buffer);
+
+        pool.Return(buffer);
+
+        Assert.DoesNotContain((byte)0, buffer);
+        Assert.Throws<InvariantException>(() => pool.Return(buffer));
+    }
 }

@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ActorBroker.Log.Tests.Batches;
 
 public sealed class SharedBytesTests
@@ -64,7 +62,7 @@ public sealed class SharedBytesTests
         shared.Release();
     }
 
-    private sealed class Counted() : SharedBytes(ArrayPool<byte>.Shared.Rent(64))
+    private sealed class Counted() : SharedBytes(BufferPool<byte>.Shared.Rent(64))
     {
         public int Returned { get; private set; }
 

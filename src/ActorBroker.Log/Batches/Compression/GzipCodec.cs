@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Hashing;
@@ -28,7 +27,7 @@ internal static class GzipCodec
         if (!TrySkipHeader(ref input) || input.Length <= TrailerBytes) return BatchError.BadCompression;
         var trailer = input[^TrailerBytes..];
         input = input[..^TrailerBytes];
-        var copy = ArrayPool<byte>.Shared.Rent(input.Length);   // the framework reads streams, and a span cannot be one
+        var copy = BufferPool<byte>.Shared.Rent(input.Length);   // the framework reads streams, and a span cannot be one
         try
         {
             input.CopyTo(copy);
@@ -52,7 +51,7 @@ internal static class GzipCodec
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(copy);
+            BufferPool<byte>.Shared.Return(copy);
         }
     }
 

@@ -24,7 +24,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     {
         Check.That(bytesMax >= 0);
         _bytesMax = bytesMax;
-        _bytes = ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, Math.Min(expectedBytes, bytesMax)));
+        _bytes = BufferPool<byte>.Shared.Rent(Math.Max(BytesMin, Math.Min(expectedBytes, bytesMax)));
     }
 
     /// <param name="bytesMax">The output limit, regardless of the size that the input declares.</param>
@@ -60,9 +60,9 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         if (IsWindow && _bytes.Length >= WindowBytes && !TryFlush()) return false;
         if (more <= _bytes.Length - Length) return true;
         var wanted = Math.Max((long)Length + more, Math.Min(2L * _bytes.Length, _bytesMax));
-        var larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(wanted, Array.MaxLength));
+        var larger = BufferPool<byte>.Shared.Rent((int)Math.Min(wanted, Array.MaxLength));
         Written.CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool<byte>.Shared.Return(_bytes);
         _bytes = larger;
         return true;
     }
@@ -111,7 +111,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 
     public void Dispose()
     {
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        if (_bytes.Length > 0) BufferPool<byte>.Shared.Return(_bytes);
         (_bytes, Length) = ([], 0);
     }
 

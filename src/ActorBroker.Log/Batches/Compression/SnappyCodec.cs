@@ -22,7 +22,7 @@ internal static class SnappyCodec
     public static BatchError Decompress(ReadOnlySpan<byte> input, OutputBuffer output)
     {
         // The library decompresses directly into the output only if its input is a Memory, not a Span.
-        var copy = ArrayPool<byte>.Shared.Rent(input.Length);
+        var copy = BufferPool<byte>.Shared.Rent(input.Length);
         try
         {
             input.CopyTo(copy);
@@ -35,7 +35,7 @@ internal static class SnappyCodec
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(copy);
+            BufferPool<byte>.Shared.Return(copy);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorBroker.Log;
 using ActorBroker.Objects;
 
@@ -32,7 +31,7 @@ internal sealed class RemoteReader(RemoteObjects objects, RemoteManifest manifes
         }
 
         var ahead = ReadAhead.Then([.. segments.Skip(at + 1).Take(SegmentsAheadMax).Where(each => each.Base < end).Select(objects.RefOf)]);
-        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        var buffer = BufferPool<byte>.Shared.Rent(length);
         LogRead read = default;
         try
         {
@@ -44,7 +43,7 @@ internal sealed class RemoteReader(RemoteObjects objects, RemoteManifest manifes
         {
             if (read.Batches is null)
             {
-                ArrayPool<byte>.Shared.Return(buffer);
+                BufferPool<byte>.Shared.Return(buffer);
             }
         }
     }
@@ -140,7 +139,7 @@ internal sealed class RemoteReader(RemoteObjects objects, RemoteManifest manifes
 
     private async Task<TimestampHit?> SearchAsync(RemoteExtent segment, SegmentBlock block, long enough)
     {
-        using var bytes = BatchLease.Over(ArrayPool<byte>.Shared.Rent(block.Length), block.Length);
+        using var bytes = BatchLease.Rent(block.Length);
         await objects.ReadAsync(segment, new([block]), bytes.Bytes, ReadAhead.None, cancel);
         return TimestampHit.Find(
             bytes.Bytes.Span, new Offset(Math.Max(start, segment.Base)), new Offset(Math.Min(end, segment.End)), enough);

@@ -27,7 +27,7 @@ internal sealed class TierResources(int uploadsMax, CleanerSettings cleaning, Ti
     public int CompactedBytes { get; init; } = SegmentBytes;
 
     /// <summary>The shared pool would keep one such buffer for every thread.</summary>
-    public ArrayPool<byte> Buffers { get; } = ArrayPool<byte>.Create(SegmentBytes, uploadsMax);
+    public ArrayPool<byte> Buffers { get; } = BufferPool<byte>.Create(SegmentBytes, uploadsMax);
 
     public CleanerSettings Cleaning => cleaning;
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -46,7 +45,7 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        var copy = ArrayPool<byte>.Shared.Rent(buffer.Length);
+        var copy = BufferPool<byte>.Shared.Rent(buffer.Length);
         buffer.CopyTo(copy);
         _written.Enqueue(copy.AsMemory(0, buffer.Length));
     }
@@ -76,7 +75,7 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
         foreach (var records in _sending)
         {
             Check.That(MemoryMarshal.TryGetArray(records, out var rented));
-            ArrayPool<byte>.Shared.Return(rented.Array!);
+            BufferPool<byte>.Shared.Return(rented.Array!);
         }
 
         _sending.Clear();
@@ -119,7 +118,7 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
             }
 
             cancel.ThrowIfCancellationRequested();
-            var rented = ArrayPool<byte>.Shared.Rent(ReceiveBytes);
+            var rented = BufferPool<byte>.Shared.Rent(ReceiveBytes);
             var count = socket.Receive(rented);
             _mayHaveMore = count >= TlsRecords.BytesMax;
             if (count > 0)
@@ -128,7 +127,7 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
                 return Take(buffer.Span);
             }
 
-            ArrayPool<byte>.Shared.Return(rented);
+            BufferPool<byte>.Shared.Return(rented);
             if (count == ReceiveOutcome.End)
             {
                 return socket.Loss is { } loss ? throw new IOException(loss) : 0;
@@ -143,7 +142,7 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
         _received = _received[count..];
         if (_received.Count == 0)
         {
-            ArrayPool<byte>.Shared.Return(_received.Array!);
+            BufferPool<byte>.Shared.Return(_received.Array!);
             _received = default;
         }
 

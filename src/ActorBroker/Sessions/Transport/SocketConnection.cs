@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using ActorBroker.Scheduling;
@@ -124,7 +123,7 @@ internal sealed class SocketConnection : IClientConnection, IHalfClosable
 
     private async ValueTask<bool> SendManyAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
     {
-        var copies = ArrayPool<byte>.Shared.Rent(CoalesceBufferBytes);
+        var copies = BufferPool<byte>.Shared.Rent(CoalesceBufferBytes);
         try
         {
             var (next, offset) = (0, 0);
@@ -153,7 +152,7 @@ internal sealed class SocketConnection : IClientConnection, IHalfClosable
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(copies);
+            BufferPool<byte>.Shared.Return(copies);
         }
     }
 

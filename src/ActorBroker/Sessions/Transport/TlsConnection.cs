@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -95,7 +94,7 @@ internal sealed class TlsConnection : IClientConnection, IHalfClosable
 
     public async ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
     {
-        var record = ArrayPool<byte>.Shared.Rent(TlsRecords.BytesMax);
+        var record = BufferPool<byte>.Shared.Rent(TlsRecords.BytesMax);
         try
         {
             await TlsRecords.WriteAsync(segments, record, _encrypt).ConfigureAwait(false);
@@ -109,7 +108,7 @@ internal sealed class TlsConnection : IClientConnection, IHalfClosable
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(record);
+            BufferPool<byte>.Shared.Return(record);
         }
     }
 

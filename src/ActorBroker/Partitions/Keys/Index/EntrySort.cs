@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ActorBroker.Partitions.Keys.Index;
 
 /// <summary>Sorts a memtable's entries without moving them. A radix sort orders items that consist of the first 32 bits of a hash and a
@@ -11,7 +9,7 @@ internal static class EntrySort
     /// <summary>The first <paramref name="count"/> entries by hash, and then by position.</summary>
     public static IEnumerable<KeyEntry> ByHash(KeyEntry[] entries, int count)
     {
-        var (items, gathered) = (ArrayPool<ulong>.Shared.Rent(count), new KeyEntry[GatheredEntries]);
+        var (items, gathered) = (BufferPool<ulong>.Shared.Rent(count), new KeyEntry[GatheredEntries]);
         Sort(entries, items.AsSpan(0, count));
         for (var first = 0; first < count; first += GatheredEntries)
         {
@@ -24,7 +22,7 @@ internal static class EntrySort
             }
         }
 
-        ArrayPool<ulong>.Shared.Return(items);
+        BufferPool<ulong>.Shared.Return(items);
     }
 
     private static void Gather(KeyEntry[] entries, ReadOnlySpan<ulong> items, KeyEntry[] gathered)
@@ -42,7 +40,7 @@ internal static class EntrySort
             items[i] = (entries[i].Hash.High >> 32 << 32) | (uint)i;
         }
 
-        var rented = ArrayPool<ulong>.Shared.Rent(items.Length);
+        var rented = BufferPool<ulong>.Shared.Rent(items.Length);
         var scratch = rented.AsSpan(0, items.Length);
         for (var shift = 32; shift < 64; shift += 16)
         {
@@ -50,7 +48,7 @@ internal static class EntrySort
             SortByByte(scratch, items, shift + 8);
         }
 
-        ArrayPool<ulong>.Shared.Return(rented);
+        BufferPool<ulong>.Shared.Return(rented);
         Comparison<ulong> inFull = (a, b) => entries[(int)a].Hash.CompareTo(entries[(int)b].Hash) is var order and not 0
             ? order
             : a.CompareTo(b);

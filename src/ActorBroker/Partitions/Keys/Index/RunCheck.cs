@@ -1,3 +1,4 @@
+using ActorBroker.Log;
 using ActorBroker.Log.Files;
 
 namespace ActorBroker.Partitions.Keys.Index;
@@ -26,8 +27,8 @@ internal sealed class RunCheck(ILogFiles files, string logFolder)
                 using var file = files.OpenExisting(path);
                 var left = (RunLayout.Read(file)?.Pages ?? 0) - _page;
                 pages = (int)Math.Clamp(left, 0, bytesMax / RunPage.Bytes);
-                using var buffer = System.Buffers.MemoryPool<byte>.Shared.Rent(pages * RunPage.Bytes);
-                RunPage.Read(file, buffer.Memory.Span[..(pages * RunPage.Bytes)], _page);
+                using var buffer = BatchLease.Rent(pages * RunPage.Bytes);
+                RunPage.Read(file, buffer.Bytes.Span, _page);
                 isFileDone = pages >= left;
             }
         }
