@@ -61,7 +61,7 @@ internal static class OffsetRanks
         if (batch.RecordCount == batch.LastOffsetDelta + 1L) return offset - batch.BaseOffset.Value;
         var count = 0;
         using var records = new RecordReader(batch);
-        while (records.MoveNext() && records.Current.Offset.Value < offset) count++;
+        foreach (var record in records) count += record.Offset.Value < offset ? 1 : 0;
         return count;
     }
 }

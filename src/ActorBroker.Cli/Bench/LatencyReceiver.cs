@@ -44,9 +44,9 @@ internal sealed class LatencyReceiver(
         while (BatchView.Read(bytes, RawConnection.FrameBytesMax, out var batch) == BatchError.None)
         {
             using var records = new RecordReader(batch);
-            while (records.MoveNext())
+            foreach (var record in records)
             {
-                var value = records.Current.Value.Span;
+                var value = record.Value.Span;
                 if (value.Length < LatencyRun.RecordBytesMin || !value.StartsWith(mark)) continue;    // not from this run
                 onReceived(clock.GetElapsedTime(BinaryPrimitives.ReadInt64BigEndian(value[mark.Length..]), now));
             }

@@ -77,9 +77,9 @@ public static class EventAdmin
         while (BatchView.Read(batches, int.MaxValue, out var batch) == BatchError.None && batch.BaseOffset < end)
         {
             using var records = new RecordReader(batch);
-            while (records.MoveNext())
+            foreach (var record in records)
             {
-                if (CausalEvent.FromJson(records.Current.Value.Span) is { } entry)
+                if (CausalEvent.FromJson(record.Value.Span) is { } entry)
                 {
                     events.Add(entry);
                 }

@@ -50,6 +50,7 @@ internal sealed class RecordDigests(BrokerAdmin admin, TopicPartition partition,
             }
         }
 
+        if (records.Error != BatchError.None) throw CopySlice.Unreadable(batch.BaseOffset.Value, records.Error);
         (_next, _fetched) = (Math.Max(_next, batch.NextOffset.Value), _fetched[batch.SizeInBytes..]);
         return true;
     }

@@ -104,6 +104,17 @@ public ref struct RecordReader
         if (!_isEnumerator) _decompressed?.Dispose();
     }
 
+    /// <summary>The error that reading the remaining records would end with. This reader does not advance.</summary>
+    internal readonly BatchError FindError()
+    {
+        var rest = this;
+        while (rest.MoveNext())
+        {
+        }
+
+        return rest.Error;
+    }
+
     private bool Fail(BatchError error)
     {
         Error = error;

@@ -45,11 +45,11 @@ internal sealed class MapStep : CleaningStep
     {
         if (batch.IsControl || _aborted.Has(batch)) return true;
 
-        // Records that cannot be read supersede nothing, and are kept.
+        // An undecodable batch supersedes nothing, not even by its first records, because a repair gives it up as a whole.
         using var records = new RecordReader(batch);
-        while (records.MoveNext())
+        if (records.FindError() != BatchError.None) return true;
+        foreach (var record in records)
         {
-            var record = records.Current;
             if (record.Offset < _from || record.Key.IsNull) continue;
             if (!_keys.TryAdd(record.Key.Span, record.Offset))
             {

@@ -135,9 +135,9 @@ public sealed class BatchCompactor
             }
 
             using var records = new RecordReader(batch);
-            while (records.MoveNext())
+            if (records.FindError() != BatchError.None) continue;    // as in MapStep
+            foreach (var record in records)
             {
-                var record = records.Current;
                 if (record.Offset >= from && !record.Key.IsNull && (mapsValues || record.Value.IsNull)
                     && !_keys.TryAdd(record.Key.Span, record.Offset))
                 {

@@ -169,7 +169,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
             Keep(record);
         }
 
-        return null;
+        return records.Error == BatchError.None ? null : throw StoredRecord.Undecodable(batch, records.Error);
     }
 
     private void Keep(in Record record)

@@ -65,7 +65,7 @@ internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas,
             }
         }
 
-        return false;
+        return records.Error != BatchError.None;    // the scan reports it
     }
 
     /// <returns>Null if the payload is shown as it is stored.</returns>

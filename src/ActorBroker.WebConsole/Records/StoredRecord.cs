@@ -34,10 +34,17 @@ internal sealed record StoredRecord(
             : null,
     };
 
+    public static BrokerException Undecodable(BatchView batch, BatchError error) => new(
+        SessionError.InvalidBatch,
+        $"The records of offsets {batch.BaseOffset}..{batch.LastOffset} cannot be decoded ({error}). "
+            + "`actorbroker cluster scrub --decode --wait` finds all such records.");
+
     private static StoredRecord? FirstOf(int partition, ReadOnlySpan<byte> batches, long offset)
     {
         if (BatchView.Read(batches, int.MaxValue, out var batch) != BatchError.None) return null;
         using var records = new RecordReader(batch);
-        return records.MoveNext() && records.Current.Offset.Value == offset ? Of(partition, records.Current) : null;
+        return records.MoveNext() && records.Current.Offset.Value == offset ? Of(partition, records.Current)
+            : records.Error == BatchError.None ? null
+            : throw Undecodable(batch, records.Error);
     }
 }

@@ -100,9 +100,8 @@ internal sealed class SchemaValidation
     {
         var (subject, reported) = (view.Catalog!.FindIndexed(producer.Topic + (isKey ? "-key" : "-value")), 0);
         using var records = new RecordReader(batch);
-        while (records.MoveNext())
+        foreach (var record in records)
         {
-            var record = records.Current;
             var bytes = isKey ? record.Key : record.Value;
             if (bytes.IsNull || (reported > 0 && record.HeaderCount == 0 && SchemaTag.PrefixIdOf(bytes.Span) == reported)) continue;
             var id = subject?.IdOf(record, isKey) ?? 0;
