@@ -41,6 +41,15 @@ public static class BatchCheck
         return visitor.IsKeyMissing ? BatchError.MissingKey : error;
     }
 
+    /// <summary>Whether all of a producer's records in a stored batch can be read. A valid CRC does not prove that, because its writer may
+    /// have had a bug. Control batches are not examined. Never throws.</summary>
+    public static bool IsDecodable(BatchView batch)
+    {
+        if (batch.IsControl) return true;
+        using var records = new RecordReader(batch);
+        return records.FindError() == BatchError.None;
+    }
+
     private static BatchError CheckHeader(BatchView batch, int recordsBytes)
     {
         if (recordsBytes != batch.SizeInBytes) return BatchError.MoreThanOneBatch;

@@ -25,12 +25,17 @@ internal sealed class DamageList(bool isKept)
     /// <summary>The first range that overlaps [from, end).</summary>
     public DamagedRange? Find(Offset from, Offset end)
     {
-        for (var i = 0; i < _ranges?.Count; i++)
+        if (_ranges is null) return null;
+
+        // A read asks for each batch, so this is a binary search, for the first range that ends after the offset.
+        var (low, high) = (0, _ranges.Count);
+        while (low < high)
         {
-            if (_ranges[i].Overlaps(from, end)) return _ranges[i];
+            var middle = (low + high) / 2;
+            (low, high) = _ranges[middle].End <= from ? (middle + 1, high) : (low, middle);
         }
 
-        return null;
+        return low < _ranges.Count && _ranges[low].From < end ? _ranges[low] : null;
     }
 
     /// <summary>Adds a range, which replaces any ranges that it overlaps.</summary>

@@ -9,6 +9,9 @@ namespace ActorBroker.Log;
 /// <param name="Reason">What is wrong with the first batch.</param>
 public sealed record DamagedRange(Offset From, Offset End, string File, int Position, int Bytes, string Reason)
 {
+    /// <summary>The batches are as they were written, but their records cannot be decoded. Every replica normally has the same.</summary>
+    public bool IsUndecodable { get; internal init; }
+
     public bool Overlaps(Offset from, Offset end) => From < end && from < End;
 
     public override string ToString() =>

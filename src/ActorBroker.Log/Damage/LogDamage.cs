@@ -39,7 +39,7 @@ public sealed class LogDamage
     /// <summary>The first known range that overlaps [from, end).</summary>
     public DamagedRange? Find(Offset from, Offset end) => List.Find(from, end);
 
-    /// <summary>Reads the batches of [from, end) again, as far as the log has them, and lists exactly those that are damaged.</summary>
+    /// <summary>Reads and decodes the batches of [from, end), as far as the log has them, and lists exactly the damaged ones.</summary>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public void Verify(Offset from, Offset end)
     {
@@ -53,10 +53,13 @@ public sealed class LogDamage
         {
             var segment = segments.ForReading(segments.IndexOf(from));
             using var walk = new VerifiedWalk(segment, segment.Locate(from), BatchWalk.NearbyChunkBytes);
-            while (walk.NextOffset < end && (walk.TryMoveNext() || walk.Damage is not null))
+            List<DamagedRange> undecodable = [];
+            while ((walk.NextOffset < end || MayContinue(undecodable, walk.NextOffset)) && (walk.TryMoveNext() || walk.Damage is not null))
             {
+                if (walk.Damage is null && List.IsKept) undecodable.AddIfUndecodable(walk.Current, segment.Path, walk.Position);
             }
 
+            undecodable.ForEach(List.Add);
             from = segment.End;
         }
 
@@ -123,4 +126,7 @@ public sealed class LogDamage
         _saved = [.. (Checkpoint.Read(_files, FilePath, CheckpointKind.Damage, SavedMax, out _) ?? []).Where(offset => offset >= 0)];
         foreach (var offset in _saved) Verify(new Offset(offset), new Offset(offset + 1));
     }
+
+    /// <summary>A read or the stored list names only the first batch of a range.</summary>
+    private bool MayContinue(List<DamagedRange> undecodable, Offset next) => undecodable.CanExtendAt(next) && Find(next, next + 1) is null;
 }

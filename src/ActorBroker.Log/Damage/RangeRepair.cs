@@ -71,6 +71,7 @@ public sealed class RangeRepair : IDisposable
             }
 
             var hasRightEpoch = isReplica ? IsPlausible(batch.Epoch) : _log.EpochHistory.Allows(Next, batch.Epoch);
+            if (Range.IsUndecodable && !BatchCheck.IsDecodable(batch)) break;
             if (!hasRightEpoch || TrimToRange(batch) is not { } fitted) break;
             Add(fitted);
         }
@@ -86,7 +87,7 @@ public sealed class RangeRepair : IDisposable
 
     /// <summary>Whether <see cref="AddLoss"/> could drop a transaction marker. Its transaction would then stay open, or take the outcome of
     /// its producer's next one, which changes records outside the range.</summary>
-    public bool MayLoseMarker(Offset end) => _log.MayHaveUnknownMarker(Next, end);
+    public bool MayLoseMarker(Offset end) => !Range.IsUndecodable && _log.MayHaveUnknownMarker(Next, end);
 
     /// <summary>Accepts the loss of the records from <see cref="Next"/> on. Empty batches cover their offsets, as after
     /// compaction.</summary>
@@ -165,6 +166,8 @@ public sealed class RangeRepair : IDisposable
             {
                 if (records.Current.Offset >= (batch.BaseOffset < Next ? Next : Range.End)) return null;
             }
+
+            if (records.Error != BatchError.None) return null;
         }
 
         if (batch.BaseOffset < Next)
@@ -200,11 +203,15 @@ public sealed class RangeRepair : IDisposable
     private void Swap(SegmentRewrite rewrite)
     {
         _log.ForgetCompaction(_isLessCompacted);
+
+        // The rewrite finds other damage again, but decodes no records.
+        DamagedRange[] undecodable = [.. _segment.Damage.Ranges.Where(range => range.IsUndecodable && range.File == Range.File)
+            .Select(range => range.From < Range.From ? range : range with { Position = (int)(range.Position + _bytes - Range.Bytes) })];
         var segment = _isSplit ? _log.Segments.SplitMissingTail(_segment, Next, _log.Settings) : _segment;
         segment.Dispose();    // on Windows, a segment that is still open has to be copied
         rewrite.Swap();
         _log.Segments.Replace([segment], rewrite.SizeInBytes, _log.Settings);
-        foreach (var range in rewrite.Damaged.Where(range => !range.Overlaps(Range.From, Range.End)))
+        foreach (var range in undecodable.Concat(rewrite.Damaged).Where(range => !range.Overlaps(Range.From, Range.End)))
         {
             _segment.Damage.Add(range with { File = _segment.Path });
         }

@@ -68,13 +68,18 @@ public sealed class SegmentCheck : IDisposable
     /// <summary>Checks about the given number of bytes.</summary>
     /// <returns>False when the check is complete.</returns>
     /// <exception cref="LogIOException">A disk operation failed, or the file has become shorter.</exception>
-    public bool Advance(int bytes)
+    public bool Advance(int bytes) => Advance(bytes, decodesRecords: false);
+
+    /// <inheritdoc cref="Advance(int)"/>
+    /// <param name="decodesRecords">Also decompresses the batches, and reads their records.</param>
+    public bool Advance(int bytes, bool decodesRecords)
     {
         ObjectDisposedException.ThrowIf(_file is null, this);
         var first = _next.Position;
         using var walk = new BatchWalk(_file.File, first, _size, _next.BaseOffset, BatchWalk.SequentialChunkBytes);
         while (_next.BaseOffset < End && _next.Position - first < Math.Max(bytes, 1) && walk.MoveNextVerified(End, _epochs))
         {
+            if (decodesRecords) _damaged.AddIfUndecodable(walk.Current, Path, walk.Position);
             _next = new BatchPosition(walk.Position + walk.Current.SizeInBytes, walk.NextOffset);
         }
 

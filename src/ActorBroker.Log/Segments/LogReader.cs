@@ -152,6 +152,7 @@ internal sealed class LogReader(SegmentList segments)
                 break;
             }
 
+            if (segment.Damage.Find(next, batch.NextOffset) is { IsUndecodable: true }) break;
             hasInternalRecords |= OwnRecords.IsReplaced(batch);
             (position, next) = (position + batch.SizeInBytes, batch.NextOffset);
         }

@@ -1,4 +1,5 @@
 using ActorBroker.Log;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions.Repair;
@@ -24,6 +25,12 @@ internal static class CopyServer
         try
         {
             using var batches = from < end ? log.Read(from, end, ByteSizes.MiB, firstBatchWhole: true).Batches : null;
+            if (batches is not null && !BatchCheck.IsDecodable(SegmentIndex.HeaderAt(batches.Bytes.Span, 0)))
+            {
+                log.Damage.Verify(from, from + 1);
+                return response with { Status = CopyStatus.Damaged, Resumes = (log.Damage.Find(from, from + 1)?.End ?? from + 1).Value };
+            }
+
             return batches is null ? response : response with { Status = CopyStatus.Copied, Bytes = batches.Bytes.ToArray() };
         }
         catch (LogCorruptException cause) when (cause.Range is { } range)
