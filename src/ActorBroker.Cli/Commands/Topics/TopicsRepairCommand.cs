@@ -52,7 +52,7 @@ internal static class TopicsRepairCommand
             if (isOffline.Contains(false))
             {
                 var found = await context.Admin.RepairAsync(onNode.Key, topic, [.. isOffline[false]], loss, context.Cancellation);
-                results.AddRange([.. found.SelectMany(each => each.SplitAtLosses(results))]);
+                results.AddRange([.. found.SelectMany(each => each.SplitAtLosses([.. results, .. found]))]);
             }
         }
 
@@ -63,7 +63,7 @@ internal static class TopicsRepairCommand
     {
         if (results.Count == 0 && !context.IsJson)
         {
-            context.Report($"no damage is known in {topic}; `actorbroker cluster scrub {topic} --wait` checks all its records", []);
+            context.Report($"no damage is known in {topic}; `actorbroker cluster scrub {topic} --decode --wait` checks all its records", []);
             return;
         }
 

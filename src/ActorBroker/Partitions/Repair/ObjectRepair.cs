@@ -48,6 +48,36 @@ internal sealed class ObjectRepair(PartitionActor actor, Replica replica) : IDis
         }
     }
 
+    /// <summary>Gives up the known undecodable batches if the command allows it, and then passes it on to the local log.</summary>
+    public void RepairUndecodable(RepairDamage command, TieringLeader tiering, IActorRef client)
+    {
+        var known = replica.Tier.Undecodable.Ranges;
+        DamagedRange[] ranges = [.. known.Select(each => UndecodableRangeOf(each.From, each.End))];
+        if (command.Loss == LossPolicy.Keep)
+        {
+            PassOn(ranges.Select(range => new DamageEvent(DamageEventKind.Unrepairable, _context.Name, range, range.Reason)));
+        }
+        else if (!tiering.TryAccept(new AcceptedLoss(known, OnEnded)))
+        {
+            PassOn(ranges.Select(range => new DamageEvent(
+                DamageEventKind.Unrepairable, _context.Name, range, "an earlier repair is still writing to the object store")));
+        }
+
+        void PassOn(IEnumerable<DamageEvent> outcomes) => _self.Tell(command with { ObjectOutcomes = [.. outcomes] }, client);
+
+        void OnEnded(bool isCommitted)
+        {
+            if (!isCommitted)
+            {
+                client.Tell(new FetchRefused(command.Id, FetchError.NotLeader, Offset.None, Offset.None), _self);
+                return;
+            }
+
+            Array.ForEach(ranges, range => replica.Tier.Undecodable.Remove(range.From, range.End));
+            PassOn(ranges.Select(range => Report(DamageEventKind.LossAccepted, range, range.Reason)));
+        }
+    }
+
     public void Dispose()
     {
         if (!_stopped.IsCancellationRequested)
@@ -106,7 +136,11 @@ internal sealed class ObjectRepair(PartitionActor actor, Replica replica) : IDis
             await RepairManifestAsync(root, manifest, outcomes, cancel);
             await foreach (var segment in _objects.SegmentsAsync(manifest, each => each.End > from && each.Base < end, cancel))
             {
-                if (await FindDamageAsync(segment, cancel) is { } problem && await IsListedAsync(segment, cancel))
+                if (await FindDamageAsync(segment, cancel) is not { } problem)
+                {
+                    outcomes.AddRange(await FindUndecodableAsync(segment, from, cancel));
+                }
+                else if (await IsListedAsync(segment, cancel))
                 {
                     outcomes.Add(await RepairSegmentAsync(segment, problem, cancel));
                 }
@@ -142,6 +176,16 @@ internal sealed class ObjectRepair(PartitionActor actor, Replica replica) : IDis
         : RemoteCoding.Decode(bytes[..segment.IndexLength], SegmentIndex.Read) is { } index
             && index.Blocks.All(block => Crc32C.Of(bytes.AsSpan(segment.IndexLength + block.Position, block.Length)) == block.Crc) ? null
         : "its checksum does not match";
+
+    private async Task<DamageEvent[]> FindUndecodableAsync(RemoteExtent segment, long from, CancellationToken cancel)
+    {
+        using var batches = await _objects.DownloadAsync(segment, cancel);
+        var found = UndecodableObjects.In(batches.Bytes.Span).RemoveAll(each => each.End.Value <= from);
+        replica.Tier.Undecodable.Add(found);
+        _self.Tell(TierTick.Instance, ActorRefs.NoSender);    // raises the alarm
+        return [.. found.Select(each => UndecodableRangeOf(each.From, each.End))
+            .Select(range => Report(DamageEventKind.Unrepairable, range, range.Reason))];
+    }
 
     /// <summary>Whether the current manifest still lists the segment. Retention or compaction may have removed it meanwhile.</summary>
     private async Task<bool> IsListedAsync(RemoteExtent segment, CancellationToken cancel) =>
@@ -221,6 +265,9 @@ internal sealed class ObjectRepair(PartitionActor actor, Replica replica) : IDis
         }
     }
 
+    private DamagedRange UndecodableRangeOf(Offset from, Offset end) =>
+        RangeOf(from.Value, end.Value, _objects.Folder, UndecodableObjects.Reason);
+
     private DamagedRange RangeOf(long from, long end, string name, string reason) =>
         new(new Offset(from), new Offset(end), $"{_objects.Store.Location}/{name}", 0, 0, reason);
 
@@ -230,6 +277,7 @@ internal sealed class ObjectRepair(PartitionActor actor, Replica replica) : IDis
         {
             DamageEventKind.Found => (LogLevel.WarningLevel, "is damaged:"),
             DamageEventKind.Repaired => (LogLevel.InfoLevel, "is repaired"),
+            DamageEventKind.LossAccepted => (LogLevel.ErrorLevel, "is given up, as an operator has accepted:"),
             _ => (LogLevel.ErrorLevel, "cannot be repaired:"),
         };
         _logger.Log(

@@ -10,7 +10,7 @@ internal static class RemoteCopy
 
     /// <summary>Never throws.</summary>
     public static async Task<RemoteCopyRead> ReadAsync(
-        RemoteObjects objects, RemoteRoot root, long from, long correlationId, TimeProvider clock)
+        RemoteObjects objects, UndecodableObjects undecodable, RemoteRoot root, long from, long correlationId, TimeProvider clock)
     {
         using var timeout = new CancellationTokenSource(WaitMax, clock);
         try
@@ -19,6 +19,12 @@ internal static class RemoteCopy
             var manifest = await objects.ManifestAsync(root.Manifest, timeout.Token);
             var reader = new RemoteReader(objects, manifest, root.Start, root.Summary.End, timeout.Token);
             using var batches = (await reader.ReadAsync(from, ByteSizes.MiB, minOneBatch: true)).Read.Batches;
+            if (batches is not null && UndecodableObjects.In(batches.Bytes.Span) is [var first, ..] && first.From.Value <= from)
+            {
+                undecodable.Add([first]);
+                return new RemoteCopyRead(correlationId, [], first.End.Value, "has it damaged too");
+            }
+
             return new RemoteCopyRead(correlationId, batches?.Bytes.ToArray() ?? [], long.MaxValue, "has no copy");
         }
         catch (ObjectStoreException cause) when (RemoteObjects.IsLoss(cause))

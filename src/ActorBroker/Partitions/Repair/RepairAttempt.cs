@@ -224,7 +224,7 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
         if (source == ObjectStore)
         {
             var (clock, id) = (PartitionContext.Storage.Clock, BeginRequest(source));
-            _ = RemoteCopy.ReadAsync(replica.Tier.Objects, replica.Tier.Active!, NextNeededOffset.Value, id, clock)
+            _ = RemoteCopy.ReadAsync(replica.Tier.Objects, replica.Tier.Undecodable, replica.Tier.Active!, NextNeededOffset.Value, id, clock)
                 .PipeTo(actor.ActorContext.Self);
             return;
         }

@@ -11,6 +11,9 @@ namespace ActorBroker.Partitions.Repair;
 internal sealed record RepairDamage(RequestId Id, ImmutableArray<DamagedRange> Ranges) : IPartitionMessage
 {
     public LossPolicy Loss { get; init; }
+
+    /// <summary>What has become of undecodable batches in the object store; null until the replica has dealt with them.</summary>
+    public ImmutableArray<DamageEvent>? ObjectOutcomes { get; init; }
 }
 
 /// <summary>Command to a leader: verify the segment objects of these offsets, and upload those again that are missing or damaged. Answered

@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
 using Akka.Actor;
 using Akka.Event;
@@ -37,6 +38,8 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
 
     private PartitionLog Log => replica.Log;
 
+    private ObjectRepair Objects => _objects ??= new ObjectRepair(actor, replica);
+
     private TimeProvider Clock => actor.PartitionContext.Storage.Clock;
 
     public long NextCorrelationId() => ++_correlationId;
@@ -61,11 +64,15 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
             case ReadFailedVerification failed:
                 Log.Damage.Locate(failed.Cause);
                 break;
+            case RepairDamage { Ranges.IsEmpty: true, ObjectOutcomes: null } command
+                when actor.State is LeaderState { Tiering: { } tiering } && !replica.Tier.Undecodable.Ranges.IsEmpty:
+                Objects.RepairUndecodable(command, tiering, sender);
+                break;
             case RepairDamage command:
                 OnCommand(command, sender);
                 break;
             case RepairObjects or LocalCopyWanted:
-                (_objects ??= new ObjectRepair(actor, replica)).Handle(message, sender);
+                Objects.Handle(message, sender);
                 break;
             default:
                 break;
@@ -110,7 +117,7 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
         }
 
         Update();
-        _tracker.Await(command.Id, client, command.Loss, CutTail.OnRepair(command.Loss));
+        _tracker.Await(command.Id, client, command.Loss, [.. command.ObjectOutcomes ?? [], .. CutTail.OnRepair(command.Loss)]);
     }
 
     private void Update()

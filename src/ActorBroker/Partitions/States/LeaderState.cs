@@ -71,6 +71,9 @@ internal sealed class LeaderState : IActiveState
     /// <summary>Unlike delayed records, they are written to a nearly full disk too, because retention waits for them.</summary>
     public bool CanCarryVersions => CanPropose && !Topic.Link.IsLinked && _tiering?.ServesClients != false;
 
+    /// <summary>Null unless the partition uses the object store.</summary>
+    public TieringLeader? Tiering => _tiering;
+
     /// <summary>Null unless the topic has a key index.</summary>
     private KeyLeader? Keys => Replica.Keys?.LeaderOf(this);
 

@@ -5,17 +5,17 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Tiering;
 
-/// <summary>Runs the work that writes a new manifest, one job at a time: uploads, retention and compaction.</summary>
+/// <summary>Runs the work that writes a new manifest, one job at a time: uploads, retention, accepted losses and compaction.</summary>
 /// <remarks>The kinds take turns, so that a backlog or a failure of one does not stop the others. A compaction step runs beside
 /// uploads, and takes a turn only to add its result to the manifest; retention runs between steps. Owner:
 /// <see cref="TieringLeader"/>.</remarks>
 internal sealed class ManifestJobs(PartitionActor actor, Replica replica, UploadSchedule schedule, CancellationToken cancel)
 {
-    private const int Upload = 0, Expiry = 1, Compaction = 2;
+    private const int Upload = 0, Expiry = 1, Repair = 2, Compaction = 3;
     private const int SlicesMax = 32;
 
     private readonly BackgroundTask<ManifestWritten>[] _tasks =
-        [new("an upload to", actor), new("retention in", actor), new("compaction in", actor)];
+        [new("an upload to", actor), new("retention in", actor), new("a repair in", actor), new("compaction in", actor)];
 
     private readonly BackgroundTask<CompactionStep> _pass = new("compaction in", actor);
     private readonly int _epoch = replica.Raft.Epoch;
@@ -36,11 +36,13 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
         // IsLeftAlone: an unclean election has made one replica the sole voter.
         && (root.HasGarbage || (replica.Assignment.IsLeftAlone && root.Manifest.Length > 0 && root.Epoch != replica.Raft.Epoch));
 
+    public AcceptedLoss? Loss { get; set; }
+
     public bool IsRunning => _tasks[_last].IsRunning || IsCompacting;
 
     public bool IsCompacting => _pass.IsRunning || _compacted is not null;
 
-    public string? Error => _tasks[Upload].Error ?? _tasks[Expiry].Error ?? _tasks[Compaction].Error ?? _pass.Error;
+    public string? Error => Array.Find(_tasks, task => task.Error is not null)?.Error ?? _pass.Error;
 
     /// <summary>Retention keeps the records from here on. A key index needs those whose versions are not carried yet.</summary>
     public Offset KeptFrom => Offset.Min(NeededFrom, replica.Keys?.StartMax ?? Log.Offsets.End);
@@ -92,6 +94,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
         // A sweep finds only objects that are older than the manifest, and those of a failed pass can be newer.
         (_hasFailed, NeedsOwnManifest) = (_hasFailed && !_hasStartedSinceFailure, false);
         _compacted = _last == Compaction ? null : _compacted;
+        Loss = _last == Repair ? Loss! with { IsWritten = true } : Loss;
         return written;
     }
 
@@ -102,7 +105,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
             _pass.Reset();
         }
         else if (!IsRunning && _pass.MayStart && (_last == Expiry || !IsDue(Expiry, committed))
-            && _resources.Compactions.CurrentCount > 0)
+            && (_last == Repair || Loss is null) && _resources.Compactions.CurrentCount > 0)
         {
             var isResumable = actor.PartitionContext.Peers.ClusterVersion >= CompactionProgress.Since;
             var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock, isResumable);
@@ -130,6 +133,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
         Upload => schedule.Due?.End > root.End,
         Expiry => !IsCompacting && (IsSweepDue(root) || root.Summary.MayStartTombstoneRetention(LocalCleanEnd)
             || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, DeletionMs)),
+        Repair => !IsCompacting && Loss is { IsWritten: false },
         _ => _compacted is not null,
     };
 
@@ -144,11 +148,12 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     private Task<ManifestWritten>? TryBegin(int kind, RemoteRoot root)
     {
         var (topic, keptFrom, pendingBytes) = (actor.Topic, KeptFrom.Value, BytesAfter(root.End));
-        var localCleanEnd = LocalCleanEnd;
+        var (localCleanEnd, loss) = (LocalCleanEnd, Loss);
         return kind switch
         {
             Upload => TryUpload(root),
             Expiry => EditAsync(root, ExpireAsync),
+            Repair => EditAsync(root, editor => UndecodableObjects.GiveUpAsync(editor, loss!.Ranges)),
             _ => EditAsync(root, _compacted!.ApplyAsync),
         };
 

@@ -146,6 +146,14 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
         throw Damaged(store, name.Name, segment.End);
     }
 
+    /// <summary>All batches of a segment, bypassing the cache. The caller disposes the lease.</summary>
+    public async Task<BatchLease> DownloadAsync(RemoteExtent segment, CancellationToken cancel)
+    {
+        using var batches = BatchLease.Rent((int)segment.Bytes);
+        await ReadAsync(segment, (await IndexAsync(segment, cancel)).Blocks, batches.Bytes, ahead: null, cancel);
+        return batches.Share();
+    }
+
     private static string FolderOf(Guid topicId, int partition) => $"topics/{topicId:N}/{partition}";
 
     private static ObjectStoreException Damaged(IObjectStore store, string name, long? end = null) =>

@@ -27,7 +27,8 @@ internal sealed class RemoteRequests(
     {
         var empty = new Fetched(fetch.Id, null, fetch.From, log.Offsets.HighWatermark, tier.Start) { LastStable = log.LastStable };
         var (localStart, localEpoch) = (tier.LocalStart, log.EpochAt(tier.LocalStart));
-        end = Offset.Min(end, localStart);
+        var undecodable = isLeader ? tier.Undecodable.FirstFrom(fetch.From) : null;
+        end = Offset.Min(Offset.Min(end, localStart), undecodable ?? end);
         _ = ReplyAsync();
 
         async Task ReplyAsync()
@@ -47,6 +48,11 @@ internal sealed class RemoteRequests(
 
         async Task<IReply> ReadAsync(RemoteReader reader)
         {
+            if (undecodable == fetch.From)
+            {
+                return new FetchRefused(fetch.Id, FetchError.Damaged, empty.HighWatermark, empty.LogStart);
+            }
+
             var (read, aborted) = await reader.ReadAsync(fetch.From.Value, bytesMax, !fetch.IsLimitHard);
             while (fetch.NeedsRecords && read.Batches is { } skipped && !HasRecords(skipped))
             {

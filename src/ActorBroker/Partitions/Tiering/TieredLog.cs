@@ -60,6 +60,9 @@ internal sealed class TieredLog
 
     public LostObjects Lost => field ??= new(_context.Storage.Clock);
 
+    /// <summary>Only a leader keeps this up to date.</summary>
+    public UndecodableObjects Undecodable { get; } = new();
+
     public bool IsReading => _requests is { IsIdle: false };
 
     private string FilePath => Path.Combine(_log.Folder, FileName);

@@ -40,6 +40,7 @@ internal sealed class TieringLeader : IDisposable
         _schedule = new UploadSchedule(Log, actor.PartitionContext.Storage.Clock, isUrgent: Log.LastStable > Uploaded);
         _jobs = new ManifestJobs(actor, replica, _schedule, _stopped.Token);
         _collector = new(actor, Tier.Objects, needsSweep: Tier.Root is { IsDisabled: true, HasGarbage: true }, _stopped.Token);
+        Tier.Undecodable.Clear();    // another leader may have given them up
         _restore = new("the restore from", actor);
         actor.ActorContext.Self.Tell(TierTick.Instance);
     }
@@ -48,7 +49,7 @@ internal sealed class TieringLeader : IDisposable
     public bool ServesClients => Tier.Active is { } root ? root.End <= Log.Offsets.HighWatermark : !_replica.AwaitsRestore;
 
     public bool IsIdle => _proposal is null && !_jobs.IsRunning && _collector.IsIdle && _deletions.Count == 0 && ServesClients
-        && Tier.Lost.IsEmpty
+        && Tier.Lost.IsEmpty && Tier.Undecodable.Ranges.IsEmpty && _jobs.Loss is null
         && (Tier.Active is not { } root ? !Settings.IsEnabled && Tier.Root?.Sweep.IsDue(NowMs) != true
             : _wantedStart.Value <= root.Start && !(Settings.Uploads && root.End < Log.LastStable) && !_jobs.IsAnyDue(root));
 
@@ -81,6 +82,13 @@ internal sealed class TieringLeader : IDisposable
         _deletions.Enqueue((client, id));
     }
 
+    /// <returns>False while an earlier loss is still being applied.</returns>
+    public bool TryAccept(AcceptedLoss loss)
+    {
+        _actor.ActorContext.Self.Tell(TierTick.Instance);
+        return ReferenceEquals(_jobs.Loss ??= loss, loss);
+    }
+
     public void AfterMessage(object message)
     {
         if (message is not (TierTick or Flushed or DeleteRecords or ApplyRetention or Reconfigure or Passivate) && !IsProposalCommitted())
@@ -108,6 +116,7 @@ internal sealed class TieringLeader : IDisposable
         _stopped.Cancel();
         _stopped.Dispose();
         Tier.Lost.Clear();
+        _jobs.Loss?.OnEnded(false);
         _actor.PartitionContext.Storage.Bucket.Uploads.Remove(_actor.PartitionContext.Name);
         while (_deletions.TryDequeue(out var next))
         {
@@ -120,14 +129,16 @@ internal sealed class TieringLeader : IDisposable
         if (Tier.Active is null)
         {
             Tier.Lost.Clear();
+            Tier.Undecodable.Clear();
         }
 
+        Tier.Undecodable.Remove(Offset.Zero, Tier.Start);
         Tier.Lost.Recheck();
         var error = (Tier.Active is null ? null : _jobs.Error) ?? _collector.Error ?? _restore.Error;
         _actor.PartitionContext.Storage.Bucket.Uploads.Report(
             new(_actor.PartitionContext.Name, Settings.Uploads
                 ? _jobs.BytesAfter(Uploaded)
-                : 0, _schedule.Overdue, error, Tier.Lost.Descriptions));
+                : 0, _schedule.Overdue, error, [.. Tier.Undecodable.Describe(_actor.PartitionContext.Name), .. Tier.Lost.Descriptions]));
     }
 
     /// <summary>Also requires that the records before the proposal's no-op are flushed, because a power failure would drop the no-op
@@ -157,6 +168,13 @@ internal sealed class TieringLeader : IDisposable
 
     private void Advance()
     {
+        if (_jobs.Loss is { } loss && (loss.IsWritten || Tier.Active is null))
+        {
+            _jobs.Loss = null;
+            loss.OnEnded(true);
+            Report();
+        }
+
         if (Tier.Active is null && Settings.IsEnabled)
         {
             _replica.Deferred.FinishDeletion();    // the remote tier begins at the local start
