@@ -8,15 +8,16 @@ internal static class BatchIndexer
 {
     /// <summary>Indexes the part of a batch from the index's end on. Compaction may have extended a batch that is already
     /// indexed.</summary>
+    /// <exception cref="InvalidDataException">A record cannot be decoded. The index has taken those before it.</exception>
     public static void Apply(IKeyIndex index, BatchView batch)
     {
         var state = index.State;
         if (!batch.IsControl)
         {
             using var records = new RecordReader(batch);
-            while (records.MoveNext())
+            foreach (var record in records)
             {
-                if (records.Current is { Key.IsNull: false } record && record.Offset.Value >= state.End)
+                if (!record.Key.IsNull && record.Offset.Value >= state.End)
                 {
                     Apply(index, batch, record);
                     state.Placement.Add(batch, record);

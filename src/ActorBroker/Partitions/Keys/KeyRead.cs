@@ -26,6 +26,9 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
 
     private long BytesLeft => ((long)command.BytesMax * _lookups.Count) - _bytes;
 
+    /// <summary>The client retries, and then learns from the index what it waits for.</summary>
+    private FetchRefused Undecodable => new(Id, FetchError.Overloaded, Offset.None, Offset.None);
+
     public void Plan()
     {
         foreach (var asked in command.Lookups)
@@ -65,10 +68,14 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
                     remote.Add(lookup);
                     lookup.IsSuperseded = keys.MayBeCompacted && IsSuperseded(lookup);
                 }
+                else if (TryReadLocal(lookup.Within(BytesLeft)))
+                {
+                    _bytes += lookup.Bytes;
+                }
                 else
                 {
-                    ReadLocal(lookup.Within(BytesLeft));
-                    _bytes += lookup.Bytes;
+                    client.Tell(Undecodable, self);
+                    return;
                 }
             }
         }
@@ -96,7 +103,11 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
                 while (lookup.Next is { } next && next < end && !lookup.IsFull)
                 {
                     using var batch = (await reader.ReadAsync(next.Value, bytesMax: 1, minOneBatch: true)).Read.Batches;
-                    lookup.Take(batch);
+                    if (!lookup.TryTake(batch))
+                    {
+                        replica.Tier.Undecodable.Add(UndecodableObjects.In(batch!.Bytes.Span));
+                        return Undecodable;
+                    }
                 }
 
                 lookup.IsSuperseded |= mayBeCompacted && replica.Tier.Root?.Manifest != manifest;
@@ -115,16 +126,21 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
         return new(Id, _lookups.ConvertAll(lookup => lookup.Finish()));
     }
 
-    private void ReadLocal(Lookup lookup)
+    private bool TryReadLocal(Lookup lookup)
     {
         while (lookup.Next is { } next && !lookup.IsFull)
         {
             using var batch = replica.Log.ReadBatch(next);
-            lookup.Take(batch);
+            if (!lookup.TryTake(batch))
+            {
+                keys.OnUndecodable(next);
+                return false;
+            }
         }
 
         lookup.IsSuperseded = lookup.IsLatestMissing && IsSuperseded(lookup);
         lookup.RetryIfMissing();
+        return true;
     }
 
     /// <summary>Otherwise a missing record is gone for good: the index may never have seen the tombstone that has removed it.</summary>
@@ -246,7 +262,8 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
         }
 
         /// <summary>Takes the wanted records from the batch at <see cref="Next"/>. Compaction may have removed them.</summary>
-        public void Take(BatchLease? lease)
+        /// <returns>False if they cannot be decoded.</returns>
+        public bool TryTake(BatchLease? lease)
         {
             var before = _taken;
             if (lease is not null && BatchView.ReadHeader(lease.Bytes.Span, lease.Length, out var batch) == BatchError.None)
@@ -263,10 +280,12 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
                     }
                 }
 
+                if (records.Error != BatchError.None) return false;
                 SkipBefore(_bytes < bytesMax ? batch.NextOffset.Value : 0);
             }
 
             _taken = Math.Max(_taken, before + 1);
+            return true;
         }
 
         public void RetryIfMissing()

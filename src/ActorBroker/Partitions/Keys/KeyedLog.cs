@@ -80,7 +80,9 @@ internal sealed class KeyedLog
 
     public bool IsComplete => State.End == Log.StagedEnd.Value;
 
-    public string WhyIncomplete => Log.Damage.Find(new Offset(State.End), new Offset(State.End + 1)) is not null
+    public string WhyIncomplete => FirstUndecodable() is { } offset
+        ? $"the records at offset {offset} cannot be decoded, and may have any key; run `actorbroker topics repair {Context.Name.Topic}`"
+        : Log.Damage.Find(new Offset(State.End), new Offset(State.End + 1)) is not null
         ? $"its key index waits for the repair of offset {State.End}"
         : $"its key index is being built, and has reached offset {State.End} of {Log.StagedEnd}";
 
@@ -180,7 +182,7 @@ internal sealed class KeyedLog
     public void CatchUp(LeaderState? leader)
     {
         DropWhatTheLogLacks();
-        for (var bytes = 0; State.End < EndOf(leader) && !Index.IsFull;)
+        for (var bytes = 0; State.End < EndOf(leader) && !Index.IsFull && FirstUndecodable() is null;)
         {
             if (bytes >= TurnBytes)
             {
@@ -218,6 +220,14 @@ internal sealed class KeyedLog
     {
         Report(damage);
         Drop(run => run.Path == damage.File);
+    }
+
+    /// <summary>Lists a local batch as damaged, and takes the index back to before it.</summary>
+    public void OnUndecodable(Offset offset)
+    {
+        Log.Damage.Verify(offset, offset + 1);
+        _replica.CheckForDamage();
+        Drop(run => !IsUsable(run.State));
     }
 
     public void Close()
@@ -344,7 +354,21 @@ internal sealed class KeyedLog
         State.Placement.Follow(_actor.Topic.Keys, Context.Name.Partition);
     }
 
-    private bool IsUsable(IndexState state) => IsInLog(state) && state.Placement.Covers(_actor.Topic.Keys, state.RecordsEnd > 0);
+    private bool IsUsable(IndexState state) =>
+        IsInLog(state) && !(state.End > FirstUndecodable()) && state.Placement.Covers(_actor.Topic.Keys, state.RecordsEnd > 0);
+
+    /// <summary>The index must not reach past undecodable records. Their leader indexed them before it stored them, and its followers
+    /// skipped them, so the replicas would answer differently, also after the repair.</summary>
+    private long? FirstUndecodable()
+    {
+        var (ranges, remote) = (Log.Damage.Ranges, _actor.State is LeaderState ? Tier.Undecodable.FirstFrom(Tier.Start) : null);
+        for (var i = 0; i < ranges.Count && !(remote <= ranges[i].From); i++)
+        {
+            if (ranges[i].IsUndecodable && ranges[i].End > Tier.Start) return Offset.Max(ranges[i].From, Tier.Start).Value;
+        }
+
+        return remote?.Value;
+    }
 
     private bool IsInLog(IndexState state) => state.End <= Log.StagedEnd.Value
         && (state.End <= Tier.LocalStart.Value || Log.EpochAt(new Offset(state.End - 1)).Value == state.Epoch);
@@ -386,8 +410,13 @@ internal sealed class KeyedLog
         _ = Tier.Requests.ReadAsync(default, new Offset(from), Leader is not null, ReadAsync)
             .PipeTo(_self, success: reply => reply as RemoteBatchesRead ?? new RemoteBatchesRead(this, from, null));
 
-        async Task<IReply> ReadAsync(RemoteReader reader) =>
-            new RemoteBatchesRead(this, from, (await reader.ReadAsync(from, TurnBytes, minOneBatch: true)).Read.Batches);
+        async Task<IReply> ReadAsync(RemoteReader reader)
+        {
+            using var batches = (await reader.ReadAsync(from, TurnBytes, minOneBatch: true)).Read.Batches;
+            var undecodable = batches is null ? [] : UndecodableObjects.In(batches.Bytes.Span);
+            Tier.Undecodable.Add(undecodable);
+            return new RemoteBatchesRead(this, from, undecodable.IsEmpty ? batches?.Share() : null);
+        }
     }
 
     private void OnRemoteRead(RemoteBatchesRead read)
@@ -422,7 +451,15 @@ internal sealed class KeyedLog
                 return;
             }
 
-            BatchIndexer.Apply(Index, batch);
+            try
+            {
+                BatchIndexer.Apply(Index, batch);
+            }
+            catch (InvalidDataException)
+            {
+                OnUndecodable(batch.BaseOffset);
+                return;
+            }
         }
 
         OnIndexed(new Offset(State.End), batches.Length);

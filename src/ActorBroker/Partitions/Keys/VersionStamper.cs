@@ -11,6 +11,9 @@ internal sealed class VersionStamper(KeyedLog keys)
 {
     private const int ConflictsMax = 10_000, KeptRecordsMax = 4096;
 
+    /// <summary>What its version can add to a record.</summary>
+    private const int VersionBytesMax = 40;
+
     /// <summary>The batch's distinct keys, each with its place in the three lists that follow.</summary>
     private readonly Dictionary<KeyHash, int> _places = [];
     private readonly List<KeyHash> _keys = [];
@@ -97,8 +100,14 @@ internal sealed class VersionStamper(KeyedLog keys)
 
     private void Collect(RecordReader records, bool ignoresConditions)
     {
+        var stampedBytes = 0L;
         foreach (var record in records)
         {
+            if ((stampedBytes += record.SizeInBytes + VersionBytesMax) > RecordReader.DecompressedBytesMax)
+            {
+                WhyNotNow ??= $"with its versions, the batch would exceed {RecordReader.DecompressedBytesMax} bytes; send smaller ones";
+            }
+
             if (record.Key.IsNull)
             {
                 continue;
