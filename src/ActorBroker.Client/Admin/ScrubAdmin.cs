@@ -15,7 +15,7 @@ internal sealed record ScrubProgress(
 /// <summary>Scrubbing for <see cref="BrokerAdmin"/>. Each method returns null if the broker does not support it.</summary>
 internal static class ScrubAdmin
 {
-    private const sbyte Describe = 0, Start = 1, Cancel = 2;
+    private const sbyte Describe = 0, Start = 1, Cancel = 2, StartDecoding = 3;
     private const sbyte Unknown = 0, Running = 1, Cancelled = 3;
 
     /// <summary>Idempotent for one ID. Requires Alter on the cluster.</summary>
@@ -23,6 +23,22 @@ internal static class ScrubAdmin
     public static Task<ScrubProgress?> StartScrubAsync(
         this BrokerAdmin admin, NodeId node, Guid id, string? topic, long bytesPerSecond, CancellationToken ct) =>
         RequestAsync(admin, node, new() { Action = Start, ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct);
+
+    /// <summary>Like <see cref="StartScrubAsync"/>, and the scrub also decodes all records.</summary>
+    public static async Task<ScrubProgress?> StartDecodingScrubAsync(
+        this BrokerAdmin admin, NodeId node, Guid id, string? topic, long bytesPerSecond, CancellationToken ct)
+    {
+        try
+        {
+            return await RequestAsync(
+                admin, node, new() { Action = StartDecoding, ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct)
+                .ConfigureAwait(false);
+        }
+        catch (BrokerException refused) when (refused.Message.Contains("is not a scrub action", StringComparison.Ordinal))
+        {
+            return null;    // the response of version 1.3.0
+        }
+    }
 
     public static Task<ScrubProgress?> DescribeScrubAsync(this BrokerAdmin admin, NodeId node, Guid id, CancellationToken ct) =>
         RequestAsync(admin, node, new() { Action = Describe, ScrubId = id }, ct);

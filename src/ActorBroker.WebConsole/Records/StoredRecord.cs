@@ -37,7 +37,7 @@ internal sealed record StoredRecord(
     public static BrokerException Undecodable(BatchView batch, BatchError error) => new(
         SessionError.InvalidBatch,
         $"The records of offsets {batch.BaseOffset}..{batch.LastOffset} cannot be decoded ({error}). "
-            + "`actorbroker cluster scrub --decode --wait` finds all such records.");
+            + "`actorbroker cluster scrub --decode` finds all such records.");
 
     private static StoredRecord? FirstOf(int partition, ReadOnlySpan<byte> batches, long offset)
     {

@@ -3,11 +3,11 @@ using ActorBroker.Partitions.Tiering;
 
 namespace ActorBroker.Scrubbing;
 
-/// <summary>Compares a partition's manifest with a listing of the store: one request per 1,000 objects, and no records.</summary>
+/// <summary>Checks the objects that a partition's manifest lists.</summary>
 internal static class ObjectAudit
 {
     /// <summary>The offsets of the objects that are missing or have another size. A segment is lost too if the manifest page that lists it
-    /// is lost.</summary>
+    /// is lost. This takes one request per 1,000 objects, and reads no records.</summary>
     /// <returns>For a lost manifest, one extent with all offsets and no bytes.</returns>
     /// <exception cref="ObjectStoreException">The store does not respond, or is not the cluster's.</exception>
     public static async Task<IReadOnlyList<RemoteExtent>> FindLostAsync(
@@ -55,6 +55,24 @@ internal static class ObjectAudit
 
             lost.AddRange(IsLive(extent) ? [extent] : []);
             return null;
+        }
+    }
+
+    /// <summary>Downloads the segment that holds an offset, and decodes its records from there on.</summary>
+    /// <exception cref="ObjectStoreException">The store does not respond, or the segment cannot be looked up.</exception>
+    public static async Task<(RemoteExtent Segment, bool IsIntact)> DecodeAsync(
+        RemoteObjects objects, RemoteRoot root, long from, CancellationToken cancel)
+    {
+        var manifest = await objects.ManifestAsync(root.Manifest, cancel);
+        var segment = await objects.SegmentsAsync(manifest, each => each.End > from, cancel).FirstAsync(cancel);
+        try
+        {
+            using var batches = await objects.DownloadAsync(segment, cancel);
+            return (segment, UndecodableObjects.In(batches.Bytes.Span).All(range => range.End.Value <= from));
+        }
+        catch (ObjectStoreException cause) when (RemoteObjects.IsLoss(cause))
+        {
+            return (segment, false);
         }
     }
 }

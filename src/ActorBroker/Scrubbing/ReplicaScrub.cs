@@ -15,16 +15,22 @@ namespace ActorBroker.Scrubbing;
 /// each finding again before it repairs it, so a race with truncation, compaction or activation can only cause a needless
 /// request.</summary>
 /// <remarks>Owner: <see cref="ScrubberActor"/>.</remarks>
-internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offset from) : IDisposable
+internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offset from, bool decodesRecords) : IDisposable
 {
     /// <summary>Small enough that a flush behind it on the same disk or thread hardly waits.</summary>
     private const int SliceBytes = 256 * ByteSizes.KiB;
     private const int FailuresMax = 10;
 
+    /// <summary>All replicas have the same undecodable batches, so reporting too many at once would take the partition offline.</summary>
+    private const int UndecodableRangesMax = 1024;
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10), WorkTimeout = TimeSpan.FromMinutes(5);
 
     private readonly HashSet<ObjectId> _suspects = [];
     private readonly HashSet<Offset> _counted = [];
+    private readonly List<RemoteExtent> _unreadable = [];
+    private long _objectsDecodedTo;
+    private int _undecodableRanges;
     private Queue<(Offset From, Offset End)>? _lostObjects;
     private (Offset Start, Offset End, Offset[] Bases)? _files;
     private SegmentCheck? _check;
@@ -50,6 +56,8 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
             return CheckKeyIndex() is { } step ? step
                 : _check is { } check ? Advance(check)
                 : _damaged is { } damaged ? Ask(id => new RepairDamage(id, damaged.Ranges), WorkTimeout)
+                : _undecodableRanges >= UndecodableRangesMax
+                    ? new ScrubStep.Done($"it has {UndecodableRangesMax} undecodable ranges or more; repair them, and scrub again")
                 : _lostObjects is null ? Ask(id => new FindScrubTarget(id, Checked), RequestTimeout)
                 : _lostObjects.TryPeek(out var lost) ? Ask(id => RepairOf(id, lost.From, lost.End), WorkTimeout)
                 : new ScrubStep.Done();
@@ -70,7 +78,9 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
                 ScrubTarget target => OnTarget(target),
                 DamageRepaired repaired => OnRepaired(repaired),
                 ObjectsAudited { Failure: { } failure } => new ScrubStep.Done($"its objects cannot be listed: {failure}"),
-                ObjectsAudited audited => OnAudited(audited.Lost),
+                ObjectsAudited audited => OnAudited([.. audited.Lost.UnionBy(_unreadable, each => each.Id).OrderBy(each => each.Base)]),
+                ObjectDecoded { Failure: { } failure } => Failed($"its objects cannot be read: {failure}"),
+                ObjectDecoded decoded => OnDecoded(decoded),
                 FetchRefused { Error: FetchError.NotLeader } when _lostObjects is not null => Failed("its leader has changed"),
                 FetchRefused refused => Failed($"the replica refused the request ({refused.Error})"),
                 _ => Failed("the replica or the object store did not respond in time", weight: FailuresMax / 2),
@@ -94,12 +104,15 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
 
         // A lost manifest page that the leader still has in its cache is not among the outcomes.
         var (lost, (first, end)) = (reply.Repaired == 0 ? Math.Max(1, reply.Unrepairable) : reply.Unrepairable, _lostObjects.Peek());
+        var problem = reply.Outcomes.FirstOrDefault(each => each.Range.Reason == UndecodableObjects.Reason) is { Range: var range }
+            ? $"offsets {range.From}..{range.End + -1}: {range.Reason}"
+            : $"offsets {first}..{end + -1}: objects are missing in the store";
         return pass with
         {
             Found = pass.Found + reply.Repaired + lost,
             Repaired = pass.Repaired + reply.Repaired,
             Lost = pass.Lost + lost,
-            FirstLost = pass.FirstLost ?? (lost == 0 ? null : $"{name}, offsets {first}..{end + -1}: objects are missing in the store"),
+            FirstLost = pass.FirstLost ?? (lost == 0 ? null : $"{name}, {problem}"),
         };
     }
 
@@ -156,9 +169,15 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         }
 
         target.Check?.Dispose();
-        return target.Root is { Manifest.Length: > 0 } root
-            ? new ScrubStep.Await((id, cancel) => AuditAsync(id, root, cancel), WorkTimeout)
-            : new ScrubStep.Done();
+        if (target.Root is not { Manifest.Length: > 0 } root)
+        {
+            return _objectsDecodedTo > 0 ? Failed("its leader has changed") : new ScrubStep.Done();
+        }
+
+        var next = Math.Max(_objectsDecodedTo, root.Start);
+        return decodesRecords && next < Math.Min(root.Summary.End, _end.Value.Value)
+            ? new ScrubStep.Await((id, cancel) => DecodeAsync(id, root, next, cancel), WorkTimeout)
+            : new ScrubStep.Await((id, cancel) => AuditAsync(id, root, cancel), WorkTimeout);
     }
 
     /// <returns>Null if no file holds the next offset.</returns>
@@ -189,9 +208,14 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     private ScrubStep.Continue Advance(SegmentCheck check)
     {
         var before = check.BytesChecked;
-        if (!check.Advance(SliceBytes))
+
+        // The leader of an indexed topic rewrites each batch, so there a valid CRC does not vouch for what the producer sent.
+        var hasMore = check.Advance(SliceBytes, decodesRecords || node.Partitions.Find(name) is { Settings.Keys.IsIndexed: true });
+        if (!hasMore || check.Damaged.Count(range => range.IsUndecodable) >= UndecodableRangesMax)
         {
-            _damaged = check.Damaged.Count > 0 ? ([.. check.Damaged], check.End) : null;
+            ImmutableArray<DamagedRange> found =
+                [.. check.Damaged.Where(range => !range.IsUndecodable || ++_undecodableRanges <= UndecodableRangesMax)];
+            _damaged = found.Length > 0 ? (found, check.End) : null;
             (Checked, _failures) = _damaged is null ? (check.End, 0) : (Checked, _failures);
             Dispose();
         }
@@ -215,13 +239,38 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     /// empty range.</summary>
     private RepairObjects RepairOf(RequestId id, Offset first, Offset end) => new(id, first, _isManifestLost ? first : end);
 
-    private async Task<IReply> AuditAsync(RequestId id, RemoteRoot root, CancellationToken cancel)
+    private RemoteObjects NewObjects() => new(node.Storage.Bucket.Store, node.Storage.Bucket.Cache, _topicId, name.Partition);
+
+    private async Task<IReply> DecodeAsync(RequestId id, RemoteRoot root, long next, CancellationToken cancel)
     {
-        var bucket = node.Storage.Bucket;
         try
         {
-            var objects = new RemoteObjects(bucket.Store, bucket.Cache, _topicId, name.Partition);
-            return new ObjectsAudited(id, await ObjectAudit.FindLostAsync(objects, bucket.Ownership, root, cancel), null);
+            var (segment, isIntact) = await ObjectAudit.DecodeAsync(NewObjects(), root, next, cancel);
+            return new ObjectDecoded(id, segment, isIntact, null);
+        }
+        catch (Exception cause) when (cause is IOException or OperationCanceledException)
+        {
+            return new ObjectDecoded(id, default, false, cause.Message);
+        }
+    }
+
+    /// <summary>A segment has to fail twice, because compaction may have replaced it during the first download.</summary>
+    private ScrubStep.Continue OnDecoded(ObjectDecoded decoded)
+    {
+        if (decoded.IsIntact || !_suspects.Add(decoded.Segment.Id))
+        {
+            _unreadable.AddRange(decoded.IsIntact ? [] : [decoded.Segment]);
+            (_objectsDecodedTo, _failures) = (decoded.Segment.End, 0);
+        }
+
+        return new(decoded.Segment.Bytes);
+    }
+
+    private async Task<IReply> AuditAsync(RequestId id, RemoteRoot root, CancellationToken cancel)
+    {
+        try
+        {
+            return new ObjectsAudited(id, await ObjectAudit.FindLostAsync(NewObjects(), node.Storage.Bucket.Ownership, root, cancel), null);
         }
         catch (Exception cause) when (cause is IOException or OperationCanceledException)
         {
@@ -257,6 +306,8 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         (_lostObjects, _isManifestLost) = (new(ranges), lost is [{ Bytes: 0 }]);
         return new ScrubStep.Continue();
     }
+
+    private sealed record ObjectDecoded(RequestId Id, RemoteExtent Segment, bool IsIntact, string? Failure) : IReply;
 
     private sealed record ObjectsAudited(RequestId Id, IReadOnlyList<RemoteExtent> Lost, string? Failure) : IReply;
 }

@@ -6,7 +6,7 @@ namespace ActorBroker.Scrubbing;
 internal sealed record ResumeScrubbing;
 
 /// <summary>Command: queue a pass, unless the node has one with this ID. Answered by <see cref="ScrubDescribed"/>.</summary>
-internal sealed record StartScrub(RequestId Id, Guid Pass, string? Topic, long BytesPerSecond);
+internal sealed record StartScrub(RequestId Id, Guid Pass, string? Topic, long BytesPerSecond, bool DecodesRecords);
 
 /// <summary>Request, answered by <see cref="ScrubDescribed"/>.</summary>
 internal sealed record DescribeScrub(RequestId Id, Guid Pass);

@@ -20,6 +20,9 @@ internal sealed record ScrubPass(Guid Id, string? Topic, long BytesPerSecond, lo
 {
     public bool IsBackground => Id == Guid.Empty;
 
+    /// <summary>Also reads the records in each batch, including those in the object store.</summary>
+    public bool DecodesRecords { get; init; }
+
     public ScrubState State { get; init; } = ScrubState.Running;
 
     /// <summary>All replicas before this one are done.</summary>

@@ -34,7 +34,9 @@ internal sealed class ScrubSchedule
     public byte[] Encode() => RemoteCoding.Encode(writer =>
     {
         writer.Numbers(LastStartedMs, LastEndedMs);
-        writer.Items(_passes, pass => pass.Write(writer));
+
+        // The file has no field for decoding. Such a pass must not resume as a plain one, so its client starts it again.
+        writer.Items(_passes.FindAll(pass => !pass.DecodesRecords), pass => pass.Write(writer));
     });
 
     public ScrubPass? Find(Guid id) => _passes.Find(pass => pass.Id == id);

@@ -95,7 +95,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
         if (_schedule.Find(command.Pass) is null && _schedule.Requested.Count() < ScrubSchedule.PassesMax)
         {
             var isNext = !_schedule.Requested.Any();
-            _schedule.Put(Begin(command.Pass, command.Topic, command.BytesPerSecond));
+            _schedule.Put(Begin(command.Pass, command.Topic, command.BytesPerSecond) with { DecodesRecords = command.DecodesRecords });
             Save();
             if (isNext)
             {
@@ -160,7 +160,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
         if (_replica is null && _remainingReplicas.TryDequeue(out var next))
         {
             _schedule.Put(Pass with { Partition = next, Offset = next == Pass.Partition ? Pass.Offset : 0 });
-            _replica = new ReplicaScrub(_node, next, new Offset(Pass.Offset));
+            _replica = new ReplicaScrub(_node, next, new Offset(Pass.Offset), Pass.DecodesRecords);
         }
 
         if (_replica is not null)

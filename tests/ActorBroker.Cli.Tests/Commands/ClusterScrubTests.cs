@@ -1,7 +1,9 @@
+using System.Buffers.Binary;
 using System.Text.Json;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Tests.Support;
 
@@ -177,6 +179,51 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
         Assert.Contains("t-0, offsets 0..0: objects are missing", failed.Output, StringComparison.Ordinal);
     }
 
+    /// <param name="localBytes">The local retention; null for a topic that is not tiered.</param>
+    [Theory]
+    [InlineData(3, false, null)]
+    [InlineData(3, true, null)]
+    [InlineData(3, true, 1 << 30)]
+    [InlineData(1, false, 0)]
+    [InlineData(3, true, 0)]
+    public async Task Undecodable_batches_are_found_withheld_and_given_up_wherever_they_are(int nodes, bool isIndexed, int? localBytes)
+    {
+        await WriteUndecodableAsync(nodes, isIndexed, localBytes);
+        if (!isIndexed) (await RunAsync("cluster scrub t --wait")).Ok();
+
+        var scrub = await FailsAsync("cluster scrub t --decode");
+
+        Assert.Contains("damaged: t-0, offsets 1..2", scrub.Output, StringComparison.Ordinal);
+        await ShowsAsync("doctor", "actorbroker topics repair t --partition 0");
+        Assert.Contains("CorruptMessage", (await FailsAsync("consume t")).Error, StringComparison.Ordinal);
+        Assert.Contains("--accept-loss", (await FailsAsync("topics repair t")).Error, StringComparison.Ordinal);
+
+        var lost = (await RunAsync("topics repair t --accept-loss --json")).Ok().Json;
+
+        Assert.Equal(
+            ["1..2 lost", "4..4 lost"],
+            lost.Select(each => $"{Number(each, "firstOffset")}..{Number(each, "lastOffset")} {each.GetProperty("result")}").Distinct());
+        (await RunAsync("cluster scrub t --decode")).Ok();
+        Assert.Equal(["v0", "v3", "v5"], (await RunAsync("consume t")).Ok().Lines);
+        if (isIndexed) Assert.Equal(["v0"], (await RunAsync("get t k0")).Ok().Lines);
+    }
+
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData(null, true)]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    public async Task A_read_by_key_that_depends_on_an_undecodable_batch_fails_and_raises_an_alarm(int? localBytes, bool rebuildsIndex)
+    {
+        await WriteUndecodableAsync(1, isIndexed: !rebuildsIndex, localBytes);
+        if (rebuildsIndex) (await RunAsync("topics alter t --config key.index=true")).Ok();
+
+        await Eventually.TrueAsync(
+            async () => (await FailsAsync("get t k0 --timeout 1")).Error.Contains("cannot be decoded", StringComparison.Ordinal));
+
+        await ShowsAsync("doctor", "actorbroker topics repair t --partition 0");
+    }
+
     [Fact]
     public async Task A_scrub_needs_Alter_on_the_cluster_a_valid_rate_and_room_in_the_queue()
     {
@@ -237,6 +284,51 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
         await log.AppendAsync(batches, _timeout.Token);
         await Eventually.TrueAsync(() => Folders.All(log.IsStoredIn));
         return log;
+    }
+
+    /// <summary>Writes the values v0 to v5 to the keys k0 and k1 in turns, and garbles v1, v2 and v4 on every replica.</summary>
+    private async Task WriteUndecodableAsync(int nodes, bool isIndexed, int? localBytes)
+    {
+        var store = $"broker.object-store.url=\"{Directory.CreateDirectory(_folder["store"]).FullName}\"";
+        await StartAsync(1, store);
+        await Task.WhenAll(Enumerable.Range(2, nodes - 1).Select(id => StartAsync(id, store)));
+        var index = isIndexed ? "--config key.index=true" : "";
+        (await RunAsync($"topics create t --partitions 1 --replication-factor {nodes} --config compression.type=zstd {index}")).Ok();
+        for (var i = 0; i < 6; i++)
+        {
+            (await CliRun.WithInputAsync(
+                $"k{i % 2}:v{i}\n", "produce", "t", "--key-separator", ":", "--bootstrap", _nodes[1].Bootstrap)).Ok();
+        }
+
+        using var admin = new BrokerAdmin(new AdminOptions([_nodes[1].Bootstrap]));
+        await AllReplicasAsync(replica => replica.HighWatermark == 6);
+        Array.ForEach(Folders, folder => Garble(Path.Combine(folder, "partitions", "t-0", $"{0:D20}.log"), [1, 2, 4]));
+        if (localBytes is not null)
+        {
+            (await RunAsync("topics alter t --config remote.storage.enable=true --config remote.log.upload.interval.ms=100 "
+                + $"--config local.retention.bytes={localBytes}")).Ok();
+            await AllReplicasAsync(replica => replica.RemoteBytes > 0 && replica.Bytes <= localBytes);
+        }
+
+        Task AllReplicasAsync(Func<ReplicaFigures, bool> holds) => Task.WhenAll(_nodes.Keys.Select(id => Eventually.TrueAsync(async () =>
+            (await admin.DescribeMetricsAsync(new NodeId(id)))!.Topics.Any(each => each.Name == "t" && each.Replicas.Any(holds)))));
+    }
+
+    /// <summary>Zeroes the records of some batches, and gives them a valid CRC.</summary>
+    private static void Garble(string segment, long[] offsets)
+    {
+        const int CrcAt = 17, CrcFrom = 21;
+        using var file = File.OpenHandle(segment, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        var bytes = new byte[RandomAccess.GetLength(file)];
+        RandomAccess.Read(file, bytes, 0);
+        for (var at = 0; BatchView.Read(bytes.AsSpan(at), int.MaxValue, out var view) == BatchError.None; at += view.SizeInBytes)
+        {
+            if (!offsets.Contains(view.BaseOffset.Value)) continue;
+            var batch = bytes.AsSpan(at, view.SizeInBytes);
+            batch[BatchView.HeaderBytes..].Clear();
+            BinaryPrimitives.WriteUInt32BigEndian(batch[CrcAt..], Crc32C.Of(batch[CrcFrom..]));
+            RandomAccess.Write(file, batch, at);
+        }
     }
 
     private async Task RestartAsync(params string[] settings)

@@ -21,16 +21,18 @@ internal static class ClusterScrubCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var wait = OptionFactory.Flag("--wait", "Wait for the result. The exit code is 1 if damage remains, or a replica was not checked.");
+        var decode = OptionFactory.Flag(
+            "--decode", "Also decompress and decode every record. This downloads the objects of tiered topics. It implies --wait.");
         var rate = OptionFactory.Bytes(
             "--rate", "Bytes per second that each node reads.", 64 * ByteSizes.KiB, 100L * ByteSizes.GiB, 256 * ByteSizes.MiB);
         var cancel = OptionFactory.Flag("--cancel", "Cancel all requested scrubs instead. Background scrubbing continues.");
         const string Description = "Verify all replicas and the existence of their objects now, and repair what is damaged.";
-        return new Command("scrub", Description) { topic, wait, rate, cancel }.WithAction(io, async context =>
+        return new Command("scrub", Description) { topic, wait, decode, rate, cancel }.WithAction(io, async context =>
         {
             var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
-            var scrub = new Scrub(context, Guid.NewGuid(), context.Get(topic), context.Get(rate));
+            var scrub = new Scrub(context, Guid.NewGuid(), context.Get(topic), context.Get(rate), context.Get(decode));
             var nodes = NodesOf(state, scrub.Topic);
-            await (context.Get(cancel) ? CancelAsync(context, state) : RunAsync(scrub, nodes, context.Get(wait)));
+            await (context.Get(cancel) ? CancelAsync(context, state) : RunAsync(scrub, nodes, context.Get(wait) || scrub.Decodes));
         });
     }
 
@@ -132,14 +134,17 @@ internal static class ClusterScrubCommand
             $"{MessageFormat.Count(scrub.Skipped, "replica")} not checked: {scrub.SkipReason}";
     }
 
-    private sealed record Scrub(CommandContext Context, Guid Id, string? Topic, long BytesPerSecond)
+    private sealed record Scrub(CommandContext Context, Guid Id, string? Topic, long BytesPerSecond, bool Decodes)
     {
         public async Task<NodeScrub> StartAsync(NodeId node)
         {
             try
             {
-                var started = await Context.Admin.StartScrubAsync(node, Id, Topic, BytesPerSecond, Context.Cancellation);
-                return new(node, started, started is null ? "scrubbing needs ActorBroker 1.3.0 or later" : null);
+                var started = Decodes
+                    ? await Context.Admin.StartDecodingScrubAsync(node, Id, Topic, BytesPerSecond, Context.Cancellation)
+                    : await Context.Admin.StartScrubAsync(node, Id, Topic, BytesPerSecond, Context.Cancellation);
+                var tooOld = Decodes ? "--decode needs ActorBroker 1.4.0 or later" : "scrubbing needs ActorBroker 1.3.0 or later";
+                return new(node, started, started is null ? tooOld : null);
             }
             catch (BrokerException cause) when (cause is BrokerTimeoutException or BrokerUnavailableException)
             {

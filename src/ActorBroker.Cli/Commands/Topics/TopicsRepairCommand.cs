@@ -63,7 +63,7 @@ internal static class TopicsRepairCommand
     {
         if (results.Count == 0 && !context.IsJson)
         {
-            context.Report($"no damage is known in {topic}; `actorbroker cluster scrub {topic} --decode --wait` checks all its records", []);
+            context.Report($"no damage is known in {topic}; `actorbroker cluster scrub {topic} --decode` checks all its records", []);
             return;
         }
 

@@ -361,7 +361,8 @@ internal sealed class KeyedLog
     /// skipped them, so the replicas would answer differently, also after the repair.</summary>
     private long? FirstUndecodable()
     {
-        var (ranges, remote) = (Log.Damage.Ranges, _actor.State is LeaderState ? Tier.Undecodable.FirstFrom(Tier.Start) : null);
+        var ranges = Log.Damage.Ranges;
+        var remote = _actor.State is LeaderState { Tiering: not null } ? Tier.Undecodable.FirstFrom(Tier.Start) : null;
         for (var i = 0; i < ranges.Count && !(remote <= ranges[i].From); i++)
         {
             if (ranges[i].IsUndecodable && ranges[i].End > Tier.Start) return Offset.Max(ranges[i].From, Tier.Start).Value;

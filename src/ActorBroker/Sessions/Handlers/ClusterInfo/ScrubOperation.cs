@@ -8,7 +8,7 @@ namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 /// the tagged field <c>Scrub</c>.</summary>
 internal sealed class ScrubOperation(PendingRequest request, DescribeClusterResponse response) : ScatterGatherOperation(request)
 {
-    public const sbyte Describe = 0, Start = 1, Cancel = 2;
+    public const sbyte Describe = 0, Start = 1, Cancel = 2, StartDecoding = 3;
 
     protected override IResponse Response => response;
 
@@ -22,7 +22,8 @@ internal sealed class ScrubOperation(PendingRequest request, DescribeClusterResp
         {
             SendSubRequest(0, Request.Node.Scrubber, command.Action switch
             {
-                Start => new StartScrub(Request.SubRequestId(0), command.ScrubId, command.Topic, command.BytesPerSecond),
+                Start or StartDecoding => new StartScrub(
+                    Request.SubRequestId(0), command.ScrubId, command.Topic, command.BytesPerSecond, command.Action == StartDecoding),
                 Cancel => new CancelScrubs(Request.SubRequestId(0)),
                 _ => (object)new DescribeScrub(Request.SubRequestId(0), command.ScrubId),
             });
@@ -59,11 +60,11 @@ internal sealed class ScrubOperation(PendingRequest request, DescribeClusterResp
 
     private (ErrorCode, string)? Validate(DescribeClusterRequest.ScrubCommand command) => command switch
     {
-        { Action: not (Describe or Start or Cancel) } => (ErrorCode.InvalidRequest, $"{command.Action} is not a scrub action"),
+        { Action: < Describe or > StartDecoding } => (ErrorCode.InvalidRequest, $"{command.Action} is not a scrub action"),
         { Action: not Cancel } when command.ScrubId == Guid.Empty => (ErrorCode.InvalidRequest, "a scrub needs an ID"),
-        { Action: Start, BytesPerSecond: < ScrubSettings.RateMin or > ScrubSettings.RateMax } => (ErrorCode.InvalidRequest,
+        { Action: Start or StartDecoding, BytesPerSecond: < ScrubSettings.RateMin or > ScrubSettings.RateMax } => (ErrorCode.InvalidRequest,
             $"the scrub rate {command.BytesPerSecond} is not between {ScrubSettings.RateMin} and {ScrubSettings.RateMax} bytes per second"),
-        { Action: Start, Topic: { } topic } when Request.Node.Metadata.Current.Topic(topic) is null =>
+        { Action: Start or StartDecoding, Topic: { } topic } when Request.Node.Metadata.Current.Topic(topic) is null =>
             (ErrorCode.UnknownTopicOrPartition, "there is no such topic"),
         _ => null,
     };
