@@ -8,6 +8,7 @@ namespace ActorBroker.Tests.Conventions;
 public static class BannedCalls
 {
     private const string Broker = "src/ActorBroker/";
+    private const string Log = "src/ActorBroker.Log/";
     private const string Node = "src/ActorBroker.Node/";
     private const string Backup = "src/ActorBroker.Backup/";
     private const string Cli = "src/ActorBroker.Cli/";
@@ -97,6 +98,18 @@ public static class BannedCalls
             new Allowance(Node, "waits for the signal that ends the process; the web server's threads share its connections")),
         new("unchecked flush", @"\bFlushToDisk\(|\.Flush\(\s*[^)\s]*(flushToDisk|true|[iI]sDurable)", "DiskFlush, which sees errors",
             new Allowance("src/ActorBroker.Log/Files/DiskFlush.cs", "Windows reports the error")),
+        new("reader whose error is ignored", @"\bnew RecordReader\((?!((?!\n    \})[\s\S])*(\.(Find)?Error\b|\brecords[,)]))",
+            "foreach, which throws at an undecodable record, or check its Error",
+            new Allowance(Cli + "Commands/Records/RecordDecoder.cs", "only loads schemas; the printer reports the error"),
+            new Allowance("src/ActorBroker.Client/Wire/AbortedTransactions.cs", "reads a control batch"),
+            new Allowance(Log + "Batches/CompactedBatch.cs", "only asserts; the batch is not passed on"),
+            new Allowance(Log + "Delayed/DelayControlBatch.cs", "reads a control batch"),
+            new Allowance(Log + "Keys/VersionBatch.cs", "reads a control batch"),
+            new Allowance(Log + "Producers/TransactionEnd.cs", "reads a control batch"),
+            new Allowance(Log + "Producers/Duplicates.cs", "an undecodable batch differs from every retry"),
+            new Allowance(Log + "Tiering/BatchCompactor.cs", "keeps an undecodable batch as it is"),
+            new Allowance(Broker + "Observability/", "takes samples"),
+            new Allowance(Broker + "Partitions/Tiering/LogRefill.cs", "reads a control batch")),
         new("async void", @"\basync\s+void\b", "async Task, awaited or piped to an actor"),
     ];
 

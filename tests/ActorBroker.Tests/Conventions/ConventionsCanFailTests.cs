@@ -4,6 +4,7 @@ namespace ActorBroker.Tests.Conventions;
 public sealed class ConventionsCanFailTests
 {
     [Theory]
+    [InlineData("var records = new RecordReader(batch); while (records.MoveNext()) count++;", "foreach")]
     [InlineData("var now = clock.GetUtcNow();", "GetTimestamp")]
     [InlineData("var id = Guid.NewGuid();", "from outside")]
     [InlineData("lock (_gate) { }", "owns the state")]
