@@ -34,7 +34,8 @@ public sealed class BatchLease : IDisposable
         return new BatchLease(buffer, batch.Length);
     }
 
-    /// <summary>Takes ownership of a buffer from <see cref="ArrayPool{T}.Shared"/> with <paramref name="length"/> valid bytes.</summary>
+    /// <summary>Takes ownership of a buffer from the shared <see cref="ArrayPool{T}"/> with <paramref name="length"/> valid
+    /// bytes.</summary>
     public static BatchLease Over(byte[] rented, int length)
     {
         Check.AtMost(length, rented.Length);

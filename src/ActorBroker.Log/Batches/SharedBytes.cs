@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 
 /// <summary>A reference-counted pooled buffer. It returns to the pool when the last reference is released.</summary>
 /// <remarks>Thread-safe. The creator holds the first reference.</remarks>
-/// <param name="rented">From <see cref="ArrayPool{T}.Shared"/>.</param>
+/// <param name="rented">From the shared <see cref="ArrayPool{T}"/>.</param>
 public class SharedBytes(byte[] rented)
 {
     private int _holders = 1;

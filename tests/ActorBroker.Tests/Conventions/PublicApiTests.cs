@@ -39,7 +39,7 @@ public sealed class PublicApiTests
         Type[] ofEachAssembly =
         [
             typeof(object), typeof(Console), typeof(Parallel), typeof(System.Net.Sockets.Socket), typeof(System.Net.HttpListener),
-            typeof(System.Security.Cryptography.RandomNumberGenerator),
+            typeof(System.Security.Cryptography.RandomNumberGenerator), typeof(System.Buffers.MemoryPool<>),
         ];
         var types = ofEachAssembly.SelectMany(type => type.Assembly.GetExportedTypes()).ToLookup(type => type.FullName!.Replace('+', '.'));
         foreach (var line in Repository.Read(list).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
