@@ -142,6 +142,8 @@ internal sealed class RequestPipeline(BrokerNode node) : IAsyncDisposable
         {
             SessionError.UnknownTopicOrPartition or SessionError.GroupNotFound => HttpRefusal.NotFound(text),
             SessionError.TopicExists or SessionError.NonEmptyGroup or SessionError.UnknownMember => new(Status409Conflict, text),
+            SessionError.InvalidBatch when refused.Reason.StartsWith(nameof(Kafka.ErrorCode.CorruptMessage), StringComparison.Ordinal) =>
+                new(Status500InternalServerError, text),
             SessionError.BatchTooLarge => new(Status413PayloadTooLarge, text),
             SessionError.NotAllowed =>
                 new(Status500InternalServerError, $"The node's own client is refused (actorbroker.client.security): {text}"),

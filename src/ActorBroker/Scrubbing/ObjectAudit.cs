@@ -60,7 +60,7 @@ internal static class ObjectAudit
 
     /// <summary>Downloads the segment that holds an offset, and decodes its records from there on.</summary>
     /// <exception cref="ObjectStoreException">The store does not respond, or the segment cannot be looked up.</exception>
-    public static async Task<(RemoteExtent Segment, bool IsIntact)> DecodeAsync(
+    public static async Task<(RemoteExtent Segment, ObjectContent Content)> DecodeAsync(
         RemoteObjects objects, RemoteRoot root, long from, CancellationToken cancel)
     {
         var manifest = await objects.ManifestAsync(root.Manifest, cancel);
@@ -68,11 +68,21 @@ internal static class ObjectAudit
         try
         {
             using var batches = await objects.DownloadAsync(segment, cancel);
-            return (segment, UndecodableObjects.In(batches.Bytes.Span).All(range => range.End.Value <= from));
+            var isIntact = UndecodableObjects.In(batches.Bytes.Span).All(range => range.End.Value <= from);
+            return (segment, isIntact ? ObjectContent.Intact : ObjectContent.Undecodable);
         }
         catch (ObjectStoreException cause) when (RemoteObjects.IsLoss(cause))
         {
-            return (segment, false);
+            return (segment, ObjectContent.Lost);
         }
     }
+}
+
+internal enum ObjectContent
+{
+    Intact,
+    Undecodable,
+
+    /// <summary>The object is missing, or its checksum is wrong.</summary>
+    Lost,
 }

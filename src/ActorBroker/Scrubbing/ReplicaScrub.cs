@@ -31,6 +31,8 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     private readonly List<RemoteExtent> _unreadable = [];
     private long _objectsDecodedTo;
     private int _undecodableRanges;
+    private Offset? _reindexFrom;
+    private bool _hasLed;
     private Queue<(Offset From, Offset End)>? _lostObjects;
     private (Offset Start, Offset End, Offset[] Bases)? _files;
     private SegmentCheck? _check;
@@ -49,6 +51,8 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     /// <summary>All local records before it are checked.</summary>
     public Offset Checked { get; private set; } = from;
 
+    private bool IsIndexed => node.Partitions.Find(name) is { Settings.Keys.IsIndexed: true };
+
     public ScrubStep Next()
     {
         try
@@ -56,6 +60,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
             return CheckKeyIndex() is { } step ? step
                 : _check is { } check ? Advance(check)
                 : _damaged is { } damaged ? Ask(id => new RepairDamage(id, damaged.Ranges), WorkTimeout)
+                : _reindexFrom is { } offset ? Ask(id => new RepairDamage(id, []) { ReindexFrom = offset }, WorkTimeout)
                 : _undecodableRanges >= UndecodableRangesMax
                     ? new ScrubStep.Done($"it has {UndecodableRangesMax} undecodable ranges or more; repair them, and scrub again")
                 : _lostObjects is null ? Ask(id => new FindScrubTarget(id, Checked), RequestTimeout)
@@ -171,13 +176,17 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         target.Check?.Dispose();
         if (target.Root is not { Manifest.Length: > 0 } root)
         {
-            return _objectsDecodedTo > 0 ? Failed("its leader has changed") : new ScrubStep.Done();
+            return new ScrubStep.Done();
         }
 
+        // A follower decodes objects only for the sake of its own key index.
         var next = Math.Max(_objectsDecodedTo, root.Start);
-        return decodesRecords && next < Math.Min(root.Summary.End, _end.Value.Value)
-            ? new ScrubStep.Await((id, cancel) => DecodeAsync(id, root, next, cancel), WorkTimeout)
-            : new ScrubStep.Await((id, cancel) => AuditAsync(id, root, cancel), WorkTimeout);
+        _hasLed |= target.IsLeader;
+        return decodesRecords && (target.IsLeader || IsIndexed) && next < Math.Min(root.Summary.End, _end.Value.Value)
+                ? new ScrubStep.Await((id, cancel) => DecodeAsync(id, root, next, cancel), WorkTimeout)
+            : target.IsLeader ? new ScrubStep.Await((id, cancel) => AuditAsync(id, root, cancel), WorkTimeout)
+            : decodesRecords && _hasLed ? Failed("its leader has changed")
+            : new ScrubStep.Done();
     }
 
     /// <returns>Null if no file holds the next offset.</returns>
@@ -210,7 +219,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         var before = check.BytesChecked;
 
         // The leader of an indexed topic rewrites each batch, so there a valid CRC does not vouch for what the producer sent.
-        var hasMore = check.Advance(SliceBytes, decodesRecords || node.Partitions.Find(name) is { Settings.Keys.IsIndexed: true });
+        var hasMore = check.Advance(SliceBytes, decodesRecords || IsIndexed);
         if (!hasMore || check.Damaged.Count(range => range.IsUndecodable) >= UndecodableRangesMax)
         {
             ImmutableArray<DamagedRange> found =
@@ -225,7 +234,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
 
     private ScrubStep.Continue OnRepaired(DamageRepaired reply)
     {
-        (Checked, _damaged) = (_damaged?.End ?? Checked, null);
+        (Checked, _damaged, _reindexFrom) = (_damaged?.End ?? Checked, null, null);
         _lostObjects?.Dequeue();
         if (_isManifestLost && reply.Repaired > 0 && ++_failures < FailuresMax)
         {
@@ -245,21 +254,22 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     {
         try
         {
-            var (segment, isIntact) = await ObjectAudit.DecodeAsync(NewObjects(), root, next, cancel);
-            return new ObjectDecoded(id, segment, isIntact, null);
+            var (segment, content) = await ObjectAudit.DecodeAsync(NewObjects(), root, next, cancel);
+            return new ObjectDecoded(id, segment, content, null);
         }
         catch (Exception cause) when (cause is IOException or OperationCanceledException)
         {
-            return new ObjectDecoded(id, default, false, cause.Message);
+            return new ObjectDecoded(id, default, default, cause.Message);
         }
     }
 
-    /// <summary>A segment has to fail twice, because compaction may have replaced it during the first download.</summary>
+    /// <summary>A segment has to be lost twice, because compaction may have replaced it during the first download.</summary>
     private ScrubStep.Continue OnDecoded(ObjectDecoded decoded)
     {
-        if (decoded.IsIntact || !_suspects.Add(decoded.Segment.Id))
+        if (decoded.Content != ObjectContent.Lost || !_suspects.Add(decoded.Segment.Id))
         {
-            _unreadable.AddRange(decoded.IsIntact ? [] : [decoded.Segment]);
+            _unreadable.AddRange(decoded.Content == ObjectContent.Intact ? [] : [decoded.Segment]);
+            _reindexFrom = decoded.Content == ObjectContent.Undecodable && !_hasLed ? new Offset(decoded.Segment.Base) : null;
             (_objectsDecodedTo, _failures) = (decoded.Segment.End, 0);
         }
 
@@ -307,7 +317,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         return new ScrubStep.Continue();
     }
 
-    private sealed record ObjectDecoded(RequestId Id, RemoteExtent Segment, bool IsIntact, string? Failure) : IReply;
+    private sealed record ObjectDecoded(RequestId Id, RemoteExtent Segment, ObjectContent Content, string? Failure) : IReply;
 
     private sealed record ObjectsAudited(RequestId Id, IReadOnlyList<RemoteExtent> Lost, string? Failure) : IReply;
 }

@@ -181,6 +181,7 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
 
     /// <param name="localBytes">The local retention; null for a topic that is not tiered.</param>
     [Theory]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(3, false, null)]
     [InlineData(3, true, null)]
     [InlineData(3, true, 1 << 30)]
@@ -205,10 +206,19 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
             lost.Select(each => $"{Number(each, "firstOffset")}..{Number(each, "lastOffset")} {each.GetProperty("result")}").Distinct());
         (await RunAsync("cluster scrub t --decode")).Ok();
         Assert.Equal(["v0", "v3", "v5"], (await RunAsync("consume t")).Ok().Lines);
-        if (isIndexed) Assert.Equal(["v0"], (await RunAsync("get t k0")).Ok().Lines);
+        Assert.DoesNotContain("damage-repaired", (await RunAsync("doctor --json")).Output, StringComparison.Ordinal);
+        if (!isIndexed) return;
+        Assert.Equal(["v0"], (await RunAsync("get t k0")).Ok().Lines);
+
+        // Every replica had indexed the records, as their leader does in version 1.3.0.
+        using var admin = new BrokerAdmin(new AdminOptions([_nodes[1].Bootstrap]));
+        var leader = (await admin.DescribeTopicsAsync(["t"]))[0].Partitions[0].Leader.Value;
+        await _nodes[leader].StopAsync();
+        Assert.Equal(["v0"], (await CliRun.OfAsync("get", "t", "k0", "--bootstrap", _nodes[(leader % 3) + 1].Bootstrap)).Ok().Lines);
     }
 
     [Theory]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(null, false)]
     [InlineData(null, true)]
     [InlineData(0, false)]
@@ -218,9 +228,10 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
         await WriteUndecodableAsync(1, isIndexed: !rebuildsIndex, localBytes);
         if (rebuildsIndex) (await RunAsync("topics alter t --config key.index=true")).Ok();
 
-        await Eventually.TrueAsync(
-            async () => (await FailsAsync("get t k0 --timeout 1")).Error.Contains("cannot be decoded", StringComparison.Ordinal));
+        var error = (await FailsAsync("get t k0")).Error;
 
+        Assert.Contains("cannot be decoded", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("--timeout", error, StringComparison.Ordinal);
         await ShowsAsync("doctor", "actorbroker topics repair t --partition 0");
     }
 

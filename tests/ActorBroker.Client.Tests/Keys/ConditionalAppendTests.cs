@@ -66,6 +66,20 @@ public sealed class ConditionalAppendTests(KeyNode node) : IClassFixture<KeyNode
         Assert.Equal([2, 1, 0], versions);
     }
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Batch_that_its_versions_would_make_too_large_to_read_is_stored_as_it_is()
+    {
+        var (keys, batch) = (await node.CreateAsync("full", 1, Indexed), Batch(("a", null)));
+        batch.Codec = CompressionCodec.Zstd;
+        batch.Add(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "b"u8, new byte[RecordReader.DecompressedBytesMax - 30]);
+
+        Assert.Equal(0, (await node.ProduceAsync(keys.Topic, 0, batch)).ErrorCode);
+
+        Assert.Equal("raw", Text((await keys.GetAsync(Bytes("a")))!));
+        Assert.Equal(1, await keys.GetVersionAsync(Bytes("b")));
+    }
+
     [Theory]
     [InlineData("plain", "k", "0", "key.index=false", "has no key index")]
     [InlineData("partitioner", "k", "0", "key.partitioner=murmur2", "has no key index")]

@@ -32,6 +32,12 @@ internal static class TopicsRepairCommand
             var loss = context.Get(force) ? LossHandling.Force : context.Get(accept) ? LossHandling.Accept : LossHandling.Keep;
             var results = await RepairAsync(context, topic.Name, chosen, loss);
             Print(context, topic.Name, results);
+            if (!context.IsJson && results.Exists(each => each.Result == RepairResult.Lost))
+            {
+                context.Output.WriteLine(
+                    $"That was the known damage. `actorbroker cluster scrub {topic.Name} --decode` checks all records.");
+            }
+
             await context.Output.FlushAsync(context.Cancellation);
             if (Remedy(results, loss) is { } remedy) throw new CliException(remedy);
         });

@@ -15,7 +15,11 @@ internal readonly record struct KeyLookup(byte[] Key, long FromVersion, int Reco
 internal sealed record ReadKeys(RequestId Id, IReadOnlyList<KeyLookup> Lookups, int BytesMax) : IPartitionMessage;
 
 /// <summary>Reply: one result for each lookup. A result with a reason has failed, and may be retried. The receiver owns them.</summary>
-internal sealed record KeysRead(RequestId Id, IReadOnlyList<ListOffsetsResponse.KeyResultData> Results) : IPartitionMessage, IReply;
+internal sealed record KeysRead(RequestId Id, IReadOnlyList<ListOffsetsResponse.KeyResultData> Results) : IPartitionMessage, IReply
+{
+    /// <summary>The failures last until an operator repairs the partition, so a retry cannot help.</summary>
+    public bool IsDamaged { get; init; }
+}
 
 /// <summary>Reply to an <see cref="Append"/>: nothing was written, because a condition has failed or cannot be checked yet.</summary>
 /// <param name="Conflicts">Empty if the append may be retried.</param>

@@ -19,6 +19,7 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
 
     private readonly List<Lookup> _lookups = new(command.Lookups.Count);
     private long _bytes;
+    private bool _isDamaged;
 
     public RequestId Id => command.Id;
 
@@ -37,7 +38,7 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
             _lookups.Add(lookup);
             if (!keys.IsComplete)
             {
-                lookup.Result.Reason = keys.WhyIncomplete;
+                (lookup.Result.Reason, _isDamaged) = (keys.WhyIncomplete, keys.HasUndecodable);
             }
             else if (Index.TryFindLast(lookup.Hash, EntryFilter.Committed, out var last)
                 && (lookup.Result.Reason = VersionStamper.WhyProvisional(keys, last)) is null)
@@ -123,7 +124,7 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
     {
         context.Metrics.Traffic.CountRequest(context.Name.Partition, bytes: 0);
         context.Metrics.Traffic.CountKeyReads(_lookups.Count(static lookup => lookup.Result.Reason is null));
-        return new(Id, _lookups.ConvertAll(lookup => lookup.Finish()));
+        return new(Id, _lookups.ConvertAll(lookup => lookup.Finish())) { IsDamaged = _isDamaged };
     }
 
     private bool TryReadLocal(Lookup lookup)

@@ -80,6 +80,8 @@ internal sealed class KeyedLog
 
     public bool IsComplete => State.End == Log.StagedEnd.Value;
 
+    public bool HasUndecodable => FirstUndecodable() is not null;
+
     public string WhyIncomplete => FirstUndecodable() is { } offset
         ? $"the records at offset {offset} cannot be decoded, and may have any key; run `actorbroker topics repair {Context.Name.Topic}`"
         : Log.Damage.Find(new Offset(State.End), new Offset(State.End + 1)) is not null
@@ -182,7 +184,7 @@ internal sealed class KeyedLog
     public void CatchUp(LeaderState? leader)
     {
         DropWhatTheLogLacks();
-        for (var bytes = 0; State.End < EndOf(leader) && !Index.IsFull && FirstUndecodable() is null;)
+        for (var bytes = 0; State.End < EndOf(leader) && !Index.IsFull && !HasUndecodable;)
         {
             if (bytes >= TurnBytes)
             {
@@ -227,8 +229,10 @@ internal sealed class KeyedLog
     {
         Log.Damage.Verify(offset, offset + 1);
         _replica.CheckForDamage();
-        Drop(run => !IsUsable(run.State));
+        ReindexFrom(offset);
     }
+
+    public void ReindexFrom(Offset offset) => Drop(run => run.State.End > offset.Value);
 
     public void Close()
     {

@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using Akka.Actor;
 
@@ -111,6 +112,8 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
                 CopyStatus.Damaged => new Refusal("has it damaged too", response.Resumes),
                 CopyStatus.Deleted => new Refusal("has deleted it", response.Resumes),
                 CopyStatus.NotReplicated => new Refusal("has not replicated it", response.Resumes) { IsBehind = true },
+                _ when UndecodableObjects.In(response.Bytes).Length > 0 =>
+                    new Refusal("has it damaged too, and cannot give it up: upgrade that node first", Resumes: null),
                 _ => new Refusal("sent batches that do not fit", Resumes: null),
             });
         }
@@ -153,9 +156,15 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
 
     private bool TryTake(int source, byte[] batches, Offset cleanedTo)
     {
+        var from = repair.Next;
         if (repair.IsVoid || !repair.TryAdd(batches, cleanedTo, isReplica: source != ObjectStore))
         {
             return false;
+        }
+
+        if (Range.IsUndecodable && SegmentIndex.HeaderAt(batches, 0).RecordCount == 0)
+        {
+            _lost.Add((from, repair.Next));    // the source has given them up, and this is its gap
         }
 
         (_requested, _preferred) = (null, source);
@@ -223,8 +232,8 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
     {
         if (source == ObjectStore)
         {
-            var (clock, id) = (PartitionContext.Storage.Clock, BeginRequest(source));
-            _ = RemoteCopy.ReadAsync(replica.Tier.Objects, replica.Tier.Undecodable, replica.Tier.Active!, NextNeededOffset.Value, id, clock)
+            var (tier, clock, id) = (replica.Tier, PartitionContext.Storage.Clock, BeginRequest(source));
+            _ = RemoteCopy.ReadAsync(tier.Objects, tier.Undecodable, tier.Active!, NextNeededOffset.Value, id, clock)
                 .PipeTo(actor.ActorContext.Self);
             return;
         }
@@ -274,6 +283,11 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
         if (_sources.Count > 0)
         {
             Problem += $"; the offsets before {from} have a copy, which accepting the loss keeps";
+        }
+
+        if (Range.IsUndecodable && isUnrepairable)
+        {
+            Problem += "; they were stored undecodable, so no backup has them either";
         }
 
         if (risksMarker)

@@ -12,6 +12,9 @@ internal sealed record RepairDamage(RequestId Id, ImmutableArray<DamagedRange> R
 {
     public LossPolicy Loss { get; init; }
 
+    /// <summary>The object store has undecodable batches from here on, which this replica may have indexed as their leader.</summary>
+    public Offset? ReindexFrom { get; init; }
+
     /// <summary>What has become of undecodable batches in the object store; null until the replica has dealt with them.</summary>
     public ImmutableArray<DamageEvent>? ObjectOutcomes { get; init; }
 }

@@ -111,6 +111,11 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
             return;
         }
 
+        if (command.ReindexFrom is { } from)
+        {
+            replica.Keys?.ReindexFrom(from);
+        }
+
         foreach (var range in command.Ranges)
         {
             Log.Damage.Verify(range.From, range.End);

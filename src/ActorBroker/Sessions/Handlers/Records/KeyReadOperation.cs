@@ -57,11 +57,11 @@ internal sealed class KeyReadOperation(PendingRequest request) : ScatterGatherOp
             return;
         }
 
-        var bytes = 0L;
+        var (bytes, failure) = (0L, read.IsDamaged ? ErrorCode.CorruptMessage : ErrorCode.OffsetNotAvailable);
         foreach (var (item, result) in items.Zip(read.Results))
         {
             (item.KeyResult, result.Partitioner, result.PartitionCount) = (result, keys.Partitioner, count);
-            item.ErrorCode = (short)(result.Reason is null ? ErrorCode.None : ErrorCode.OffsetNotAvailable);
+            item.ErrorCode = (short)(result.Reason is null ? ErrorCode.None : failure);
             foreach (var record in result.Records)
             {
                 bytes += record.Value.GetValueOrDefault().Length + record.Headers.Sum(each => each.Value.GetValueOrDefault().Length);
