@@ -15,10 +15,12 @@ internal sealed class KeyVersions(int seed, int nodeCount, Trace trace) : Cluste
     private const int Partitions = 2, Writers = 4, Readers = 2, HotKeys = 2, Keys = 40, TransactionalKeys = 4;
 
     private static readonly string[] Topics = [Kept, Compacted, Expiring];
+    private static readonly string[] Codecs = ["producer", "gzip", "snappy", "lz4", "zstd"];
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(20), RecoveryMax = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(60);
 
     private readonly Dictionary<(string Topic, int Key), KeyChecker> _checkers = [];
+    private readonly string _codec = Codecs[seed % Codecs.Length];
     private (int Won, int Conflicts, int Unknown, int Reads, int Faults, int Damaged) _counts;
     private bool _isEnding;
     private int _ids;
@@ -94,7 +96,7 @@ internal sealed class KeyVersions(int seed, int nodeCount, Trace trace) : Cluste
 
     private async Task CreateTopicsAsync()
     {
-        await CreateAsync(Kept, "key.index=true");
+        await CreateAsync(Kept, "key.index=true", $"compression.type={_codec}");
         await CreateAsync(Expiring, "key.index=true", "retention.ms=3000", $"segment.ms={(World.Random.Next(2) == 0 ? 1000 : 3600000)}");
         await CreateAsync(
             Compacted, "cleanup.policy=compact", "segment.ms=1000", "min.cleanable.dirty.ratio=0", "delete.retention.ms=1000");
