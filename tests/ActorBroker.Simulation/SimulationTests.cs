@@ -1,10 +1,10 @@
-using System.Diagnostics;
 using ActorBroker.Simulation.Workload;
 using Xunit.Abstractions;
+using static ActorBroker.Simulation.SimulationProcess;
 
 namespace ActorBroker.Simulation;
 
-/// <summary>Runs fixed seeds in child processes, because the simulation needs a single-threaded thread pool.</summary>
+/// <summary>Fixed seeds of the mixed simulation.</summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     /// <summary>Every seed that has ever found a fault, with the options of that run. Add to it, and never remove.</summary>
@@ -41,7 +41,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             "--scenario time-limits --runs 3", "--scenario time-limits --nodes 5",
         ];
 
-        var (exitCode, lines) = await RunAsync(runs);
+        var (exitCode, lines) = await RunAsync(output, runs);
 
         Assert.Equal(0, exitCode);
         Assert.Equal(7, lines.Count(IsWithoutProblems));
@@ -49,15 +49,25 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    public async Task A_seed_gives_the_same_run_in_every_process_and_seeds_that_failed_before_pass()
+    [Trait(Tier.Name, Tier.Gate)]
+    public async Task A_seed_gives_the_same_run_in_every_process()
     {
         const string Three = "--seed 1 --runs 3 --minutes 0.3";
-        var (one, other) = (await RunAsync(Three), await RunAsync([Three, .. FailedBefore]));
+        var (one, other) = (await RunAsync(output, Three), await RunAsync(output, Three));
 
         Assert.Equal((0, 0), (one.ExitCode, other.ExitCode));
-        Assert.Equal(one.Lines, other.Lines.Take(3));
+        Assert.Equal(one.Lines, other.Lines);
         Assert.Equal(3, one.Lines.Select(line => line.Split("hash ")[1].Split(':')[0]).Distinct().Count());
-        Assert.Equal(3 + FailedBefore.Length, other.Lines.Count(IsWithoutProblems));
+        Assert.Equal(3, other.Lines.Count(IsWithoutProblems));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Seeds_that_failed_before_pass()
+    {
+        var (exitCode, lines) = await RunAsync(output, FailedBefore);
+
+        Assert.Equal((0, FailedBefore.Length), (exitCode, lines.Count(IsWithoutProblems)));
     }
 
     [Fact]
@@ -65,109 +75,12 @@ public sealed class SimulationTests(ITestOutputHelper output)
     public async Task Each_injected_fault_is_found()
     {
         var (exitCode, lines) = await RunAsync(
+            output,
             [.. InjectedBugs.Select(each => $"--lie {each.Bug} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --runs 100")]);
 
         Assert.Equal(1, exitCode);
         Assert.Equal(Enum.GetValues<InjectedBug>().Except([InjectedBug.None]), InjectedBugs.Select(each => each.Bug).Distinct());
         Assert.All(InjectedBugs, each => Assert.Contains(
             lines, line => line.StartsWith($"{each.Bug} on {each.Nodes},", StringComparison.Ordinal) && !IsWithoutProblems(line)));
-    }
-
-    /// <summary>Seed 1 of each scenario fails without the mechanism that it checks.</summary>
-    [Fact]
-    [Trait(Tier.Name, Tier.Integration)]
-    public async Task Targeted_scenarios_keep_their_invariants()
-    {
-        (string Name, int Seeds)[] scenarios =
-        [
-            ("stale-markers", 2),
-            ("share-groups --nodes 4", 2),
-            ("growth --nodes 6", 1),
-            ("growth --nodes 12", 1),
-            ("hot-partitions-short", 1),
-            ("uneven-disks", 1),
-            ("slow-opens", 5),
-            ("impatient-operator", 3),
-            ("impatient-operator --nodes 5", 1),
-            ("lost-records", 3),
-            ("idle-replicas", 6),
-            ("idle-replicas --seed 800004", 1),
-            ("idle-replicas --seed 800042", 1),
-            ("missed-changes", 2),
-            ("admin-failover", 3),
-            ("delete-records", 3),
-            ("validated-topics", 3),
-            ("clock-jumps", 1),
-            ("clock-jumps --nodes 1", 1),
-            ("tiered-clock-jumps --seed 2", 1),
-            ("broken-links", 1),
-            ("fast-failover", 1),
-            ("fast-failover --nodes 5", 1),
-            ("long-timeouts", 1),
-            ("reused-addresses", 2),
-            ("reused-addresses --seed 4", 1),
-            ("stale-names", 2),
-            ("controller-failure", 3),
-            ("controller-failure --nodes 5", 2),
-            ("shard-failures", 2),
-            ("actor-failures", 1),
-            ("damaged-metadata", 2),
-            ("damaged-metadata --nodes 1", 1),
-            ("full-disks", 2),
-            ("slow-disks", 2),
-            ("slow-leaders", 1),
-            ("tiered --minutes 0.5 --seed 10", 2),
-            ("tiered-links", 1),
-            ("restore", 1),
-            ("tiered-shares", 1),
-            ("tiered-deletions", 1),
-            ("keys", 4),
-            ("tiered-keys --seed 201", 2),
-        ];
-
-        var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --runs {each.Seeds}")]);
-
-        Assert.Equal(0, exitCode);
-        Assert.Equal(scenarios.Sum(each => each.Seeds), lines.Count(IsWithoutProblems));
-    }
-
-    [Fact]
-    [Trait(Tier.Name, Tier.Integration)]
-    public async Task Tables_have_each_committed_record_once_while_nodes_workers_and_the_store_fail()
-    {
-        var (exitCode, lines) = await RunAsync(["--scenario tables --runs 2"]);
-
-        Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
-    }
-
-    [Fact]
-    [Trait(Tier.Name, Tier.Integration)]
-    public async Task Sink_tasks_keep_order_and_offsets_while_workers_fail_and_their_count_changes()
-    {
-        var (exitCode, lines) = await RunAsync(["--scenario sink-tasks --runs 2"]);
-
-        Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
-    }
-
-    [Fact]
-    [Trait(Tier.Name, Tier.Integration)]
-    public async Task Linked_cluster_matches_its_source_after_a_planned_and_a_forced_promotion()
-    {
-        var (exitCode, lines) = await RunAsync(["--scenario linked-clusters --runs 2"]);
-
-        Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
-    }
-
-    private static bool IsWithoutProblems(string line) => line.EndsWith(", 0 problems", StringComparison.Ordinal);
-
-    /// <summary>Executes all runs in one child process, because each new process spends its first seconds in the JIT compiler.</summary>
-    private async Task<(int ExitCode, string[] Lines)> RunAsync(params string[] runs)
-    {
-        string[] arguments = ["exec", typeof(Program).Assembly.Location, .. string.Join(" --then ", runs).Split(' ')];
-        using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
-        var text = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        output.WriteLine(text);
-        return (process.ExitCode, text.ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 }

@@ -1,0 +1,21 @@
+using System.Diagnostics;
+using Xunit.Abstractions;
+
+namespace ActorBroker.Simulation;
+
+/// <summary>Runs simulations in a child process, because they need a single-threaded thread pool.</summary>
+internal static class SimulationProcess
+{
+    public static bool IsWithoutProblems(string line) => line.EndsWith(", 0 problems", StringComparison.Ordinal);
+
+    /// <summary>Executes all runs in one child process, because each new process spends its first seconds in the JIT compiler.</summary>
+    public static async Task<(int ExitCode, string[] Lines)> RunAsync(ITestOutputHelper output, params string[] runs)
+    {
+        string[] arguments = ["exec", typeof(Program).Assembly.Location, .. string.Join(" --then ", runs).Split(' ')];
+        using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
+        var text = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        output.WriteLine(text);
+        return (process.ExitCode, text.ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+}
