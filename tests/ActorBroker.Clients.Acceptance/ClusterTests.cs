@@ -17,6 +17,7 @@ public sealed class ClusterTests
     /// <summary>Records of idempotent producers are stored once and in order. For the other producers, every acknowledged record is
     /// stored.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Producers_notice_nothing_of_a_rolling_restart()
     {
         var present = await ClientDrivers.PresentAsync();

@@ -14,6 +14,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Members_come_and_go_and_each_record_is_read_once()
     {
         var node = await NodeAsync();

@@ -49,6 +49,7 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("confluent-kafka", "kafka-python")]
     [InlineData("kafka-python", "confluent-kafka")]
     [InlineData("kafkajs", "kafkajs")]

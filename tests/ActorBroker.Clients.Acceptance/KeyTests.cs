@@ -12,6 +12,7 @@ public sealed class KeyTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     private const int Keys = 12;
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Java_client_fixes_its_partitioner_appends_conditionally_and_continues_after_a_conflict()
     {
         await ClientDrivers.RequireAsync("kafka-java");

@@ -29,6 +29,7 @@ public sealed class PrometheusTests
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task A_node_exports_every_metric_that_an_alert_uses_and_every_dashboard_query_has_results()
     {
         await ClientPrograms.Prometheus.RequireAsync();

@@ -18,6 +18,7 @@ public sealed class SecurityTests(SecuredNode secured) : IClassFixture<SecuredNo
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("kafka-python", "PLAIN")]
     [InlineData("kafka-python", "SCRAM-SHA-256")]
     [InlineData("kafkajs", "SCRAM-SHA-512")]

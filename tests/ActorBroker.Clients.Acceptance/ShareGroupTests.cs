@@ -29,6 +29,7 @@ public sealed class ShareGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
     public Task DisposeAsync() => _system.Terminate();
 
     [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Librdkafka_gets_the_records_that_our_consumer_does_not_hold()
     {
         await CreateAsync("mixed", CompressionCodec.Lz4);

@@ -19,6 +19,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(15);
 
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("confluent-kafka")]
     [InlineData("confluent-net")]
     [InlineData("kafkajs")]

@@ -77,6 +77,8 @@ public sealed class BackupOfSpecialLogsTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Replicated_cluster_is_backed_up_and_restored_with_committed_offsets()
     {
         await using var fixture = await BackupFixture.StartAsync();

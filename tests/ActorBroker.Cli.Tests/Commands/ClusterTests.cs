@@ -92,6 +92,8 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Topic_is_described_when_a_partition_does_not_respond()
     {
         await using var cluster = new FakeCluster

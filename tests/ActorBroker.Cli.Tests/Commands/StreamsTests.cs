@@ -9,6 +9,8 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class StreamsTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Reset_makes_a_stopped_topology_start_over_and_window_keys_are_decoded()
     {
         const string Input = "shop-orders-changelog";    // named like an internal topic, which it is not

@@ -33,6 +33,8 @@ public sealed class WrongAddressTests : IDisposable
     }
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(true, false, "does it want TLS, or do connections from here come faster than a quota allows")]
     [InlineData(true, true, "does it want TLS, ")]    // closed with bytes unread: a reset
     [InlineData(false, false, "is it a Kafka broker, without TLS?")]
@@ -61,6 +63,8 @@ public sealed class WrongAddressTests : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Error_of_a_TLS_client_suggests_a_broker_with_TLS()
     {
         var serving = ServeAsync(_ => Task.CompletedTask);

@@ -17,6 +17,7 @@ public sealed class CloudStoreTests(SinkServers servers)
     public static TheoryData<string> Schemes => ["s3", "az"];
 
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(Schemes))]
     public async Task Store_meets_the_contract(string scheme)
     {

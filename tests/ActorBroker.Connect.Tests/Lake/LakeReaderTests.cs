@@ -23,6 +23,7 @@ public sealed class LakeReaderTests(SinkServers servers) : IDisposable
     }
 
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("10", "10.5", "sum(v) = 21.5"), InlineData("0.10", "0.20", "sum(v) FILTER (v < 1) = 0.3")]
     [InlineData("0.5", "1e-30", "min(v) = 1e-30"), InlineData("2", "\"many\"", "max(v) = 'many'")]
     [InlineData("-99999999999999999999.5", "-0.25", "sum(v) = -99999999999999999998.75")]

@@ -36,6 +36,7 @@ public sealed class LakeSinkTests : IDisposable
 
     [SkippableFact]
     [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Files_go_to_a_bucket_by_hour_and_partition()
     {
         await ClientPrograms.S3rver.RequireAsync();

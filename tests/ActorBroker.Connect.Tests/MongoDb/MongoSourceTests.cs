@@ -36,6 +36,7 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Every_type_is_exact_in_the_snapshot_and_in_changes()
     {
         await CreateAsync(EveryType);

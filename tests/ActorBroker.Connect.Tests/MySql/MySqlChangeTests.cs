@@ -9,6 +9,7 @@ namespace ActorBroker.Connect.Tests.MySql;
 public sealed class MySqlChangeTests(MySqlServers servers, SharedHarness shared) : MySqlTests(servers, shared)
 {
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(Kinds))]
     public async Task Changes_follow_the_snapshot_across_files_and_restarts(string kind)
     {

@@ -13,6 +13,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     private static readonly string Large = new('x', 5000);
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Snapshot_rows_precede_every_kind_of_change()
     {
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1, 1, '{Large}')");

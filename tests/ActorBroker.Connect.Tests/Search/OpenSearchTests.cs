@@ -48,6 +48,7 @@ public sealed class OpenSearchTests(SinkServers servers, SharedHarness shared) :
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task First_value_does_not_narrow_a_field()
     {
         var sink = await StartAsync();

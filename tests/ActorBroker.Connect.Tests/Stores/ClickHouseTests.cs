@@ -16,6 +16,7 @@ public sealed class ClickHouseTests(PostgresServer postgres, SharedHarness share
     private readonly int _port = FreePorts.Take();
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task The_recipe_keeps_the_current_rows_and_skips_aborted_records()
     {
         await Program.RequireAsync();

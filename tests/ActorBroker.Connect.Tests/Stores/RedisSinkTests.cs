@@ -15,6 +15,7 @@ public sealed class RedisSinkTests(StoreServers servers, SharedHarness shared) :
     private readonly ConnectHarness _harness = shared.Harness;
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Strings_follow_upserts_deletes_and_unchanged_fields()
     {
         var sink = await DriverAsync();

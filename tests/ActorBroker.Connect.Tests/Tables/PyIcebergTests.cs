@@ -45,6 +45,7 @@ public sealed class PyIcebergTests
         """;
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Every_type_survives_schema_changes_and_merges_and_filters_skip_files()
     {
         await ClientPrograms.PyIceberg.RequireAsync();

@@ -29,6 +29,8 @@ public sealed class RecompressionTests
     }
 
     [Theory, MemberData(nameof(Pairs))]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public void Records_and_header_stay_what_they_were(CompressionCodec from, CompressionCodec to, int level)
     {
         foreach (var bytes in ValueBytes)

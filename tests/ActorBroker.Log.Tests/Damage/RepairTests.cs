@@ -19,6 +19,8 @@ public sealed class RepairTests
     }
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(DamageTime.WhileOpen, 0)]
     [InlineData(DamageTime.AfterClose, 0)]
     [InlineData(DamageTime.AfterClose, 65536)]

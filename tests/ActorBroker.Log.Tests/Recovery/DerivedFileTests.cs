@@ -11,6 +11,8 @@ public sealed class DerivedFileTests
     private readonly LogFixture _fixture = new() { Settings = Small with { SegmentBytes = 1500, IndexIntervalBytes = 150 } };
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(".index", true)]
     [InlineData(".timeindex", true)]
     [InlineData(".snapshot", true)]

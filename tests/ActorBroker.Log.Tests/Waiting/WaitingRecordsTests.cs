@@ -16,6 +16,8 @@ public sealed class WaitingRecordsTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(CrashKind.LoseNothing)]
     [InlineData(CrashKind.LoseSectors)]
     public void More_delayed_records_than_fit_in_memory_are_delivered_once_and_in_order_across_crashes(CrashKind kind)

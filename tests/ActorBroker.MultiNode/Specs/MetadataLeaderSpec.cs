@@ -15,6 +15,7 @@ public sealed class MetadataLeaderSpec(ITestOutputHelper output)
     private static readonly TimeSpan CreatedWithin = TimeSpan.FromSeconds(3);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
     public Task Topic_creation_is_durable_and_atomic_when_the_metadata_leader_is_killed() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();

@@ -13,6 +13,7 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
 {
     [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
     public Task No_acknowledged_record_is_lost_when_nodes_fail() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();

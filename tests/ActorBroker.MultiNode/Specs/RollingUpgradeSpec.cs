@@ -20,6 +20,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
     public static TheoryData<string> EarlierNodes => [.. (Environment.GetEnvironmentVariable(EarlierNode) ?? "").Split(Path.PathSeparator)];
 
     [Theory]
+    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(EarlierNodes))]
     public async Task Nodes_are_replaced_one_by_one_and_clients_notice_nothing(string earlier)
     {

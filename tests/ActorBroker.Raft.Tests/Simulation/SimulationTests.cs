@@ -29,6 +29,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
     ];
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public void Millions_of_steps_with_faults_violate_no_guarantee() => RunWorlds(ControlStorage.HardState);
 
     [Theory]

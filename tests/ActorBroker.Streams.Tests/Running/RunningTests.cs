@@ -41,6 +41,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
 
     /// <summary>Each partition's backlog is read at a different speed, and one may finish before another has started.</summary>
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task No_event_of_a_backlog_is_late_after_repartitioning(bool isExactlyOnce)
@@ -243,6 +245,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     }
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Oversized_state_is_reported_with_the_event_that_caused_it(bool isExactlyOnce)

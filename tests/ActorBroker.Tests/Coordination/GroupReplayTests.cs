@@ -148,6 +148,8 @@ public sealed class GroupReplayTests : SessionKit
     }
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(0, 6)]
     [InlineData(5, 14)]
     [InlineData(0, 14)]

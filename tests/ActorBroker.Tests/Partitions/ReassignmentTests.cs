@@ -13,6 +13,8 @@ public sealed class ReassignmentTests
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task Producing_during_a_reassignment_loses_and_duplicates_nothing()
     {
         await using var trio = await ReplicaTrio.StartAsync([1]);
@@ -40,6 +42,8 @@ public sealed class ReassignmentTests
     }
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("leader.replication.throttled.replicas", "0:1", true)]
     [InlineData("follower.replication.throttled.replicas", "*", true)]
     [InlineData("follower.replication.throttled.replicas", "0:1,1:2", false)]

@@ -11,6 +11,8 @@ namespace ActorBroker.Tests.Partitions;
 public sealed class StartupChecksTests
 {
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_removed_replica_is_deleted_after_an_io_error(bool failsBeforeRename)
@@ -57,6 +59,8 @@ public sealed class StartupChecksTests
     }
 
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]
@@ -81,6 +85,8 @@ public sealed class StartupChecksTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task An_intact_passivated_replica_stays_closed()
     {
         await using var trio = await StartPassivatedAsync(1, 2, 3);

@@ -41,6 +41,8 @@ public sealed class HardStatesTests
 
     /// <summary>Writes until the file is rewritten once more, crashing after each disk operation in turn, in every crash mode.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     public void Written_state_survives_a_crash_at_any_step()
     {
         foreach (var kind in Enum.GetValues<CrashKind>())

@@ -12,6 +12,7 @@ namespace ActorBroker.WebConsole.Tests.Browser;
 public sealed class TopicPagesTests(ConsoleFixture fixture)
 {
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Gate)]
     public async Task A_topic_is_created_written_searched_copied_changed_and_deleted()
     {
         var (browser, cluster) = (await fixture.BrowserAsync(), await fixture.UnsecuredAsync());

@@ -6,6 +6,8 @@ namespace ActorBroker.Tests.Groups.Consumers;
 public sealed class ConsumerGroupPropertyTests
 {
     [Theory]
+    [Trait(Tier.Name, Tier.Integration)]
+    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
