@@ -4,27 +4,22 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   linux:
-    name: ${{ matrix.name }} on Debian
-    strategy:
-      fail-fast: false
-      matrix:
-        include:
-          - name: Default and integration tiers
-            command: .ci/run
-          - name: Release tier
-            command: .ci/install && .ci/test-release
+    name: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'Gate' || 'All suites' }} on Debian
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 240
     container:
       image: debian:12
       # The tests create network namespaces and mounts, and leave orphaned processes to be reaped.
@@ -50,12 +45,14 @@ jobs:
         with:
           micromamba-version: 2.9.0-0
           init-shell: none
-      - run: ${{ matrix.command }}
+      - run: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && '.ci/run' || '.ci/full' }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs-${{ strategy.job-index }}
-          path: artifacts/*.log
+          name: logs
+          path: |
+            artifacts/*.log
+            artifacts/test-results
 
   default-tier:
     name: Default tier on ${{ matrix.os }}
