@@ -66,18 +66,21 @@ internal sealed class ClientLoad : IAsyncDisposable
 
     /// <summary>Waits until the consumer has read every record sent so far.</summary>
     /// <returns>False on a timeout.</returns>
-    public async Task<bool> ReadAsync()
+    public Task<bool> ReadAsync() => AwaitSentAsync(traffic => traffic.Read);
+
+    /// <summary>Waits until a count of every partition has reached the number of records sent so far.</summary>
+    private async Task<bool> AwaitSentAsync(Func<PartitionTraffic, int> count)
     {
         var sent = Volatile.Read(ref _sent);
         var startedAt = Stopwatch.GetTimestamp();
         using var timer = new PeriodicTimer(Poll);
-        while (_partitions.Any(traffic => traffic.Read < sent) && Stopwatch.GetElapsedTime(startedAt) < Cluster.TimeLimit
+        while (_partitions.Any(traffic => count(traffic) < sent) && Stopwatch.GetElapsedTime(startedAt) < Cluster.TimeLimit
             && !_consuming.IsCompleted)
         {
             await timer.WaitForNextTickAsync();
         }
 
-        return _partitions.All(traffic => traffic.Read >= sent);
+        return _partitions.All(traffic => count(traffic) >= sent);
     }
 
     /// <summary>Stops the producer once all records are acknowledged, and the consumer once it has read them. Asserts that each record was
@@ -86,6 +89,9 @@ internal sealed class ClientLoad : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _producing;
+
+        // Flush would deliver outstanding reports on this thread, beside the producer's own, and so record them out of order.
+        await AwaitSentAsync(traffic => traffic.Acknowledged);
         Assert.Equal(0, _producer.Flush(Cluster.TimeLimit));
         await ReadAsync();
         await _stopReading.CancelAsync();
