@@ -236,6 +236,26 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_scrub_does_not_vouch_for_the_objects_of_a_partition_whose_leader_has_changed()
+    {
+        var store = $"broker.object-store.url=\"{Directory.CreateDirectory(_folder["store"]).FullName}\"";
+        await StartAsync(1, store);
+        await Task.WhenAll(StartAsync(2, store), StartAsync(3, store));
+        await WriteAsync(500, "--replication-factor 3 --config remote.storage.enable=true --config remote.log.upload.interval.ms=100");
+        using var admin = new BrokerAdmin(new AdminOptions([_nodes[1].Bootstrap]));
+
+        var scrub = FailsAsync("cluster scrub t --wait --rate 64k");
+        for (var turn = 0; !scrub.IsCompleted; turn++)
+        {
+            NodeId[] replicas = [.. Enumerable.Range(turn, 3).Select(each => new NodeId((each % 3) + 1))];
+            await admin.MovePartitionsAsync([new("t", 0)], replicas);
+            await admin.ElectLeadersAsync([new("t", 0)]);
+        }
+
+        Assert.Contains("the leader of t-0 changed during the scrub", (await scrub).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_scrub_needs_Alter_on_the_cluster_a_valid_rate_and_room_in_the_queue()
     {
         var hash = (await CliRun.WithInputAsync("secret\n", "users", "hash")).Ok().Output.Trim();

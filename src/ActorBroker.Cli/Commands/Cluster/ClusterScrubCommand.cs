@@ -32,7 +32,9 @@ internal static class ClusterScrubCommand
             var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
             var scrub = new Scrub(context, Guid.NewGuid(), context.Get(topic), context.Get(rate), context.Get(decode));
             var nodes = NodesOf(state, scrub.Topic);
-            await (context.Get(cancel) ? CancelAsync(context, state) : RunAsync(scrub, nodes, context.Get(wait) || scrub.Decodes));
+            var waits = context.Get(wait) || scrub.Decodes;
+            await (context.Get(cancel) ? CancelAsync(context, state) : RunAsync(scrub, nodes, waits));
+            if (waits && !context.Get(cancel) && context.ExitCode == CommandLine.Ok) await RequireSameLeadersAsync(scrub, state);
         });
     }
 
@@ -77,6 +79,33 @@ internal static class ClusterScrubCommand
 
         Report(context, all, waits);
         context.ExitCode = all.All(each => waits ? each.IsClean : each.Failure is null) ? CommandLine.Ok : CommandLine.Failed;
+    }
+
+    /// <summary>Only a leader checks a partition's objects. After a change, each node may have passed it as a follower.</summary>
+    private static async Task RequireSameLeadersAsync(Scrub scrub, ClusterState before)
+    {
+        var context = scrub.Context;
+        var earlier = before.Partitions.ToDictionary(each => (each.Topic.Name, each.Partition.Number), each => each.Partition);
+        var changed = (
+            from now in (await ClusterState.ReadAsync(context.Admin, context.Cancellation)).Partitions
+            let then = earlier.GetValueOrDefault((now.Topic.Name, now.Partition.Number), now.Partition)
+            where now.Topic.Name == (scrub.Topic ?? now.Topic.Name)
+                && (then.Leader != now.Partition.Leader || (then.Epoch != now.Partition.Epoch && then.Replicas.Length > 1))
+            select new TopicPartition(now.Topic.Name, now.Partition.Number)).ToHashSet();
+        if (changed.Count == 0) return;
+
+        TopicPartition[] tiered = [.. (await ClusterSample.ReadAsync(context.Admin, context.Cancellation)).Metrics.Values
+            .SelectMany(node => node.Topics)
+            .SelectMany(topic => topic.Replicas.Where(replica => replica.RemoteBytes > 0)
+                .Select(replica => new TopicPartition(topic.Name, replica.Partition)))
+            .Where(changed.Contains)];
+        if (tiered is [var first, ..])
+        {
+            await context.Output.FlushAsync(context.Cancellation);
+            throw new CliException(
+                $"the leader of {first} changed during the scrub, so its objects may not have been checked. "
+                + $"Scrub these topics again: {string.Join(", ", tiered.Select(each => each.Topic).Distinct())}");
+        }
     }
 
     private static void Report(CommandContext context, NodeScrub[] all, bool isFinal)
