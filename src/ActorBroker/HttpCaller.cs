@@ -2,6 +2,7 @@ using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
+using ActorBroker.Sessions;
 using ActorBroker.Sessions.Authorization;
 
 namespace ActorBroker;
@@ -10,7 +11,7 @@ namespace ActorBroker;
 /// check.</summary>
 /// <remarks>Owner: one request; one thread at a time.</remarks>
 /// <param name="clientId">The API's name in the audit log.</param>
-internal sealed class HttpCaller(BrokerNode node, string clientId, ClientPermissions permissions, string address)
+internal sealed class HttpCaller(NodeServices node, string clientId, ClientPermissions permissions, string address)
 {
     public string User => permissions.User;
 
@@ -37,7 +38,7 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientPermiss
         }
 
         if (user is not null) node.Clients.Audit?.AddRepeatedAuthentication(user, address, clientId, how);
-        return new HttpCaller(node, clientId, permissions, address);
+        return new HttpCaller(node.Services, clientId, permissions, address);
     }
 
     /// <summary>Audits the rejection of an unidentified caller.</summary>
@@ -62,14 +63,14 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientPermiss
 
     /// <param name="refusal">Null: it is allowed.</param>
     public void Audit(string action, string what, string? refusal) =>
-        node.Clients.Audit?.Add(User, address, clientId, action, what, refusal);
+        node.Security.Audit?.Add(User, address, clientId, action, what, refusal);
 
     /// <summary>Enters the caller in the lineage map, where the partition's leader sees only the node's own client.</summary>
     public void CountProduced(string topic, int records, long bytes)
     {
         if (node.Metadata.Current.Topic(topic) is { } found)
         {
-            node.Services.Activity.Count(new(found.Id, ClientRole.Producer, ClientPath.Http, User, clientId), records, bytes);
+            node.Activity.Count(new(found.Id, ClientRole.Producer, ClientPath.Http, User, clientId), records, bytes);
         }
     }
 

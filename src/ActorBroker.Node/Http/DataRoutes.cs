@@ -13,7 +13,7 @@ internal sealed class DataRoutes(BrokerNode node, InternalClient client, Request
     /// request it and need an error in the registry's format to learn that there are none.</summary>
     public static readonly string[] RegistryRoots = ["subjects", "schemas", "config", "compatibility", "mode", "associations"];
 
-    private readonly Lazy<TopicsRoute> _topics = new(() => new TopicsRoute(node, client.Client));
+    private readonly Lazy<TopicsRoute> _topics = new(() => new TopicsRoute(node.Services, client.Client));
     private readonly Lazy<KeyRoutes> _keys = new(() => new KeyRoutes(node, client));
     private readonly Lazy<RegistryEndpoints> _registry = new(() => new RegistryEndpoints(client));
 

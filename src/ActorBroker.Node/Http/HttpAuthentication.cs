@@ -45,7 +45,8 @@ internal static class HttpAuthentication
     private static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
 
     private static HttpCaller CallerOf(BrokerNode node, HttpApi api, string user, string address) =>
-        new(node, api.Name, new ClientPermissions(node.Clients.Access, () => node.Metadata.Current.Access, address) { User = user },
+        new(node.Services, api.Name,
+            new ClientPermissions(node.Clients.Access, () => node.Metadata.Current.Access, address) { User = user },
             address);
 
     private static string? WhyNotAnonymous(BrokerNode node, HttpApi api, HttpCaller caller)

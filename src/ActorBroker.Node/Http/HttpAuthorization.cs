@@ -28,10 +28,10 @@ internal static class HttpAuthorization
 
     /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>
     /// <exception cref="HttpRefusal">The user has exceeded the quota.</exception>
-    public static void Produce(this HttpCaller caller, BrokerNode node, int bytes)
+    public static void Produce(this HttpCaller caller, NodeServices node, int bytes)
     {
         if (caller.User == ClientPermissions.Anonymous) return;    // anonymous traffic is charged to the node's internal client
-        var quotas = new SessionQuotas(node.Services, caller.Address, wake: _ => { });
+        var quotas = new SessionQuotas(node, caller.Address, wake: _ => { });
         quotas.Resolve(HttpApi.Data.Name, caller.User);
         if (quotas.DebtOf(QuotaKey.ProducerByteRate) is { Ticks: > 0 } debt)
         {

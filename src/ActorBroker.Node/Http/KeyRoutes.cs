@@ -83,7 +83,7 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
     public Task WriteAsync(HttpContext context, HttpCaller caller, byte[] body, CancellationToken ct)
     {
         var (topic, request) = (context.Parameter("topic"), context.Request);
-        TopicsRoute.DemandWrite(node, caller, topic);
+        TopicsRoute.DemandWrite(node.Services, caller, topic);
         PostedRecords.RefuseOthers(request.Query, "header", Hex);
         var headers = new QueryCollection(request.Query.Where(each => each.Key != Hex).ToDictionary());
         var record = PostedRecords.ParseSingle(topic, headers, body);
@@ -95,7 +95,7 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
     public Task PostAsync(HttpContext context, HttpCaller caller, byte[] body, CancellationToken ct)
     {
         var (topic, query) = (context.Parameter("topic"), context.Request.Query);
-        TopicsRoute.DemandWrite(node, caller, topic);
+        TopicsRoute.DemandWrite(node.Services, caller, topic);
         return query.ContainsKey("key") && !query.ContainsKey("batch") && !query.ContainsKey("partition")
             ? AppendAsync(context, caller, PostedRecords.ParseSingle(topic, query, body), ct)
             : throw HttpRefusal.BadRequest("If-Match and If-None-Match need one record with a key, without batch and partition.");
@@ -165,7 +165,7 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         RefuseConditionHeader(record);
         var (keys, expected, response) = (KeysOf(record.Topic), ExpectedVersionOf(context.Request.Headers), context.Response);
         var (key, bytes) = (record.Key!, record.Key!.Length + (record.Value?.Length ?? 0));
-        caller.Produce(node, bytes);
+        caller.Produce(node.Services, bytes);
         try
         {
             KeyHeader[] headers = [.. record.Headers!.Select(header => new KeyHeader(header.Key, MemoryOf(header.Value)))];

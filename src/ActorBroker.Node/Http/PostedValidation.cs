@@ -1,4 +1,5 @@
 using ActorBroker.Log;
+using ActorBroker.Sessions;
 using ActorBroker.Topics;
 using ActorBroker.Validation;
 using Akka.Actor;
@@ -13,14 +14,14 @@ internal static class PostedValidation
     /// <summary>Ends before the request does, so that the response can give the cause.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    public static ValidationSettings SettingsOf(BrokerNode node, string topic) =>
+    public static ValidationSettings SettingsOf(NodeServices node, string topic) =>
         node.Metadata.Current.Topic(topic) is { } known && ValidationSettings.IsOnIn(known.Configs)
-            ? node.Services.TopicDefaults.With(known.Configs).Validation
+            ? node.TopicDefaults.With(known.Configs).Validation
             : ValidationSettings.Off;
 
     /// <returns>Null if all records may be sent.</returns>
     public static async Task<BatchRejected?> CheckAsync(
-        BrokerNode node, HttpCaller caller, ValidationSettings settings, List<Record> records, CancellationToken ct)
+        NodeServices node, HttpCaller caller, ValidationSettings settings, List<Record> records, CancellationToken ct)
     {
         if (!settings.IsOn || settings.OnlyWarns || records.Count == 0 || node.Metadata.Current.Topic(records[0].Topic) is not { } topic)
         {
@@ -32,7 +33,7 @@ internal static class PostedValidation
         try
         {
             var producer = caller.ProducerOf(topic.Id, topic.Name);
-            return await node.Services.Validation!.CheckAsync(producer, settings, batch.ToLease(), Timeout, ct);
+            return await node.Validation!.CheckAsync(producer, settings, batch.ToLease(), Timeout, ct);
         }
         catch (AskTimeoutException)
         {

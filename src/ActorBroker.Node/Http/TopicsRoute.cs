@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Sessions;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
 using ActorBroker.Validation;
@@ -12,7 +13,7 @@ namespace ActorBroker.Node;
 
 /// <summary><c>POST /topics/orders</c>: produces one record or a batch with acks=all.</summary>
 /// <remarks>Thread-safe. The producers are closed with the client.</remarks>
-internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
+internal sealed class TopicsRoute(NodeServices node, BrokerClient client)
 {
     private const string Action = "Produce";
 
@@ -28,7 +29,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
         var (known, query) = (Admit(caller, topic), context.Request.Query);
         var isBatch = query.ContainsKey("batch");
         var records = isBatch ? PostedRecords.Batch(topic, query, body) : [PostedRecords.ParseSingle(topic, query, body)];
-        var partitions = known ?? node.Settings.DefaultPartitions;
+        var partitions = known ?? node.DefaultPartitions;
         if (records.Find(record => record.Partition < 0 || record.Partition >= partitions).Partition is { } wrong)
         {
             throw HttpRefusal.BadRequest($"Topic {topic} has no partition {wrong}. Use 0 to {partitions - 1}, or name none.");
@@ -67,7 +68,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
         .GetOrAdd((uint)topic.GetHashCode(StringComparison.Ordinal) % ValidatedProducers, _ => new(() => CreateProducer(client))).Value;
 
     /// <exception cref="HttpRefusal">The caller may not write to the topic.</exception>
-    public static void DemandWrite(BrokerNode node, HttpCaller caller, string topic)
+    public static void DemandWrite(NodeServices node, HttpCaller caller, string topic)
     {
         if (TopicNames.Validate(topic) is { } problem) throw HttpRefusal.BadRequest(problem);
         caller.Demand(Action, new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, topic));
@@ -88,7 +89,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
     {
         DemandWrite(node, caller, topic);
         if (node.Metadata.Current.Topic(topic) is { } known) return known.Partitions.Length;
-        if (!node.Settings.AutoCreateTopics)
+        if (!node.AutoCreate)
         {
             throw new HttpRefusal(
                 StatusCodes.Status404NotFound, $"There is no topic {topic}. Create it: actorbroker topics create {topic}");

@@ -74,8 +74,17 @@ internal sealed class SchemaValidation
         TopicProducer producer, ValidationSettings settings, BatchLease batch, TimeSpan timeout, CancellationToken ct)
     {
         var command = new ValidateBatch(default, producer, settings, batch, timeout);
-        var reply = await Actor.Ask<IReply>(new ValidateAlone(command), timeout, ct).ConfigureAwait(false);
-        return reply as BatchRejected;
+        using var expiry = new CancellationTokenSource(timeout, Clock);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, ct);
+        try
+        {
+            return await Actor.Ask<IReply>(new ValidateAlone(command), Timeout.InfiniteTimeSpan, end.Token).ConfigureAwait(false)
+                as BatchRejected;
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            throw new AskTimeoutException($"Validation did not end within {timeout}.");
+        }
     }
 
     /// <summary>The requests in flight are limited already. These limits, twice as high, stop batches whose producers have left or timed
