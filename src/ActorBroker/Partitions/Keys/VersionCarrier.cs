@@ -31,8 +31,10 @@ internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, K
 
     private IndexState State => keys.Index.State;
 
-    private long WantedStart =>
-        _deletions.Count == 0 ? _expiredEnd : Math.Max(_expiredEnd, _deletions.Max(each => each.Command.Before.Value));
+    /// <summary>The end of what retention, DeleteRecords and turning tiering off are about to delete.</summary>
+    private long WantedStart => Math.Max(
+        _deletions.Count == 0 ? _expiredEnd : Math.Max(_expiredEnd, _deletions.Max(each => each.Command.Before.Value)),
+        actor.Topic.Tiering.DeletesAll ? Tier.Active?.End.Value ?? 0 : 0);
 
     private bool IsDue => !actor.Topic.Link.IsLinked && State is var state && state.Carried is var (start, finalEnd)
         && (WantedStart > Math.Max(start, Tier.Start.Value) || (state.CountedEnd > finalEnd && keys.FinalizesCounts)

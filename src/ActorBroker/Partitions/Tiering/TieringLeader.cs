@@ -283,7 +283,9 @@ internal sealed class TieringLeader : IDisposable
             };
         }
 
-        if (Settings.DeletesAll && next == root && !_jobs.IsRunning)
+        // Any uploaded record may have left some replica's disk. A linked topic cannot append, and gets its versions from its source.
+        var keepsKeyVersions = _replica.Keys is not { } keys || keys.StartMax >= root.End || _actor.Topic.Link.IsLinked;
+        if (Settings.DeletesAll && next == root && !_jobs.IsRunning && keepsKeyVersions)
         {
             _collector.Add([], withSweep: true);
             var off = RemoteRoot.New(root.FirstEpoch, Log.Offsets.Start.Value);
