@@ -25,4 +25,14 @@ public readonly record struct DefaultReplicationFactor(int? Fixed)
 
     /// <summary>The replication factor of a topic created now.</summary>
     public int In(ClusterImage image) => Fixed ?? (image.PlaceableNodes >= AutoMax ? AutoMax : 1);
+
+    /// <summary>The cluster in which a new topic with the default factor is placed. If <c>auto</c> would give one replica only because
+    /// nodes are drained, those count as usual ones: they also keep the other replicas that no node can take.</summary>
+    internal ClusterImage ForNewTopics(ClusterImage image)
+    {
+        var undrained = image.Nodes.Values.Where(node => node.IsDrained).Select(node => KeyValuePair.Create(
+            node.Id, node with { IsDrained = false, Status = node.IsOnline && !node.IsLeaving ? NodeStatus.Online : node.Status }));
+        var whole = image with { Nodes = image.Nodes.SetItems(undrained) };
+        return In(whole) > In(image) ? whole : image;
+    }
 }

@@ -47,8 +47,9 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        var factor = command.ReplicationFactor == -1 ? Settings.DefaultReplicas.In(ProposedImage) : command.ReplicationFactor;
-        if (Place(command.Assignment, partitions, factor, null) is not { } replicas)
+        var image = command.ReplicationFactor == -1 ? Settings.DefaultReplicas.ForNewTopics(ProposedImage) : ProposedImage;
+        var factor = command.ReplicationFactor == -1 ? Settings.DefaultReplicas.In(image) : command.ReplicationFactor;
+        if (Place(image, command.Assignment, partitions, factor, null) is not { } replicas)
         {
             Refuse(sender, command.Id, ControllerError.InvalidReplicationFactor, TooFewNodes(command.Name, factor));
             return;
@@ -144,7 +145,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        if (Place(command.Assignment, added, factor, topic) is not { } replicas)
+        if (Place(ProposedImage, command.Assignment, added, factor, topic) is not { } replicas)
         {
             Refuse(sender, command.Id, ControllerError.InvalidReplicationFactor, TooFewNodes(topic.Name, factor));
             return;
@@ -382,11 +383,14 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     /// <param name="factor">Replicas of each partition, where the client has not chosen them.</param>
     /// <returns>Null if too few nodes are available.</returns>
-    private int[][]? Place(ImmutableArray<ImmutableArray<NodeId>> assignment, int partitions, int factor, TopicImage? existing)
+    private int[][]? Place(
+        ClusterImage image, ImmutableArray<ImmutableArray<NodeId>> assignment, int partitions, int factor, TopicImage? existing)
     {
         var chosen = assignment.Length > 0 ? assignment
-            : Placement.Assign(ProposedImage, partitions, factor, existing?.Partitions, leadership.IsResponsive, Totals);
+            : Placement.Assign(image, partitions, factor, existing?.Partitions, MayLead, Totals);
         return chosen is { } replicas ? [.. replicas.Select(nodes => nodes.Select(node => node.Value).ToArray())] : null;
+
+        bool MayLead(NodeId node) => leadership.IsResponsive(node) && !ProposedImage.Nodes[node].IsDrained;
     }
 
     /// <summary>An explicit assignment is stored as a manual placement, so the balancer leaves it alone.</summary>

@@ -97,7 +97,8 @@ internal static class NodeConfigs
             "audit.topic", node.Security.Access.CurrentAuditTopic ?? "", "The audit log topic; empty if there is none.");
         yield return StaticSetting("auto.create.topics.enable", node.AutoCreate ? "true" : "false", TopicSettingType.Boolean,
             "Creates unknown topics on first use.");
-        var replicas = node.DefaultReplicas.In(node.Metadata.Current).ToString(CultureInfo.InvariantCulture);
+        var replicas = node.DefaultReplicas.In(node.DefaultReplicas.ForNewTopics(node.Metadata.Current))
+            .ToString(CultureInfo.InvariantCulture);
         yield return StaticSetting(
             "default.replication.factor", replicas, TopicSettingType.Int, "Replicas of each partition of a new topic.");
         yield return StaticSetting(
