@@ -332,6 +332,9 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             : IsSuperseded(command, known)
                 ? $"node {id} has run with another data folder since this one, last at {known.AkkaAddress}: use that one. "
                     + "If it is lost, start the node with an empty data folder, while the other nodes run"
+                    + (command.Incarnation == known.Incarnation
+                        ? $". If this is that folder, and its node.properties was deleted, set folder.id={known.FolderId} in that file"
+                        : "")
             : null;
     }
 
