@@ -94,7 +94,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
         }
 
         _waiting.TryAdd(machine, world.Now);
-        var formsCluster = turn == 0 || world.Now - _waiting[machine] > SeedStagger * turn;
+        var formsCluster = turn == 0 || (!node.IsEmptyReplacement && world.Now - _waiting[machine] > SeedStagger * turn);
         var hasRunningMember = _members.Exists(member => member.IsUp);
         if (hasRunningMember ? _members.Exists(member => member.IsUp && AreConnected(member.Node, node)) : formsCluster)
         {

@@ -19,7 +19,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public const int Port = 9092;
     public const string PartitionsFolder = $"{DataFolder}/partitions";
     public const string MetadataFolder = $"{DataFolder}/metadata";
-    private const string DataFolder = "/data";
+    public const string DataFolder = "/data";
     private static readonly TimeSpan StartAgain = TimeSpan.FromSeconds(1);
     private IActorRef _broker = ActorRefs.Nobody;
     private int _startCount;
@@ -40,8 +40,20 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     public Host Host { get; } = network.Add($"node-{id}");
 
-    /// <summary>The cluster's object store. If it is set, every topic is tiered.</summary>
+    /// <summary>The cluster's object store.</summary>
     public VirtualBucket? Bucket { get; init; }
+
+    /// <summary>Whether every topic is tiered if there is a <see cref="Bucket"/>.</summary>
+    public bool TiersAllTopics { get; init; } = true;
+
+    /// <summary>Settings of this node alone, by path. They apply from its next start.</summary>
+    public Dictionary<string, string> Overrides { get; } = [];
+
+    /// <summary>The settings of its latest process.</summary>
+    public BrokerSettings Settings { get; private set; } = null!;
+
+    /// <summary>Whether its disk was replaced, and it has not been part of a cluster since.</summary>
+    public bool IsEmptyReplacement { get; private set; }
 
     /// <summary>Every other pair of seeds has Windows' rules for open files. Odd and even seeds already differ in their faults.
     /// </summary>
@@ -102,9 +114,10 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
             return;
         }
 
-        var hocon = Bucket is null ? settings : $"{settings}\n{VirtualBucket.Settings}";
-        var config = NodeConfig.Build(new BrokerNodeOptions { Config = hocon, NodeId = Id.Value });
-        var read = BrokerSettings.Read(config);
+        var hocon = Bucket is null || !TiersAllTopics ? settings : $"{settings}\n{VirtualBucket.Settings}";
+        string[] overrides = [.. Overrides.Select(each => $"{each.Key}={each.Value}")];
+        var config = NodeConfig.Build(new BrokerNodeOptions { Config = hocon, Set = overrides, NodeId = Id.Value });
+        var read = Settings = BrokerSettings.Read(config);
         var machine = Machine.Start(
             world, $"{Host}.{++_startCount}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!,
             _ => [new RemoteSetup(world, network, Host)]);
@@ -184,7 +197,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public void Replace()
     {
         Kill();
-        IsKeptDown = true;
+        (IsKeptDown, IsEmptyReplacement) = (true, true);
         _folders++;
         Disk.DeleteFolder(DataFolder);
         Disk.FlushFolder("/");
@@ -237,6 +250,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         try
         {
             await await Task.WhenAny(ReadyAsync(), machine.System.WhenTerminated);
+            IsEmptyReplacement = false;
         }
         catch (NodeStartException refused)
         {

@@ -14,7 +14,8 @@ internal sealed class Machine : Setup
     [ThreadStatic]
     private static Machine? _starting;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<Action> _held = [];
+    private readonly List<Action> _held = [], _blocked = [];
+    private Predicate<string>? _isBlocked;
 
     private Machine(VirtualWorld world, string name) => (World, Name, Clock) = (world, name, new VirtualClock(this));
 
@@ -76,6 +77,19 @@ internal sealed class Machine : Setup
 
     /// <summary>Defers an action until <see cref="Resume"/>.</summary>
     public void Hold(Action act) => _held.Add(act);
+
+    /// <summary>Stops the dispatchers with these IDs, as threads stop in a disk call that does not return. Null releases them.</summary>
+    public void Block(Predicate<string>? dispatchers)
+    {
+        _isBlocked = dispatchers;
+        _blocked.ForEach(act => World.After(TimeSpan.Zero, this, act));
+        _blocked.Clear();
+    }
+
+    public bool IsBlocked(string dispatcher) => _isBlocked?.Invoke(dispatcher) == true;
+
+    /// <summary>Defers an action until the next call of <see cref="Block"/>.</summary>
+    public void HoldWhileBlocked(Action act) => _blocked.Add(act);
 
     private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 

@@ -72,7 +72,11 @@ internal sealed class VirtualDispatcher : MessageDispatcher
         }
 
         var (world, name) = (_machine.World, _names.GetValueOrDefault(run, "-"));
-        if (_waitsForDisk)
+        if (_machine.IsBlocked(Id))
+        {
+            _machine.HoldWhileBlocked(() => ExecuteTask(run));
+        }
+        else if (_waitsForDisk)
         {
             world.After(world.UpTo(_machine.FlushTimeMax), _machine, () => world.Ready(run, _machine, name));
         }
