@@ -1,4 +1,5 @@
-using System.Globalization;
+using ActorBroker.Simulation.Generators;
+using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Workload;
 using ActorBroker.Simulation.World;
 
@@ -9,31 +10,28 @@ internal static class Program
 {
     private const int ExitFound = 1;
     private const int ExitUsage = 2;
-    private const int ProblemsShown = 10;
-    private const int RunsToReportCoverage = 10, RunsToRequireFullCoverage = 300;
+
     private static string Usage => $"""
-        usage: ActorBroker.Simulation [--seed N] [--nodes C] [--minutes M] [--runs K] [--seconds S] [--trace FILE] [--lie WHAT]
-                                      [--scenario NAME] [--logs FOLDER] [--then OPTIONS]
-          --seed      of the first run (1); each further run has the next
-          --nodes     of the cluster, 1 to 7 (3); for the scenario growth, 6 to 50
-          --minutes   of virtual time that each run lasts (1)
-          --runs      the number of runs (1)
+        usage: ActorBroker.Simulation [OPTION VALUE]... [--then [OPTION VALUE]...]...
+          --scenario  a generator: settings, files or swarm. All workloads under random faults: faults (the default) or tiered.
+                      On 3 nodes or more also {string.Join(", ", Scenarios.Keys)}
+          --script    runs the scripts in this file instead
+          --seed      of the first run (1, or a script's own); each further run has the next
+          --runs      the number of seeds (1); settings and files make many scripts of each
+          --part      I/N: only every Nth run, beginning with number I
           --seconds   of real time, after which no further run begins
-          --scenario  faults (the default), tiered (the same on tiered topics); on 3 nodes or more also
-                      {string.Join(", ", Scenarios.Keys)}
-          --then      begins another set of options, which runs in the same process
+          --shrink    off prints a failed script as it is
+          --expected  off treats a generator's expected failures as new ones
+          --nodes     of the cluster, 1 to 7 (3); for the scenario growth, 6 to 50. Generators and scripts choose their own
+          --minutes   of virtual time with faults, for faults and tiered (1)
           --trace     writes all that happens to this file; of several runs, the last
-          --logs      writes the faults and the log lines of each run that has problems to SEED.log in this folder
-          --lie       injects a bug, and stops when a checker has found it: UnflushedRecords, UnflushedVotes, ForgottenEpochs, CutLogs,
-                      EarlyAcknowledgements, StaleLeaders, EarlyTombstones, ForgottenCommits, DirtyReads, UnstableEnds, EarlyRevocations,
-                      ForgottenPositions or ForgottenDelays
+          --logs      writes the faults and the log lines of each run that has problems to SEED-HASH.log in this folder
+          --lie       injects a bug into faults or tiered, and stops when a checker has found it:
+                      {string.Join(", ", Enum.GetNames<InjectedBug>().Skip(1))}
+          --then      begins another set of options, which runs in the same process
         """;
 
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(5);
-    private static readonly string[] Options =
-        ["--seed", "--nodes", "--minutes", "--runs", "--seconds", "--trace", "--logs", "--lie", "--scenario"];
-
-    /// <summary>The scenarios beside <c>faults</c> and <c>tiered</c>.</summary>
+    /// <summary>The scenarios that are not scripts.</summary>
     private static readonly Dictionary<string, Func<int, int, Trace, IScenario>> Scenarios = new()
     {
         ["time-limits"] = (seed, nodes, trace) => new TimeLimits(seed, nodes, trace),
@@ -85,10 +83,10 @@ internal static class Program
             else parts[^1].Add(argument);
         }
 
-        if (parts.Exists(part => part.Count % 2 != 0 || part.Chunk(2).Any(pair => !Options.Contains(pair[0]) || IsUnknownScenario(pair))))
+        if (args.Contains("--help"))
         {
-            Console.Error.WriteLine(Usage);
-            return ExitUsage;
+            Console.WriteLine(Usage);
+            return 0;
         }
 
         // Determinism depends on a thread pool with one thread: see VirtualWorld.
@@ -98,68 +96,28 @@ internal static class Program
         }
 
         RuntimeState.FixHashes();
-        return parts.Sum(part => Run(part.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]))) == 0 ? 0 : ExitFound;
+        try
+        {
+            return parts.ConvertAll(part => new Options(part)).Sum(Run) == 0 ? 0 : ExitFound;
+        }
+        catch (ScriptException invalid)
+        {
+            Console.Error.WriteLine($"error: {invalid.Message}");
+            return ExitUsage;
+        }
     }
 
-    private static bool IsUnknownScenario(string[] option) =>
-        option is ["--scenario", not ("faults" or "tiered")] && !Scenarios.ContainsKey(option[1]);
-
-    /// <returns>The number of problems found.</returns>
-    private static int Run(Dictionary<string, string> options)
+    /// <returns>The number of failures.</returns>
+    private static int Run(Options options)
     {
-        var (first, nodes) = (Number(options, "--seed", 1), Number(options, "--nodes", 3));
-        var length = TimeSpan.FromMinutes(double.Parse(options.GetValueOrDefault("--minutes", "1"), CultureInfo.InvariantCulture));
-        var bug = Enum.Parse<InjectedBug>(options.GetValueOrDefault("--lie", nameof(InjectedBug.None)), ignoreCase: true);
-        var (found, coverage) = (0, new Coverage());
-        var (startedAt, seconds) = (TimeProvider.System.GetTimestamp(), Number(options, "--seconds", int.MaxValue));
-        for (var seed = first; seed < first + Number(options, "--runs", 1) && (bug == InjectedBug.None || found == 0)
-            && TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds < seconds; seed++)
+        var runner = new Runner(options);
+        return options.Text("--script") is { } path ? runner.RunStored(path) : options.Scenario switch
         {
-            using var trace = new Trace(options.GetValueOrDefault("--trace")) { Log = options.ContainsKey("--logs") ? [] : null };
-            var run = Scenarios.TryGetValue(options.GetValueOrDefault("--scenario", "faults"), out var create)
-                ? create(seed, nodes, trace)
-                : new SimulationRun(seed, nodes, length, bug, trace) { IsTiered = options.GetValueOrDefault("--scenario") == "tiered" };
-            run.Run(TimeLimit + (length * 5));
-            Console.WriteLine(bug == InjectedBug.None ? $"{run}" : $"{bug} on {nodes}, {run}");
-            foreach (var problem in run.Problems.Take(ProblemsShown))
-            {
-                Console.WriteLine($"  {problem}");
-            }
-
-            if (trace.Log is { } log && run.Problems.Count > 0)
-            {
-                var folder = Directory.CreateDirectory(options["--logs"]).FullName;
-                File.WriteAllLines(Path.Combine(folder, $"{seed}.log"), [.. log, .. run.Problems]);
-            }
-
-            found += run.Problems.Count;
-            if (run is SimulationRun mixed && bug == InjectedBug.None)
-            {
-                coverage.AddRun(mixed.Coverage);
-            }
-        }
-
-        return found + Report(coverage, nodes);
+            "settings" => runner.RunGenerated(SettingsGenerator.Generate),
+            "files" => runner.RunGenerated(FileGenerator.Generate),
+            "swarm" => runner.RunGenerated(seed => [SwarmGenerator.Generate(seed)], new PairCoverage()),
+            "faults" or "tiered" => runner.RunFullLoad(isTiered: options.Scenario == "tiered"),
+            var name => runner.RunScenario(Scenarios.GetValueOrDefault(name) ?? throw options.Invalid("--scenario", "listed by --help")),
+        };
     }
-
-    /// <returns>The number of rare states that no run has reached. It is 0 if there were too few runs to expect every state, or fewer than
-    /// the three nodes that some states need.</returns>
-    private static int Report(Coverage coverage, int nodes)
-    {
-        if (coverage.Runs >= RunsToReportCoverage)
-        {
-            Console.WriteLine(coverage);
-        }
-
-        var missed = coverage.Runs >= RunsToRequireFullCoverage && nodes >= 3 ? coverage.Missed.ToArray() : [];
-        if (missed.Length > 0)
-        {
-            Console.WriteLine($"never reached in {coverage.Runs} runs: {string.Join(", ", missed)}");
-        }
-
-        return missed.Length;
-    }
-
-    private static int Number(Dictionary<string, string> options, string name, int otherwise) =>
-        options.TryGetValue(name, out var text) ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
 }

@@ -8,7 +8,6 @@ namespace ActorBroker.Simulation;
 public sealed class ScenarioTests(ITestOutputHelper output)
 {
     [Theory]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("stale-markers", 2)]
     [InlineData("lost-records", 3)]
     [InlineData("delete-records", 3)]
@@ -16,9 +15,6 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [InlineData("restore", 1)]
     [InlineData("tiered-deletions", 1)]
     [InlineData("keys", 4)]
-    public Task A_core_scenario_keeps_its_invariants(string scenario, int seeds) => CheckAsync(scenario, seeds);
-
-    [Theory]
     [InlineData("share-groups --nodes 4", 2)]
     [InlineData("growth --nodes 6", 1)]
     [InlineData("growth --nodes 12", 1)]
@@ -58,9 +54,7 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [InlineData("tables", 2)]
     [InlineData("sink-tasks", 2)]
     [InlineData("linked-clusters", 2)]
-    public Task A_scenario_keeps_its_invariants(string scenario, int seeds) => CheckAsync(scenario, seeds);
-
-    private async Task CheckAsync(string scenario, int seeds)
+    public async Task A_scenario_keeps_its_invariants(string scenario, int seeds)
     {
         var (exitCode, lines) = await RunAsync(output, $"--scenario {scenario} --runs {seeds}");
 

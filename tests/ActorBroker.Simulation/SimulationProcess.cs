@@ -11,8 +11,13 @@ internal static class SimulationProcess
     /// <summary>Executes all runs in one child process, because each new process spends its first seconds in the JIT compiler.</summary>
     public static async Task<(int ExitCode, string[] Lines)> RunAsync(ITestOutputHelper output, params string[] runs)
     {
-        string[] arguments = ["exec", typeof(Program).Assembly.Location, .. string.Join(" --then ", runs).Split(' ')];
-        using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
+        // Shrinking takes minutes for each failure, so it is left to the developer who runs the printed script.
+        var options = string.Join(" --then ", runs.Select(run => $"--shrink off {run}")).Split(' ');
+        using var process = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(Program).Assembly.Location, .. options])
+        {
+            RedirectStandardOutput = true,
+            WorkingDirectory = AppContext.BaseDirectory,
+        })!;
         var text = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         output.WriteLine(text);

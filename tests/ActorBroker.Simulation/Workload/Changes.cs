@@ -12,9 +12,9 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
     private const int OtherTopics = 2;
     private static readonly TimeSpan BetweenMax = TimeSpan.FromSeconds(5);
 
-    public async Task RunAsync(TimeSpan length)
+    public async Task RunAsync(Func<bool> isEnding)
     {
-        for (var end = world.Now + length; world.Now < end;)
+        while (!isEnding())
         {
             await world.Pause(world.UpTo(BetweenMax));
             Func<Task> change = world.Random.Next(8) switch

@@ -35,11 +35,12 @@ internal sealed class KeyVersions(int seed, int nodeCount, Trace trace) : Cluste
         await CreateTopicsAsync();
         var isReassigned = Nodes.Length > 1 && World.Random.Next(3) == 0;
         var (isFlushed, isDamaged) = (IsFlushed(World.Seed), World.Seed % 2 == 1);
+        var served = new ServedBatchChecker(World);
         var faults = new Faults(
             World, Network, Nodes, isFlushed, mayLoseFolder: !isReassigned, Operator.CountVotesAsync, Operator.RemoveAsync)
         {
             IsMixed = true,
-            Damage = isDamaged ? new DiskDamage(World, Nodes, new ServedBatchChecker(World), isFlushed) : null,
+            Damage = isDamaged ? new DiskDamage(World, Nodes, served, isFlushed) : null,
         };
         Task[] clients =
         [
@@ -64,6 +65,8 @@ internal sealed class KeyVersions(int seed, int nodeCount, Trace trace) : Cluste
             await InTimeAsync("the indexes are not rebuilt", CheckAllAsync());
             await InTimeAsync("retention does not proceed", AwaitRetentionAsync());
         }
+
+        if (served.Problem is { } problem) Report(problem);
     }
 
     private ClusterOperator Operator => new(World, Client.Admin);

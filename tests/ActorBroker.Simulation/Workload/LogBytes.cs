@@ -8,14 +8,16 @@ internal static class LogBytes
     /// <summary>Whether the replicas are byte-identical from the highest start offset on. Records are deleted by segment, and segment
     /// boundaries differ between replicas.</summary>
     /// <param name="logStart">The records before it are deleted, and a repair does not restore them.</param>
-    public static bool AreSame(IReadOnlyCollection<byte[]> replicas, long logStart = 0)
+    public static bool AreSame(IReadOnlyCollection<byte[]> replicas, long logStart = 0) =>
+        FromCommonStart(replicas, logStart) is var logs && logs.All(log => log.AsSpan().SequenceEqual(logs[0]));
+
+    /// <summary>Cuts the replicas to the highest of their start offsets.</summary>
+    public static byte[][] FromCommonStart(IReadOnlyCollection<byte[]> replicas, long logStart)
     {
         replicas = [.. replicas.Select(log => WithoutDeletedDamage(log, logStart))];
         var start = replicas.Max(
             log => new BatchSequence(log, int.MaxValue) is var batches && batches.MoveNext() ? batches.Current.BaseOffset.Value : 0);
-        start = Math.Max(start, logStart);
-        var first = From(replicas.First(), start);
-        return replicas.All(log => From(log, start).Span.SequenceEqual(first.Span));
+        return [.. replicas.Select(log => From(log, Math.Max(start, logStart)).ToArray())];
     }
 
     /// <summary>Removes the bytes before the batch that holds the log start, if some of them are damaged. No read or scrub covers
@@ -81,7 +83,8 @@ internal static class LogBytes
         {
             using var records = new RecordReader(batch);
             if (batch.IsControl && records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type)
-                && type is not (ControlType.Commit or ControlType.Abort or ControlType.Held or ControlType.Released))
+                && type is not (ControlType.Commit or ControlType.Abort or ControlType.Held or ControlType.Released)
+                && type != ControlType.KeyVersions)
             {
                 return true;
             }

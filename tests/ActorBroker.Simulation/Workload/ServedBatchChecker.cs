@@ -8,10 +8,14 @@ namespace ActorBroker.Simulation.Workload;
 
 /// <summary>Checks every batch that a log hands to a client or to another replica. A client that drops a damaged batch and fetches it
 /// again would hide that it was served.</summary>
-internal sealed class ServedBatchChecker(VirtualWorld world)
+internal sealed class ServedBatchChecker
 {
     /// <summary>Damaged batches whose CRC is valid, because it covers neither the offset nor the epoch.</summary>
     private readonly HashSet<(uint Crc, Offset Offset, LeaderEpoch Epoch)> _forbidden = [];
+    private readonly VirtualWorld _world;
+
+    /// <summary>Observes every message from now on.</summary>
+    public ServedBatchChecker(VirtualWorld world) => (_world = world).Observe += Observe;
 
     /// <summary>The first violation, or null.</summary>
     public string? Problem { get; private set; }
@@ -34,7 +38,7 @@ internal sealed class ServedBatchChecker(VirtualWorld world)
         }
     }
 
-    public void Observe(string recipient, object message)
+    private void Observe(string recipient, object message)
     {
         var bytes = message switch
         {
@@ -52,7 +56,7 @@ internal sealed class ServedBatchChecker(VirtualWorld world)
 
         if (isForbidden || batches.BytesRead < bytes.Length)
         {
-            Problem ??= $"a damaged batch was served to {recipient} in a {message.GetType().Name} at {world.Now.Ticks}";
+            Problem ??= $"a damaged batch was served to {recipient} in a {message.GetType().Name} at {_world.Now.Ticks}";
         }
     }
 }

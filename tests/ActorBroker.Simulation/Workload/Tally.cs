@@ -24,10 +24,6 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
     /// <summary>The final number of changes counted.</summary>
     public int Counted { get; private set; }
 
-    /// <summary>Whether this is an internal topic of the topology, which each replica compacts independently.</summary>
-    public static bool IsCompacted(string topic) =>
-        topic.StartsWith($"{Name}-", StringComparison.Ordinal) && topic.Split('-')[^1] is "changelog" or "topology" or "members";
-
     /// <summary>Creates the output topics and starts the members that run the topology.</summary>
     public static async Task<Tally> StartAsync(VirtualWorld world, BrokerClient client, ActorSystem system, int replicas)
     {

@@ -1,0 +1,87 @@
+using ActorBroker.Client;
+using ActorBroker.Simulation.Model;
+using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.Steps;
+using ActorBroker.Simulation.Workload;
+
+namespace ActorBroker.Simulation.Checks;
+
+/// <summary>The step <c>check</c>, with which every run also ends: heals all faults, and checks what clients and disks then show.</summary>
+internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers writers, Readers readers)
+{
+    /// <summary>After the last fault, everything has to work again within this time.</summary>
+    public static readonly TimeSpan RecoveryMax = TimeSpan.FromMinutes(1);
+
+    public required FaultSteps Faults { get; init; }
+
+    public required TopicSteps Topics { get; init; }
+
+    public required ClientState State { get; init; }
+
+    public required ServedBatchChecker Served { get; init; }
+
+    /// <param name="workloads">Null lets them continue. Replicas then keep changing, so they are not compared.</param>
+    public async Task RunAsync(WorkloadSteps? workloads)
+    {
+        Faults.HealAll();
+        var deadline = run.World.Now + RecoveryMax;
+        await Task.WhenAll(workloads?.StopAndCheckAsync() ?? Task.CompletedTask, CheckModelAsync());
+        run.Symptoms.AddRange(StoredCopies.Violations(run));
+        if (Served.Problem is { } served) verdict.Violations.Add(new(SymptomKind.Wrong, "", served));
+
+        // The alarm has to be there before a scrub, and has to outlast a restart.
+        if (await verdict.JudgeAsync(run.Budget.IsExceeded))
+        {
+            await (verdict.EndsRun || run.Budget.LeavesNoEvidence ? Task.CompletedTask : CheckAfterRestartAsync());
+            verdict.EndsRun = true;
+        }
+
+        if (verdict.EndsRun) return;
+
+        // The model's checks have just written and elected, so the replicas get their time again.
+        deadline = run.Topics.Count > 0 ? run.World.Now + RecoveryMax : deadline;
+        var replicas = new ReplicaCheck(run).RunAsync(deadline, isIdle: workloads is not null);
+        await LeaderChanges.WatchAsync(run, Task.WhenAll(replicas, run.PauseAsync(3)));
+        verdict.EndsRun = await verdict.JudgeAsync(run.Budget.IsExceeded);
+        run.Budget.OnRecovered();
+    }
+
+    private async Task CheckAfterRestartAsync()
+    {
+        Array.ForEach(run.Cluster.Nodes, Faults.Kill);
+        Faults.HealAll();
+        await CheckModelAsync();
+        await verdict.JudgeAsync(mayShow: true, " after another restart");
+    }
+
+    private async Task CheckModelAsync()
+    {
+        if (run.Topics.Count == 0) return;
+        var deadline = run.World.Now + RecoveryMax;
+
+        // What a replica has lost may show only when it leads.
+        await run.UntilAsync(deadline - (RecoveryMax / 2), () => !LeaderInvariant.Violations(run.Cluster.Nodes).Any());
+        await run.TryAsync(ScriptContext.StepTimeout, () => run.Cluster.Admin.ElectLeadersAsync());
+        await Task.WhenAll(run.Topics.Select(topic => CheckAsync(topic, deadline)).Append(State.CheckAsync()));
+    }
+
+    private async Task CheckAsync(TopicModel topic, TimeSpan deadline)
+    {
+        await run.RequireAsync(topic.Name, "the end of a transaction", deadline - run.World.Now, () => writers.EndTransactionsAsync(topic));
+        await Topics.PromoteAsync(topic);
+        await writers.ResendAsync(topic);
+        while (await writers.WriteAsync(topic) is { } failure)
+        {
+            if (run.World.Now > deadline)
+            {
+                run.Report(SymptomKind.Stop, topic.Name, $"a write fails {RecoveryMax.TotalSeconds} s after the last fault: {failure}");
+                return;
+            }
+
+            await run.PauseAsync(1);
+        }
+
+        await run.PauseAsync(3);    // for delays, uploads, retention and compaction
+        await readers.CheckAsync(topic);
+    }
+}

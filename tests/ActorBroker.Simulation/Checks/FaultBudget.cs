@@ -1,0 +1,85 @@
+using ActorBroker.Simulation.Workload;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Simulation.Checks;
+
+/// <summary>Tracks whether the faults since the last check are ones that the cluster promises to hide from its clients.</summary>
+internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
+{
+    private readonly HashSet<Node> _lostData = [], _rolledBack = [], _replaced = [], _lagging = [], _unflushed = [];
+    private bool _wasExceeded, _mayHaveFewVoters;
+
+    /// <summary>Whether nothing has happened that could make a request fail.</summary>
+    public bool IsCalm { get; private set; } = true;
+
+    /// <summary>The nodes that are down or have a fault now.</summary>
+    public HashSet<Node> Faulty { get; } = [];
+
+    /// <summary>Whether files were changed, which only a scrub may notice.</summary>
+    public bool HasDamage { get; set; }
+
+    /// <summary>Whether a partition may have only two replicas.</summary>
+    public bool HasPairs { get; set; }
+
+    /// <summary>The script claims that the cluster survives its faults, however many nodes they hit.</summary>
+    public bool IsUnlimited { get; set; }
+
+    /// <summary>Three replicas survive one that loses data. One that goes back in time can outvote the truth with one that lags.</summary>
+    public bool IsExceeded => !IsUnlimited && (_wasExceeded || _lostData.Count > Spare
+        || (_mayHaveFewVoters && HasLostMetadata)
+        || _rolledBack.Any(node => _lagging.Any(other => other != node)));
+
+    /// <summary>Whether every directory was replaced as a whole, so that no node can know what is missing.</summary>
+    public bool LeavesNoEvidence => _replaced.Count == nodes.Count;
+
+    /// <summary>Whether every partition has a majority of replicas without a fault.</summary>
+    public bool MustBeAvailable => !IsExceeded && Faulty.Union(_lostData).Count() <= Spare;
+
+    /// <summary>Whether the lost data includes a node's metadata.</summary>
+    public bool HasLostMetadata { get; set; }
+
+    /// <summary>The number of replicas that every partition can do without.</summary>
+    private int Spare => nodes.Count >= 3 && !HasPairs ? 1 : 0;
+
+    public bool HasAlwaysFlushed(Node node) =>
+        !_unflushed.Contains(node) && node.Settings.TopicDefaults.FlushPolicy == FlushPolicy.BeforeAck;
+
+    /// <param name="node">Null for an action that leaves all nodes healthy.</param>
+    public void Disturb(Node? node)
+    {
+        IsCalm = false;
+        if (node is not null) Faulty.Add(node);
+    }
+
+    /// <summary>When nodes shut down one after another, the metadata quorum shrinks, and then depends on those that remain.</summary>
+    public void OnStopping(Node[] together) => _mayHaveFewVoters |= Faulty.Except(together).Any();
+
+    public void OnConfiguring(Node node)
+    {
+        if (!HasAlwaysFlushed(node)) _unflushed.Add(node);
+    }
+
+    public void LoseUnflushed(Node node)
+    {
+        if (!HasAlwaysFlushed(node)) _lostData.Add(node);
+    }
+
+    public void LoseData(Node node, bool isRollback, bool isWhole = false)
+    {
+        (IsCalm, HasDamage) = (false, true);
+        _lostData.Add(node);
+        if (isRollback) _rolledBack.Add(node);
+        if (isWhole) _replaced.Add(node);
+    }
+
+    public void OnTimePassed() => _lagging.UnionWith(Faulty);
+
+    /// <summary>An excess is not forgotten, because background workloads show their losses only at the end.</summary>
+    public void OnRecovered()
+    {
+        (_wasExceeded, IsCalm, _mayHaveFewVoters, HasLostMetadata) = (IsExceeded, true, false, false);
+        _lostData.Clear();
+        _rolledBack.Clear();
+        _lagging.Clear();
+    }
+}

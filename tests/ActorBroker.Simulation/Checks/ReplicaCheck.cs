@@ -1,0 +1,106 @@
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.Steps;
+using ActorBroker.Simulation.Workload;
+using ActorBroker.Storage;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Simulation.Checks;
+
+/// <summary>Checks that all replicas of a partition end up in sync and equal: byte for byte, or record for record if compacted. No node may
+/// keep damage, or a replica that is not assigned to it.</summary>
+internal sealed class ReplicaCheck(ScriptContext run)
+{
+    private Node[] Nodes => run.Cluster.Nodes;
+
+    /// <param name="isIdle">Whether all clients have stopped writing.</param>
+    public async Task RunAsync(TimeSpan deadline, bool isIdle)
+    {
+        await Task.WhenAll(Nodes.Where(_ => run.Budget.HasDamage).Select(node => ScrubAsync(node, deadline)));
+        for (; ; await run.PauseAsync(1))
+        {
+            Symptom[] found = [.. Unrepaired(OfNodes())];
+            found = found.Length == 0 && isIdle ? [.. OfFiles(await LogStartsAsync())] : found;
+            if (found.Length == 0 || run.World.Now > deadline)
+            {
+                run.Symptoms.AddRange(found.Take(5));
+                return;
+            }
+        }
+    }
+
+    private static IEnumerable<Symptom> Unrepaired(IEnumerable<string> texts) =>
+        texts.Select(text => new Symptom(SymptomKind.Unrepaired, "", text));
+
+    private async Task ScrubAsync(Node node, TimeSpan deadline)
+    {
+        for (var isClean = false; run.World.Now < deadline; await run.PauseAsync(2))
+        {
+            await run.TryAsync(deadline - run.World.Now, async () => isClean = await OperatorSteps.ScrubAsync(run, node));
+            if (isClean) return;
+        }
+
+        run.Report(SymptomKind.Unrepaired, "", $"no scrub of node {node.Id} is clean");
+    }
+
+    private IEnumerable<string> OfNodes() =>
+    [
+        .. Nodes.Where(node => node.Refusal is not null).Select(node => $"node {node.Id} was refused: {node.Refusal}"),
+        .. Nodes.Where(node => node.Metadata.Substitute is not null).Select(node => $"node {node.Id} has no controller"),
+        .. LeaderInvariant.Violations(Nodes),
+    ];
+
+    private IEnumerable<Symptom> OfFiles(Dictionary<TopicPartition, long> starts)
+    {
+        var partitions = run.Cluster.Partitions;
+        var startsByFolder = starts.ToDictionary(each => PartitionFolder.NameOf(each.Key), each => each.Value);
+        var left =
+            from node in Nodes
+            let assigned = partitions.Where(each => each.Value.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Key))
+            from folder in node.Folders.Except(assigned)
+
+            // When a script recreates a topic, a node that still has the earlier one's directory sets it aside.
+            where run.Topics.Count == 0 || !folder.EndsWith(".stray", StringComparison.Ordinal)
+            select $"node {node.Id} keeps {folder}, which is not assigned to it";
+        return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
+        [
+            .. left,
+            .. run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [],
+            .. run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [],
+        ]));
+    }
+
+    private IEnumerable<Symptom> Compare(TopicPartition name, PartitionImage partition, long start)
+    {
+        var leaderLog = partition.Leader == NodeId.None ? [] : Nodes[partition.Leader.Value - 1].LogOf(name);
+        byte[][] logs = [.. partition.Replicas.Select(node => Nodes[node.Value - 1].LogOf(name))
+            .Select(log => LogBytes.WithoutUncommittedTail(log, leaderLog, partition.Epoch))];
+        var isEqual = run.TopicsOf(name.Topic) is [{ WasCompacted: true }] ? LogBytes.HaveSameState(LogBytes.FromCommonStart(logs, start))
+            : IsCompacted(name.Topic) ? LogBytes.HaveSameState(logs)
+            : LogBytes.AreSame(logs, start);
+        if (!isEqual)
+        {
+            yield return new(
+                SymptomKind.Divergence, name.Topic, $"the replicas of {name} have {string.Join(", ", logs.Select(it => it.Length))} bytes");
+        }
+
+        if (logs.Any(LogBytes.HasRaftBatch))
+        {
+            yield return new(SymptomKind.Wrong, name.Topic, $"an election or a membership change took an offset of {name}");
+        }
+    }
+
+    private bool IsCompacted(string topic) => topic is TopicNames.ConsumerOffsets or TopicNames.TransactionState
+        || run.Cluster.Image.Topic(topic)!.Configs.GetValueOrDefault("cleanup.policy", "").Contains("compact", StringComparison.Ordinal);
+
+    private async Task<Dictionary<TopicPartition, long>> LogStartsAsync()
+    {
+        Dictionary<TopicPartition, long> starts = [];
+        await run.TryAsync(TimeSpan.FromSeconds(2), async () => starts =
+            (await run.Cluster.Admin.OffsetsAsync(run.Cluster.Partitions.Keys, OffsetSpec.Earliest, TimeSpan.FromSeconds(2)))
+            .ToDictionary(start => start.Key, start => start.Value.Offset.Value));
+        return starts;
+    }
+}

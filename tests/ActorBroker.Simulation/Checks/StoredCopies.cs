@@ -1,0 +1,39 @@
+using ActorBroker.Simulation.Model;
+using ActorBroker.Simulation.Scripts;
+
+namespace ActorBroker.Simulation.Checks;
+
+/// <summary>Checks that only a recorded decision destroys a committed record. A copy anywhere on a disk or in the bucket counts, even if
+/// no client can read it.</summary>
+internal static class StoredCopies
+{
+    /// <summary>Injects a fault, and notes the records whose last copy it takes.</summary>
+    public static void Inject(ScriptContext run, Action fault)
+    {
+        var before = Find(run);
+        fault();
+        var taken = before.Select(each => each.Content.Id).Except(Find(run).Select(each => each.Content.Id)).ToHashSet();
+        foreach (var record in run.Topics.SelectMany(topic => topic.Sent).Where(record => taken.Contains(record.Content.Id)))
+        {
+            record.IsTakenByFault = true;
+        }
+    }
+
+    public static IEnumerable<Symptom> Violations(ScriptContext run)
+    {
+        var stored = Find(run);
+        return
+            from topic in run.Topics
+            where topic.Cluster == run.Cluster
+            let gone = topic.MissingFrom(stored).Where(each => !each.IsTakenByFault && (each.Offset is not null || !each.MayBeDelayed))
+            where gone.Any()
+            select new Symptom(SymptomKind.Destruction, topic.Name, $"{gone.Count()} records have no copy left, first {gone.First()}");
+    }
+
+    private static List<ReadRecord> Find(ScriptContext run) => run.Topics.Count == 0 ? [] :
+    [
+        .. run.Cluster.Nodes.SelectMany(node => node.Disk.Contents()).Where(file => file.Key.Contains(".log", StringComparison.Ordinal))
+            .Concat(run.Cluster.Bucket.Content.Objects.Where(each => each.Key.Contains("/segments/", StringComparison.Ordinal)))
+            .SelectMany(file => ReadRecord.In(file.Value)),
+    ];
+}

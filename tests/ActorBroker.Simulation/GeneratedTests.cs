@@ -1,0 +1,38 @@
+using Xunit.Abstractions;
+using static ActorBroker.Simulation.SimulationProcess;
+
+namespace ActorBroker.Simulation;
+
+/// <summary>Fixed seeds of the three generators, and the stored scripts.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class GeneratedTests(ITestOutputHelper output)
+{
+    /// <summary>Two processes of about equal length, because each new one spends its first seconds in the JIT compiler.</summary>
+    [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
+    public Task The_fixed_seeds_and_the_stored_scripts_have_no_new_failure() => Task.WhenAll(
+        CheckAsync("--scenario settings", "--script Scripts/regressions.txt", "--script Scripts/expected-failures.txt"),
+        CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20"));
+
+    [Fact]
+    public Task No_change_of_a_file_has_a_new_failure() => CheckAsync("--scenario files");
+
+    [Fact]
+    public Task More_swarm_seeds_have_no_new_failure() => CheckAsync("--scenario swarm --seed 21 --runs 60");
+
+    [Fact]
+    public async Task A_generated_script_gives_the_same_run_in_every_process()
+    {
+        string[] runs = ["--scenario settings --part 1/8", "--scenario swarm --runs 4"];
+
+        Assert.Equal((await RunAsync(output, runs)).Lines, (await RunAsync(output, runs)).Lines);
+    }
+
+    private async Task CheckAsync(params string[] runs)
+    {
+        var (exitCode, lines) = await RunAsync(output, runs);
+
+        var clean = lines.Count(line => line is [not '0', ..] && line.EndsWith(", 0 failed", StringComparison.Ordinal));
+        Assert.Equal((0, runs.Length), (exitCode, clean));
+    }
+}

@@ -1,0 +1,157 @@
+using ActorBroker.Simulation.Scripts;
+
+namespace ActorBroker.Simulation.Generators;
+
+/// <summary>Each seed turns every workload, setting, fault and operator action on or off, and then draws steps from those that are on.
+/// With few of them on, the same ones meet often, and none hides another.</summary>
+internal sealed class SwarmGenerator
+{
+    /// <summary>In steps, <c>$N</c> stands for the chosen node, <c>$P</c> for a peer, and <c>$T</c> for a topic.</summary>
+    private static readonly string[][] LastingFaults =
+    [
+        ["pause $N", "throw $N", "kill $N", "jump-clock $N", "jump-clock $N way=back"],
+        ["isolate $N", "isolate $N way=in", "cut-link $N $P", "cut-link $N $P way=out", "refuse-peers $N", "fail-bucket"],
+        ["fill-disk $N", "fail-disk $N", "exhaust-descriptors $N"],
+        ["slow-disk $N", "slow-disk $N", "hang-disk $N", "hang-disk $N only=flushes"],
+    ];
+
+    private static readonly string[] Endings = ["kill $N", "stop $N", "cut-power $N", "cut-power $N loses=lose-sectors"];
+
+    /// <summary>What happens to a node while it is down.</summary>
+    private static readonly string[] OfflineChanges =
+    [
+        "age $N .", "age $N metadata", "age $N partitions/$T-0", "delete $N .", "delete $N partitions/$T-0",
+        "shorten $N partitions/$T-0/*.log@0", "flip $N partitions/$T-0",
+        "configure $N broker.log.flush-policy=before-ack", "configure $N broker.log.flush-policy=os",
+        "configure $N broker.log.retention-age=7d", "configure $N broker.partition.idle-timeout=1s broker.log.segment-age=1s",
+    ];
+
+    private static readonly string[] Actions =
+    [
+        "alter $T $S", "delete-records $T", "reassign $T $R", "elect", "scrub", "commit $T", "resend *", "mend *",
+        "accept-loss *", "flip $U partitions/$T-0 batch=1", "delete-topic $T; topic $T", "topic late$N", "wait 3",
+    ];
+
+    private static readonly string[] Workloads = ["events", "state", "accounts ledger=on", "reminders", "group"];
+
+    private static readonly string[] NodeSettings =
+    [
+        "broker.log.flush-policy=before-ack", "broker.partition.idle-timeout=1s", "broker.cluster.records-per-snapshot=10",
+        "broker.storage.scrub-interval=15s", "broker.log.segment-age=1s",
+    ];
+
+    private readonly Random _random;
+    private readonly List<string> _steps = [];
+    private readonly HashSet<int> _down = [];
+    private readonly int[] _nodes;
+    private readonly bool _drains;
+    private readonly string[] _topics = ["a", "b", "c"];
+    private readonly string[] _faults, _endings, _changes, _actions, _settings, _ways, _shapes;
+
+    private SwarmGenerator(int seed)
+    {
+        _random = Draws.From(seed);
+        _nodes = [.. Enumerable.Range(1, _random.OneOf(1, 1, 3, 3, 3, 3, 3, 3, 3, 5))];
+        _faults = [.. LastingFaults.SelectMany(kind => Some(kind, 2 * kind.Length))];
+        (_endings, _changes, _actions) = (Some(Endings, 3), Some(OfflineChanges, 7), Some(Actions, 5));
+        _drains = _random.OneIn(3);
+        (_ways, _shapes) = (Some(TopicChoices.Ways, 4), Some(TopicChoices.Shapes.Except(["large", "limit", "oversized"]), 4));
+
+        // The fault budget goes by the nodes' flush policy.
+        _settings = Some(TopicChoices.Settings.Keys.Except(["flush", "size", "table"]), 3);
+        _settings = [.. _settings, .. Some(["table"], 10)];
+    }
+
+    public static Script Generate(int seed) => Script.Of("swarm", seed, new SwarmGenerator(seed).Steps());
+
+    private string[] Some(IEnumerable<string> all, int oneIn) => [.. all.Where(_ => _random.OneIn(oneIn))];
+
+    private string Any(string[] choices, string otherwise = "") => choices.Length > 0 ? _random.OneOf(choices) : otherwise;
+
+    private string ChoiceOf(string subject) => _random.OneOf(TopicChoices.Settings[subject]);
+
+    private List<string> Steps()
+    {
+        _steps.Add($"cluster {_nodes.Length} {string.Join(' ', Some(NodeSettings, 3))}");
+        _steps.AddRange(Some(Workloads, 20).Select(workload => $"workload {workload} timeout={_random.OneOf(2, 120)}"));
+        var reads = _random.OneIn(4) ? "reads=all" : "";
+        foreach (var (at, topic) in _topics.Index())
+        {
+            _steps.Add($"topic {topic} leader={(at % _nodes.Length) + 1} {reads} {string.Join(' ', _settings.Select(ChoiceOf))}");
+        }
+
+        var linked = string.Join(' ', _settings.Except(["table"]).Select(ChoiceOf));
+        if (_random.OneIn(10)) _steps.Add($"topic linked cluster=other {linked}; link linked");
+        Write();
+        _steps.Add($"wait {_random.OneOf(2, 8)}; snapshot *");
+        Write();
+        if (_random.OneIn(12)) AddRandomFaults();
+        for (var episodes = _random.OneOf(1, 1, 2); episodes > 0; episodes--)
+        {
+            if (_drains) Add("drain $N", _random.OneOf(_nodes));
+            if (_faults.Length > 0 && _random.OneIn(2)) AddSteadyFaults();
+            else AddOutage();
+            if (_drains) _steps.Add("undrain *");
+            if (episodes > 1 && _random.OneIn(2)) _steps.Add("check");
+        }
+
+        return _steps;
+    }
+
+    private void AddRandomFaults() => _steps.Add($"random-faults 15 {(_random.OneIn(2) ? "data=damage" : "")}; check; snapshot *");
+
+    private void AddSteadyFaults()
+    {
+        Work();
+        _steps.Add($"wait {_random.OneOf(0, 1, 8)}");    // idle replicas quiesce, and may be passivated
+        foreach (var node in _random.Shuffled(_nodes).Take(_random.OneOf(1, 1, 2))) Add(Any(_faults), node);
+        _steps.Add("probe");
+        Work();
+        _steps.Add("heal *; start *");
+    }
+
+    /// <summary>Some or all nodes go down one after another, and come back in any order.</summary>
+    private void AddOutage()
+    {
+        var nodes = _random.Shuffled(_nodes)[..(_random.OneIn(2) ? _nodes.Length : _random.Next(_nodes.Length) + 1)];
+        if (_random.OneIn(4)) Add(Any(_faults), _random.OneOf(_nodes));
+        foreach (var node in nodes)
+        {
+            Work();
+            Add(Any(_endings, "kill $N"), node);
+            _down.Add(node);
+        }
+
+        // One mistake often repeats on several nodes.
+        foreach (var change in _random.Shuffled(_changes).Take(2))
+        {
+            // On all nodes, a shorter retention would be the operator's decision.
+            var victims = nodes.Where(node => node < _nodes.Length || !change.Contains("retention", StringComparison.Ordinal));
+            foreach (var node in _random.Shuffled(victims).Take(_random.OneOf(1, 1, 2))) Add(change, node);
+        }
+
+        foreach (var node in _random.Shuffled(nodes))
+        {
+            Work();
+            _steps.Add($"start {node}; wait {_random.OneOf(0, 2, 16)}");
+            _down.Remove(node);
+        }
+
+        Work();
+    }
+
+    private void Work()
+    {
+        if (_down.Count == _nodes.Length || (2 * _down.Count > _nodes.Length && !_random.OneIn(4))) return;
+        foreach (var action in _random.Shuffled(Some(_actions, 2))) Add(action, _random.OneOf(_nodes));
+        Write();
+    }
+
+    private void Write() =>
+        _steps.Add($"write * via={Any(_ways, "retried")} shape={Any(_shapes, "old")} codec={_random.OneOf(TopicChoices.Codecs)}");
+
+    private void Add(string step, int node) => _steps.Add(new System.Text.StringBuilder(step)
+        .Replace("$N", $"{node}").Replace("$P", $"{(node % _nodes.Length) + 1}").Replace("$T", _random.OneOf(_topics))
+        .Replace("$S", ChoiceOf(Any(_settings, "retention"))).Replace("$R", string.Join(',', _random.Shuffled(_nodes).Take(3)))
+        .Replace("$U", string.Join(',', _nodes.Except(_down))).ToString());
+}

@@ -1,0 +1,115 @@
+using System.Globalization;
+using System.IO.Enumeration;
+using ActorBroker.Log;
+using ActorBroker.Simulation.Checks;
+using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.Workload;
+using ActorBroker.Testing;
+
+namespace ActorBroker.Simulation.Steps;
+
+/// <summary>The steps that change a node's files behind its back. All but <c>flip</c> and <c>mend</c> kill a running node first.</summary>
+/// <remarks>A path is relative to the data directory, which is <c>.</c> itself. It may have <c>*</c>, and <c>@N</c> at its end selects one
+/// of the matching files, counted back from the last, which is 0.</remarks>
+internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
+{
+    private readonly Dictionary<Node, SortedDictionary<string, byte[]>> _snapshots = [];
+    private readonly List<(Node Node, string File, int Position, byte Flipped)> _flips = [];
+
+    public static string RelativePathOf(string file) => file[(Node.DataFolder.Length + 1)..].Replace('\\', '/');
+
+    public void AddTo(Verbs verbs)
+    {
+        verbs.AddForNodes("snapshot NODES", (node, _) => _snapshots[node] = node.Disk.Contents());
+        AddEdit(verbs, "delete", Delete);
+        AddEdit(verbs, "empty", (node, path) => Select(node, path).ForEach(file => node.Disk.Shorten(file, 0)));
+        AddEdit(verbs, "shorten", (node, path) =>
+            Select(node, path).ForEach(file => node.Disk.Shorten(file, node.Disk.Peek(file).Length / 2)));
+        AddEdit(verbs, "age", Age);
+        verbs.AddForNodes("flip NODES PATH [batch=N] [byte=N]", (node, step) =>
+        {
+            run.Budget.LoseData(node, isRollback: false);
+            StoredCopies.Inject(run, () => Flip(node, step));
+        });
+        verbs.AddForNodes("mend NODES", (node, _) =>
+        {
+            foreach (var (_, file, at, flipped) in _flips.Where(each => each.Node == node))
+            {
+                if (node.Disk.Peek(file).Skip(at).Take(1).Contains(flipped)) node.Disk.Corrupt(file, at, [(byte)(flipped ^ 1)]);
+            }
+        });
+    }
+
+    private static List<string> Select(Node node, string path) => Select(node.Disk.Contents().Keys, path);
+
+    private static List<string> Select(IEnumerable<string> files, string path)
+    {
+        var parts = path.Split('@');
+        var matches = files.Where(file => path == "." || Matches(parts[0], file) || Matches($"{parts[0]}/*", file));
+        return [.. parts is [_, var back] ? matches.SkipLast(int.Parse(back, CultureInfo.InvariantCulture)).TakeLast(1) : matches];
+
+        static bool Matches(string pattern, string file) => FileSystemName.MatchesSimpleExpression(pattern, RelativePathOf(file));
+    }
+
+    private void AddEdit(Verbs verbs, string verb, Action<Node, string> edit) => verbs.AddForNodes($"{verb} NODES PATH", (node, step) =>
+    {
+        if (verb == "age" && !_snapshots.ContainsKey(node)) return;
+        faults.Kill(node);
+        faults.Heal(node);
+        run.Budget.LoseData(node, isRollback: verb == "age", isWhole: step[1] == "." && verb is "age" or "delete");
+        run.Budget.HasLostMetadata |= step[1].Split('/')[0] is "." or "metadata";
+        StoredCopies.Inject(run, () => edit(node, step[1]));
+        node.Disk.FlushFolder("/");
+    });
+
+    private void Delete(Node node, string path)
+    {
+        if (path == ".")
+        {
+            node.Replace();
+            _snapshots.Remove(node);
+        }
+        else
+        {
+            Select(node, path).ForEach(node.Disk.DeleteFile);
+            node.Disk.DeleteFolder($"{Node.DataFolder}/{path}");
+        }
+    }
+
+    /// <summary>Puts back what the snapshot has. The whole directory comes back on a machine that has rebooted.</summary>
+    private void Age(Node node, string path)
+    {
+        Select(node, path).ForEach(node.Disk.DeleteFile);
+        node.Disk.DeleteFolder(path == "." ? Node.DataFolder : $"{Node.DataFolder}/{path}");
+        foreach (var name in Select(_snapshots[node].Keys, path))
+        {
+            node.Disk.CreateFolder(Path.GetDirectoryName(name)!);
+            using var file = node.Disk.Open(name);
+            file.SetLength(0);
+            file.Write(_snapshots[node][name], 0);
+            file.Flush();
+        }
+
+        node.Disk.FlushFolder("/");
+        if (path == ".") node.CutPower(CrashKind.LoseUnflushed);
+    }
+
+    /// <summary>Flips a bit in one batch of the segments. By default, it is in the last byte of the last batch.</summary>
+    private void Flip(Node node, Step step)
+    {
+        List<(string File, int Start, int Length)> all = [];
+        foreach (var file in Select(node, step[1]).Where(file => file.EndsWith(".log", StringComparison.Ordinal)))
+        {
+            for (var batches = new BatchSequence(node.Disk.Peek(file), int.MaxValue); batches.MoveNext();)
+            {
+                all.Add((file, batches.BytesRead - batches.Current.SizeInBytes, batches.Current.SizeInBytes));
+            }
+        }
+
+        if (all.Count == 0) return;
+        var hit = all[Math.Max(0, all.Count - 1 - step.Number("batch", 0))];
+        var at = hit.Start + Math.Min(hit.Length - 1, step.Number("byte", int.MaxValue));
+        _flips.Add((node, hit.File, at, (byte)(node.Disk.Peek(hit.File)[at] ^ 1)));
+        node.Disk.Corrupt(hit.File, at, [_flips[^1].Flipped]);
+    }
+}

@@ -1,0 +1,77 @@
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Scrubbing;
+using ActorBroker.Simulation.Model;
+using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.Workload;
+
+namespace ActorBroker.Simulation.Steps;
+
+/// <summary>What an operator does to nodes and replicas. A request may be refused or time out, which is no symptom.</summary>
+internal sealed class OperatorSteps(ScriptContext run)
+{
+    private BrokerAdmin Admin => run.Cluster.Admin;
+
+    /// <returns>Whether the scrub has checked everything, and left no damage.</returns>
+    public static async Task<bool> ScrubAsync(ScriptContext run, Node node)
+    {
+        var id = new Guid(run.World.Random.Next(), 0, 0, new byte[8]);
+        var scrub = await run.Cluster.Admin.StartScrubAsync(node.Id, id, topic: null, ScrubSettings.RateMax, default);
+        while (scrub is { IsRunning: true })
+        {
+            await run.PauseAsync(0.5);
+            scrub = await run.Cluster.Admin.DescribeScrubAsync(node.Id, id, default);
+        }
+
+        run.World.AddTrace("fault", $"node {node.Id}: {scrub}");
+        return scrub is { IsKnown: true, Remaining: 0, Skipped: 0 };
+    }
+
+    public void AddTo(Verbs verbs)
+    {
+        verbs.AddForNodes("configure NODES [SETTING=VALUE…]", (node, step) =>
+        {
+            run.Budget.OnConfiguring(node);
+            foreach (var (name, value) in step.Settings) node.Overrides[name] = value;
+        });
+        Add("drain NODE", step => Admin.DrainNodeAsync(run.NodesOf(step)[0].Id, isDraining: true));
+        Add("undrain NODES", step => Task.WhenAll(run.NodesOf(step).Select(node => Admin.DrainNodeAsync(node.Id, isDraining: false))));
+        Add("elect", _ => Admin.ElectLeadersAsync());
+        Add("scrub", _ => ScrubAllAsync());
+        Add("reassign TOPIC NODES", step => Admin.MovePartitionsAsync([new(step[0], 0)], [.. run.NodesOf(step, 1).Select(it => it.Id)]));
+        verbs.Add("accept-loss TOPIC", async step =>
+        {
+            await ScrubAllAsync();
+            await Task.WhenAll(run.TopicsOf(step[0]).Where(topic => topic.Cluster == run.Cluster).Select(AcceptLossAsync));
+        });
+
+        void Add(string usage, Func<Step, Task> act) => verbs.Add(usage, step =>
+        {
+            run.Budget.Disturb(null);
+            return run.TryAsync(ScriptContext.StepTimeout, () => act(step));
+        });
+    }
+
+    private Task<string?[]> ScrubAllAsync() =>
+        Task.WhenAll(run.Cluster.Running.Select(node => run.TryAsync(ScriptContext.StepTimeout, () => ScrubAsync(run, node))));
+
+    /// <summary>Follows the remedies <c>topics repair --accept-loss --force</c> and <c>topics elect --accept-loss</c>.</summary>
+    private async Task AcceptLossAsync(TopicModel topic)
+    {
+        foreach (var node in run.Cluster.Running.ToList())
+        {
+            var failure = await run.TryAsync(ScriptContext.StepTimeout, async () =>
+            {
+                var results = await Admin.RepairAsync(node.Id, topic.Name, [0], LossHandling.Force, default);
+                foreach (var lost in results.Where(each => each.Result == RepairResult.Lost)) topic.AcceptLoss(lost.First);
+            });
+            if (failure is not null && run.Budget.IsExceeded) topic.AcceptLoss(from: 0);
+        }
+
+        if (run.Cluster.Image.Partition(topic.Partition) is { MayHaveLostRecords: true })
+        {
+            topic.AcceptLoss(from: 0);
+            await run.TryAsync(ScriptContext.StepTimeout, () => Admin.ElectLeadersAsync([topic.Partition], mayLoseData: true));
+        }
+    }
+}
