@@ -181,6 +181,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         else if (_plan.ReplyType.IsInstanceOfType(reply))
         {
             _cluster.Contacts.MarkResponded(_address);
+            if (reply is ClusterDescribed cluster && MayBeCutOff(cluster)) _cluster.Contacts.Deprioritize(_address);
             _isFinished = true;
             _plan.Succeed(reply);
             Context.Stop(Self);
@@ -191,6 +192,10 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
             Fail(new BrokerException(SessionError.None, false, $"{mismatch}: it speaks another version of the protocol."));
         }
     }
+
+    /// <summary>A broker that hears nothing from the others knows no controller, and never learns of new leaders.</summary>
+    private static bool MayBeCutOff(ClusterDescribed cluster) => cluster.Controller == Messages.NodeId.None
+        && cluster.Topics.Any(topic => topic.Partitions.Any(partition => partition.Leader == Messages.NodeId.None));
 
     /// <summary>Follows a redirect to the group's coordinator at once, but only once between backoffs, to avoid loops.</summary>
     private bool FollowCoordinator()

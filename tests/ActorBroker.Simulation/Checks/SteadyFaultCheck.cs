@@ -5,7 +5,7 @@ namespace ActorBroker.Simulation.Checks;
 
 /// <summary>The step <c>probe</c>: writes to every topic while the faults stay as they are. After a time to adapt, leaders must stay, and
 /// writes must succeed.</summary>
-internal sealed class SteadyFaultCheck(ScriptContext run, Verdict verdict, Writers writers)
+internal sealed class SteadyFaultCheck(ScriptContext run, Verdict verdict, Writers writers, WayIn way)
 {
     private static readonly TimeSpan Adaptation = TimeSpan.FromSeconds(15), Observation = TimeSpan.FromSeconds(25);
 
@@ -23,7 +23,7 @@ internal sealed class SteadyFaultCheck(ScriptContext run, Verdict verdict, Write
         var (from, isWritten, failure) = (run.World.Now + Adaptation, false, "");
         for (; run.World.Now < from + Observation; await run.PauseAsync(0.3))
         {
-            failure = await writers.WriteAsync(topic);
+            failure = await writers.WriteAsync(topic, way);
             isWritten |= failure is null && run.World.Now > from;
         }
 

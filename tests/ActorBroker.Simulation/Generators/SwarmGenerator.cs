@@ -105,7 +105,7 @@ internal sealed class SwarmGenerator
         Work();
         _steps.Add($"wait {_random.OneOf(0, 1, 8)}");    // idle replicas quiesce, and may be passivated
         foreach (var node in _random.Shuffled(_nodes).Take(_random.OneOf(1, 1, 2))) Add(Any(_faults), node);
-        _steps.Add("probe");
+        _steps.Add($"probe via={_ways.Intersect(["retried", "transaction"]).FirstOrDefault("idempotent")}");
         Work();
         _steps.Add("heal *; start *");
     }

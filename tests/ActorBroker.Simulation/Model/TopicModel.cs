@@ -12,6 +12,7 @@ internal sealed class TopicModel
 
     /// <summary>The settings that may be in force. There are several after a change that not every node may know.</summary>
     private List<Dictionary<string, string>> _settings = [[]];
+    private List<Dictionary<string, string>> _formerSettings = [];
 
     public TopicModel(string name, Dictionary<string, string> settings)
     {
@@ -66,6 +67,17 @@ internal sealed class TopicModel
         record.MayBeDeleted |= MayExpire(record);
     }
 
+    /// <summary>Takes the name of a deleted topic during faults. Sends to that one may still be on their way, and a node that has missed
+    /// the deletion refuses records by its settings.</summary>
+    public void Succeed(TopicModel deleted)
+    {
+        _formerSettings = [.. deleted._settings, .. deleted._formerSettings];
+        foreach (var late in deleted.Sent.Where(each => each.Outcome != Outcome.Committed))
+        {
+            Add(new(late.Content, late.Shape, late.SentTimestamp) { MayRepeat = late.MayRepeat });
+        }
+    }
+
     public void AllowDeletion(Func<SentRecord, bool> selects)
     {
         foreach (var record in Sent.Where(selects)) record.MayBeDeleted = true;
@@ -78,8 +90,8 @@ internal sealed class TopicModel
     }
 
     /// <returns>Null if either response is right.</returns>
-    public bool? MustRefuse(Shape shape, bool isCompressed) =>
-        _settings.Select(each => MustRefuse(each, shape, isCompressed)).Distinct().ToArray() is [var only] ? only : null;
+    public bool? MustRefuse(Shape shape, bool isCompressed) => _settings.Concat(_formerSettings)
+        .Select(each => MustRefuse(each, shape, isCompressed)).Distinct().ToArray() is [var only] ? only : null;
 
     /// <summary>Compares what one way out has returned, and learns the offsets and timestamps that were unknown.</summary>
     /// <param name="covers">The records that this way returns.</param>

@@ -93,7 +93,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
             : throw step.Invalid("a script has one cluster"));
         verbs.Add("wait SECONDS", step => run.PauseAsync(step.Number(0)));
         verbs.Add("commit TOPIC", step => state.CommitAsync(run.TopicsOf(step[0])));
-        verbs.Add("probe", _ => new SteadyFaultCheck(run, _verdict, writers).RunAsync());
+        verbs.Add("probe [via=WAY]", step => new SteadyFaultCheck(run, _verdict, writers, step.Choice<WayIn>("via")).RunAsync());
         verbs.Add("check", _ => check.RunAsync(workloads: null));
 
         foreach (var (step, act) in script.Steps.Select(step => (step, verbs.Find(step))).ToList().TakeWhile(_ => !_verdict.EndsRun))

@@ -77,13 +77,7 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
         if (failure is null)
         {
             run.Topics.Add(new(step[0], step.Settings) { Cluster = cluster, IsReadEveryWay = step.Text("reads") is not null });
-
-            // Sends to a deleted topic of this name may still be on their way.
-            foreach (var late in _deleted.GetValueOrDefault(step[0])?.Sent.Where(each => each.Outcome != Outcome.Committed) ?? [])
-            {
-                run.Topics[^1].Add(new(late.Content, late.Shape, late.SentTimestamp) { MayRepeat = late.MayRepeat });
-            }
-
+            if (_deleted.Remove(step[0], out var earlier) && !run.Budget.IsCalm) run.Topics[^1].Succeed(earlier);
             await AfterChangeAsync(run.Topics[^1]);
         }
         else if (run.Budget.IsCalm)
