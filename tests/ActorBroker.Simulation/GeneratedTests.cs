@@ -28,6 +28,18 @@ public sealed class GeneratedTests(ITestOutputHelper output)
         Assert.Equal((await RunAsync(output, runs)).Lines, (await RunAsync(output, runs)).Lines);
     }
 
+    [Theory]
+    [InlineData("write b")]
+    [InlineData("delete 1 partitions/b-0")]
+    [InlineData("age 1 .")]
+    [InlineData("configure 1 broker.nonsense=1")]
+    public async Task A_script_with_a_step_that_does_nothing_is_refused(string step)
+    {
+        await File.WriteAllTextAsync(Path.Combine(AppContext.BaseDirectory, "mistake.txt"), $"cluster 1; topic a; {step}");
+
+        Assert.Equal(2, (await RunAsync(output, "--script mistake.txt")).ExitCode);
+    }
+
     private async Task CheckAsync(params string[] runs)
     {
         var (exitCode, lines) = await RunAsync(output, runs);

@@ -100,7 +100,7 @@ internal static class Program
         {
             return parts.ConvertAll(part => new Options(part)).Sum(Run) == 0 ? 0 : ExitFound;
         }
-        catch (ScriptException invalid)
+        catch (Exception invalid) when (invalid is ScriptException or IOException or UnauthorizedAccessException)
         {
             Console.Error.WriteLine($"error: {invalid.Message}");
             return ExitUsage;

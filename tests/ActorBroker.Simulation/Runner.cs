@@ -38,7 +38,7 @@ internal sealed class Runner(Options options)
 
     public int RunGenerated(Func<int, IEnumerable<Script>> generate, PairCoverage? pairs = null)
     {
-        var expected = options.IsOn("--expected") ? StoredScript.Read(StoredScript.ExpectedFailures) : [];
+        var expected = options.ExpectsFailures ? StoredScript.Read(StoredScript.ExpectedFailures) : [];
         var (runs, failed, unexpected) = (0, 0, 0);
         foreach (var generated in options.Limit(options.SeedsFrom(1).SelectMany(generate)))
         {
@@ -73,6 +73,7 @@ internal sealed class Runner(Options options)
             {
                 var run = Show(script);
                 runs++;
+                if (run is { Violations: [], Skipped: [var skipped, ..] }) throw new ScriptException($"{script.Name}: {skipped}");
                 if (stored.Fails.Count == 0)
                 {
                     failures += run.Violations.Count > 0 ? Shrink(script, run) : 0;
@@ -92,7 +93,7 @@ internal sealed class Runner(Options options)
     private int Shrink(Script script, ScriptRun run)
     {
         var first = run.Violations[0];
-        if (options.IsOn("--shrink"))
+        if (options.Shrinks)
         {
             script = Shrinker.Shrink(script, shorter => Quietly(shorter).Violations
                 .Exists(each => each.Kind == first.Kind && each.IsBeyondBudget == first.IsBeyondBudget));

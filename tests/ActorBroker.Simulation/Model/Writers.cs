@@ -46,7 +46,8 @@ internal sealed class Writers(ScriptContext run)
             var failure = await WriteAsync(topic, way, shape, step.Choice<CompressionCodec>("codec"));
             if (failure is not null && run.Budget.IsCalm) run.Report(SymptomKind.Stop, topic.Name, $"`{step}` fails: {failure}");
         });
-        verbs.AddForTopics("resend TOPIC", (topic, _) => ResendAsync(topic));
+        verbs.AddForTopics("resend TOPIC", (topic, step) =>
+            run.SkipIf(!_retried.ContainsKey(topic), step, "no write has via=retried") ? Task.CompletedTask : ResendAsync(topic));
     }
 
     /// <returns>Null if the records were acknowledged or clearly refused.</returns>

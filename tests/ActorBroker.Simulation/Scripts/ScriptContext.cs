@@ -27,10 +27,24 @@ internal sealed class ScriptContext(VirtualWorld world, VirtualNetwork network, 
     /// <summary>What has been observed, and not yet judged.</summary>
     public List<Symptom> Symptoms { get; } = [];
 
+    /// <summary>The steps that had nothing to act on, with the reasons. In a script that a person wrote, each is a mistake.</summary>
+    public List<string> Skipped { get; } = [];
+
     /// <summary>A real directory for backups, which the run deletes at its end.</summary>
     public Lazy<DirectoryInfo> Scratch { get; } = new(() => Directory.CreateTempSubdirectory("actorbroker-simulation-"));
 
     public void Report(SymptomKind kind, string subject, string text) => Symptoms.Add(new(kind, subject, text));
+
+    /// <returns>Whether the step has to be skipped.</returns>
+    public bool SkipIf(bool condition, Step step, string reason)
+    {
+        if (condition) Skipped.Add($"`{step}` does nothing: {reason}");
+        return condition;
+    }
+
+    /// <summary>The topics that a step's first argument names.</summary>
+    public List<TopicModel> TopicsOf(Step step) =>
+        TopicsOf(step[0]) is var found && SkipIf(found.Count == 0, step, "there is no such topic") ? [] : found;
 
     /// <param name="name">A topic, or <c>*</c> for all.</param>
     public List<TopicModel> TopicsOf(string name) => Topics.FindAll(topic => name == "*" || topic.Name == name);

@@ -24,6 +24,8 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
 
     public List<Step> Taken { get; } = [];
 
+    public IReadOnlyList<string> Skipped => _run?.Skipped ?? [];
+
     public Coverage Coverage => _world.Coverage;
 
     /// <summary>False leaves the disks as the last step left them, for a generator to inspect.</summary>
@@ -51,7 +53,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
     public override string ToString() =>
         $"{script.Name}, seed {script.Seed} hash {trace.Hash()}: {Taken.Count} of {script.Steps.Count} steps, "
         + $"{_run?.Topics.Sum(topic => topic.Acknowledged.Count())} records in the model, {_world.Steps} events, "
-        + $"{_world.Now.TotalSeconds:0} s, {_verdict?.Excused} symptoms with an alarm, {Violations.Count} problems";
+        + $"{_world.Now.TotalSeconds:0} virtual s, {_verdict?.Excused} symptoms with an alarm, {Violations.Count} problems";
 
     private async Task TryPlayAsync()
     {
@@ -59,7 +61,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         {
             await PlayAsync();
         }
-        catch (Exception invalid) when (invalid is ScriptException or SettingsException)
+        catch (Exception invalid) when (invalid is ScriptException or SettingsException or NodeStartException)
         {
             _invalid = new ScriptException($"{script.Name}: {invalid.Message}");
         }
@@ -92,7 +94,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
             ? run.RequireAsync("", "the first start", ClusterCheck.RecoveryMax, run.Cluster.AwaitReadyAsync)
             : throw step.Invalid("a script has one cluster"));
         verbs.Add("wait SECONDS", step => run.PauseAsync(step.Number(0)));
-        verbs.Add("commit TOPIC", step => state.CommitAsync(run.TopicsOf(step[0])));
+        verbs.Add("commit TOPIC", step => state.CommitAsync(run.TopicsOf(step)));
         verbs.Add("probe [via=WAY]", step => new SteadyFaultCheck(run, _verdict, writers, step.Choice<WayIn>("via")).RunAsync());
         verbs.Add("check", _ => check.RunAsync(workloads: null));
 

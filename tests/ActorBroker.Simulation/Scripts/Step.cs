@@ -30,6 +30,7 @@ internal sealed class Step(string text)
     public T Choice<T>(string option)
         where T : struct, Enum =>
         Enum.TryParse<T>(Text(option)?.Replace("-", "", StringComparison.Ordinal) ?? "0", ignoreCase: true, out var value)
+        && Enum.IsDefined(value)
             ? value
             : throw Invalid($"{option} must be one of {string.Join(", ", Enum.GetNames<T>())}");
 

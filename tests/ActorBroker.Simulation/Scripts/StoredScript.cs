@@ -41,11 +41,14 @@ internal sealed record StoredScript(Script Script, IReadOnlyList<SymptomKind> Fa
     {
         var fields = lines.Select(line => line.Split(": ", 2) is ["seed" or "fails" or "when" or "budget", _] it ? it : ["step", line])
             .ToLookup(field => field[0], field => field[1]);
+        if (lines.Exists(line => line.Contains('\0', StringComparison.Ordinal))) throw new ScriptException($"{name}: save it as UTF-8");
+        if (fields["fails"].Any() != fields["when"].Any()) throw new ScriptException($"{name} needs both `fails` and `when`, or neither");
         try
         {
             return new(
                 Script.Of(name, int.Parse(fields["seed"].SingleOrDefault("1"), CultureInfo.InvariantCulture), fields["step"]),
-                [.. fields["fails"].SelectMany(kinds => kinds.Split(' ')).Select(kind => Enum.Parse<SymptomKind>(kind, ignoreCase: true))],
+                [.. fields["fails"].SelectMany(kinds => kinds.Split(' '))
+                    .Select(kind => new Step($"fails={kind}").Choice<SymptomKind>("fails"))],
                 [.. fields["when"].Select(pattern => new Regex($"^(?:{pattern})"))])
             {
                 IsBeyondBudget = fields["budget"].Contains("exceeded"),
@@ -53,7 +56,7 @@ internal sealed record StoredScript(Script Script, IReadOnlyList<SymptomKind> Fa
         }
         catch (Exception cause) when (cause is FormatException or ArgumentException or OverflowException or InvalidOperationException)
         {
-            throw new ScriptException($"{name} has a wrong seed, fails or when line: {cause.Message}");
+            throw new ScriptException($"{name} has a wrong `seed` or `when` line: {cause.Message}");
         }
     }
 }

@@ -20,7 +20,7 @@ internal sealed class Verbs(ScriptContext run)
 
     /// <summary>Adds a step whose first argument names topics. It runs for all of them at once.</summary>
     public void AddForTopics(string usage, Func<TopicModel, Step, Task> act) =>
-        Add(usage, step => Task.WhenAll(run.TopicsOf(step[0]).Select(topic => act(topic, step))));
+        Add(usage, step => Task.WhenAll(run.TopicsOf(step).Select(topic => act(topic, step))));
 
     /// <exception cref="ScriptException">The verb or an option is unknown, or the number of arguments is wrong.</exception>
     public Func<Step, Task> Find(Step step)

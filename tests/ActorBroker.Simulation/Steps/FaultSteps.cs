@@ -38,6 +38,7 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
         {
             // The cluster needs a majority of correct clocks.
             var mayJump = Nodes.Length >= 3 && run.Budget.Faulty.All(each => each == node);
+            run.SkipIf(!mayJump, step, "it needs three nodes, and no fault on the others");
             node.ClockStep = TimeSpan.FromDays(!mayJump ? 0 : step.Text("way") is null ? 4000 : -4000);
             return () => node.ClockStep = TimeSpan.Zero;
         });
@@ -163,7 +164,7 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
     /// <summary>Many short faults that overlap at random moments. They keep within what a healthy cluster must survive.</summary>
     private async Task RandomFaultsAsync(Step step)
     {
-        if (!run.Budget.IsCalm) return;
+        if (run.SkipIf(!run.Budget.IsCalm, step, "there was a fault since the last check")) return;
         var (admin, isFlushed) = (new ClusterOperator(run.World, run.Cluster.Admin), Nodes.All(run.Budget.HasAlwaysFlushed));
         var isDamaged = step.Text("data") is not null;
         run.Budget.Disturb(null);

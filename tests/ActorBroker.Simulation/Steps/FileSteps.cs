@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.IO.Enumeration;
 using ActorBroker.Log;
 using ActorBroker.Simulation.Checks;
@@ -31,8 +30,9 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
             run.Budget.LoseData(node, isRollback: false);
             StoredCopies.Inject(run, () => Flip(node, step));
         });
-        verbs.AddForNodes("mend NODES", (node, _) =>
+        verbs.AddForNodes("mend NODES", (node, step) =>
         {
+            run.SkipIf(_flips.Count == 0, step, "no bit is flipped");
             foreach (var (_, file, at, flipped) in _flips.Where(each => each.Node == node))
             {
                 if (node.Disk.Peek(file).Skip(at).Take(1).Contains(flipped)) node.Disk.Corrupt(file, at, [(byte)(flipped ^ 1)]);
@@ -46,15 +46,18 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
     {
         var parts = path.Split('@');
         var matches = files.Where(file => path == "." || Matches(parts[0], file) || Matches($"{parts[0]}/*", file));
-        return [.. parts is [_, var back] ? matches.SkipLast(int.Parse(back, CultureInfo.InvariantCulture)).TakeLast(1) : matches];
+        return parts.Length == 1 ? [.. matches]
+            : ushort.TryParse(parts[1], out var back) ? [.. matches.SkipLast(back).TakeLast(1)]
+            : throw new ScriptException($"{path}: a number must follow the @");
 
         static bool Matches(string pattern, string file) => FileSystemName.MatchesSimpleExpression(pattern, RelativePathOf(file));
     }
 
     private void AddEdit(Verbs verbs, string verb, Action<Node, string> edit) => verbs.AddForNodes($"{verb} NODES PATH", (node, step) =>
     {
-        if (verb == "age" && !_snapshots.ContainsKey(node)) return;
+        if (run.SkipIf(verb == "age" && !_snapshots.ContainsKey(node), step, $"node {node.Id} has no snapshot")) return;
         faults.Kill(node);
+        run.SkipIf(Select(node, step[1]).Count == 0, step, $"node {node.Id} has no such file");
         faults.Heal(node);
         run.Budget.LoseData(node, isRollback: verb == "age", isWhole: step[1] == "." && verb is "age" or "delete");
         run.Budget.HasLostMetadata |= step[1].Split('/')[0] is "." or "metadata";
@@ -106,8 +109,8 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
             }
         }
 
-        if (all.Count == 0) return;
-        var hit = all[Math.Max(0, all.Count - 1 - step.Number("batch", 0))];
+        if (run.SkipIf(all.Count <= step.Number("batch", 0), step, $"node {node.Id} has {all.Count} batches there")) return;
+        var hit = all[^(step.Number("batch", 0) + 1)];
         var at = hit.Start + Math.Min(hit.Length - 1, step.Number("byte", int.MaxValue));
         _flips.Add((node, hit.File, at, (byte)(node.Disk.Peek(hit.File)[at] ^ 1)));
         node.Disk.Corrupt(hit.File, at, [_flips[^1].Flipped]);

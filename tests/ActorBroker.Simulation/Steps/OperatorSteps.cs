@@ -33,6 +33,7 @@ internal sealed class OperatorSteps(ScriptContext run)
         {
             run.Budget.OnConfiguring(node);
             foreach (var (name, value) in step.Settings) node.Overrides[name] = value;
+            NodeConfig.Build(new BrokerNodeOptions { Set = [.. step.Options] });    // refuses an unknown setting now
         });
         Add("drain NODE", step => Admin.DrainNodeAsync(run.NodesOf(step)[0].Id, isDraining: true));
         Add("undrain NODES", step => Task.WhenAll(run.NodesOf(step).Select(node => Admin.DrainNodeAsync(node.Id, isDraining: false))));
@@ -42,13 +43,14 @@ internal sealed class OperatorSteps(ScriptContext run)
         verbs.Add("accept-loss TOPIC", async step =>
         {
             await ScrubAllAsync();
-            await Task.WhenAll(run.TopicsOf(step[0]).Where(topic => topic.Cluster == run.Cluster).Select(AcceptLossAsync));
+            await Task.WhenAll(run.TopicsOf(step).Where(topic => topic.Cluster == run.Cluster).Select(AcceptLossAsync));
         });
 
-        void Add(string usage, Func<Step, Task> act) => verbs.Add(usage, step =>
+        void Add(string usage, Func<Step, Task> act) => verbs.Add(usage, async step =>
         {
             run.Budget.Disturb(null);
-            return run.TryAsync(ScriptContext.StepTimeout, () => act(step));
+            var failure = await run.TryAsync(ScriptContext.StepTimeout, () => act(step));
+            run.SkipIf(failure is not null && run.Budget.Faulty.Count == 0, step, $"{failure}");
         });
     }
 

@@ -25,7 +25,10 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
         verbs.Add("topic NAME [leader=NODE] [cluster=other] [reads=all] [SETTING=VALUE…]", CreateAsync);
         verbs.AddForTopics("alter TOPIC [SETTING=VALUE…]", AlterAsync);
         verbs.AddForTopics("link TOPIC", LinkAsync);
-        verbs.AddForTopics("promote TOPIC", (topic, _) => run.Budget.IsCalm ? PromoteAsync(topic) : Task.CompletedTask);
+        verbs.AddForTopics("promote TOPIC", (topic, step) =>
+            run.SkipIf(!run.Budget.IsCalm || !_promotions.ContainsKey(topic), step, "it needs a link, and no fault since the last check")
+                ? Task.CompletedTask
+                : PromoteAsync(topic));
         verbs.AddForTopics("restore TOPIC", RestoreAsync);
         verbs.AddForTopics("delete-records TOPIC", (topic, _) =>
         {
@@ -53,7 +56,7 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
 
     private async Task CreateAsync(Step step)
     {
-        if (!_usedNames.Add(step[0])) return;
+        if (run.SkipIf(!_usedNames.Add(step[0]), step, "the name is in use")) return;
         var cluster = step.Text("cluster") is null ? run.Cluster : _origin ??= new(run.World, run.Network, new("cluster 1"), firstId: 101);
         await (cluster == _origin ? cluster.AwaitReadyAsync() : Task.CompletedTask);
         var replicas = Enumerable.Range(Math.Max(1, step.Number("leader", 1)) - 1, cluster.Replicas)
@@ -128,7 +131,9 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
         await AfterChangeAsync(topic);
     }
 
-    private Task RestoreAsync(TopicModel topic, Step step) => topic.Cluster == run.Cluster || !run.Budget.IsCalm ? Task.CompletedTask
+    private Task RestoreAsync(TopicModel topic, Step step) =>
+        run.SkipIf(topic.Cluster == run.Cluster || !run.Budget.IsCalm, step, "it needs cluster=other, and no fault since the last check")
+        ? Task.CompletedTask
         : run.RequireAsync(topic.Name, "the restore", ClusterCheck.RecoveryMax, async () =>
         {
             using var folder = BackupFolder.Claim(await Readers.BackUpAsync(run, topic), mayBeNew: false);
@@ -139,7 +144,8 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
 
     private Task LinkAsync(TopicModel topic, Step step)
     {
-        if (topic.Cluster == run.Cluster || _promotions.ContainsKey(topic)) return Task.CompletedTask;
+        var isCopied = topic.Cluster == run.Cluster || _promotions.ContainsKey(topic);
+        if (run.SkipIf(isCopied, step, "it needs a topic with cluster=other and without a link")) return Task.CompletedTask;
         var (source, target) = (topic.Cluster.Admin, run.Cluster.Admin);
         var options = new LinkOptions($"link-{topic.Name}")
         {

@@ -10,7 +10,7 @@ internal static class LeaderInvariant
         foreach (var node in nodes)
         {
             var image = node.Metadata.Current;
-            if (image.Topics.IsEmpty)
+            if (image.Version == 0 || (image.Topics.IsEmpty && nodes.Any(other => !other.Metadata.Current.Topics.IsEmpty)))
             {
                 yield return $"node {node.Id} has no metadata";
             }
