@@ -57,7 +57,6 @@ public sealed class ActivationTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(0)]
     [InlineData(1)]
     public async Task A_replica_whose_activation_a_power_failure_undid_elects_no_leader_without_its_records(int records)
@@ -90,7 +89,6 @@ public sealed class ActivationTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task Once_the_activation_is_flushed_a_missing_folder_is_reported_as_lost_records()
     {
         await using var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.idle-timeout=1h"], []);
@@ -108,7 +106,6 @@ public sealed class ActivationTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task A_failure_of_the_deferred_flush_takes_the_replica_offline_until_the_disk_works()
     {
         await using var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.prepared-max=0"], []);

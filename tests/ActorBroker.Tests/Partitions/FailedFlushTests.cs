@@ -6,7 +6,6 @@ public sealed class FailedFlushTests
 {
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task Replicas_that_lost_records_in_a_failed_flush_wait_for_the_intact_replica()
     {
         await using var trio = await ReplicaTrio.StartAsync();

@@ -21,7 +21,6 @@ public sealed class IdleMaintenanceTests
     /// <summary>No retention check is needed: the partition is active, and has its own timer.</summary>
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("restart")]
     [InlineData("crash")]
     public async Task Compaction_that_waits_for_its_minimum_lag_survives(string interruption)
@@ -37,7 +36,6 @@ public sealed class IdleMaintenanceTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(Interruptions))]
     public async Task The_maximum_lag_erases_a_key_and_its_tombstone_from_the_active_segment(int replicas, string interruption)
     {
@@ -59,7 +57,6 @@ public sealed class IdleMaintenanceTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(Interruptions))]
     public async Task Retention_that_is_lowered_during_passivation_reaches_every_replica(int replicas, string interruption)
     {
@@ -73,7 +70,6 @@ public sealed class IdleMaintenanceTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(1, "restart")]
     [InlineData(3, "restart")]
     [InlineData(3, "failover")]
@@ -116,7 +112,6 @@ public sealed class IdleMaintenanceTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(Interruptions))]
     public async Task A_delayed_record_is_released_once(int replicas, string interruption)
     {

@@ -269,7 +269,6 @@ public sealed class PartitionFailureTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(false, true)]

@@ -14,7 +14,6 @@ public sealed class ReassignmentTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task Producing_during_a_reassignment_loses_and_duplicates_nothing()
     {
         await using var trio = await ReplicaTrio.StartAsync([1]);
@@ -43,7 +42,6 @@ public sealed class ReassignmentTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData("leader.replication.throttled.replicas", "0:1", true)]
     [InlineData("follower.replication.throttled.replicas", "*", true)]
     [InlineData("follower.replication.throttled.replicas", "0:1,1:2", false)]

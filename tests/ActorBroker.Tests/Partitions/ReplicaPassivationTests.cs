@@ -41,7 +41,6 @@ public sealed class ReplicaPassivationTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task A_passivated_replica_that_missed_records_is_not_elected_and_catches_up()
     {
         await using var trio = await StartAsync();
@@ -58,7 +57,6 @@ public sealed class ReplicaPassivationTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task A_passivated_leader_shrinks_its_ISR_and_keeps_it_when_it_is_activated()
     {
         await using var trio = await StartAsync(("min.insync.replicas", "3"));

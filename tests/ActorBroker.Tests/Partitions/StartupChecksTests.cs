@@ -12,7 +12,6 @@ public sealed class StartupChecksTests
 {
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_removed_replica_is_deleted_after_an_io_error(bool failsBeforeRename)
@@ -60,7 +59,6 @@ public sealed class StartupChecksTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]
@@ -86,7 +84,6 @@ public sealed class StartupChecksTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task An_intact_passivated_replica_stays_closed()
     {
         await using var trio = await StartPassivatedAsync(1, 2, 3);

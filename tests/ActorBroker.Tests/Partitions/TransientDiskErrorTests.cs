@@ -19,7 +19,6 @@ public sealed class TransientDiskErrorTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(Failures))]
     public async Task A_replica_stays_offline_while_the_error_lasts_and_then_recovers(string operation, int replicas)
     {
@@ -65,7 +64,6 @@ public sealed class TransientDiskErrorTests
     /// partway, at the recovery point file. It must still remember that the flush failed.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task After_a_failed_flush_a_replica_recovers_as_after_a_power_failure()
     {
         await using var trio = await ReplicaTrio.StartAsync(("flush.ms", "100"));

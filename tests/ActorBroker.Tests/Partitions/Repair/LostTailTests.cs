@@ -121,7 +121,6 @@ public class LostTailTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(FaultNames))]
     public async Task A_shortened_replica_and_a_lagging_one_wait_for_the_replica_that_has_the_records(string fault)
     {
@@ -140,7 +139,6 @@ public class LostTailTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task A_replica_whose_directory_was_emptied_does_not_vote_as_if_it_had_no_records()
     {
         await using var trio = await StartWithLaggingThirdAsync();
@@ -155,7 +153,6 @@ public class LostTailTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task Flushed_records_that_are_missing_after_a_reboot_are_not_taken_for_unacknowledged_ones()
     {
         await using var trio = await StartWithLaggingThirdAsync("before-ack");

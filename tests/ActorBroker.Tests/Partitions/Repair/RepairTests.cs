@@ -116,7 +116,6 @@ public class RepairTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     public async Task A_replica_that_lost_its_tail_to_damage_cannot_elect_a_leader_that_lacks_it()
     {
         await using var trio = await StartAsync();
@@ -281,7 +280,6 @@ public class RepairTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Integration)]
-    [Trait(Tier.Name, Tier.Gate)]
     [InlineData(3)]
     [InlineData(1)]
     public async Task Delayed_records_wait_for_a_repair_or_an_accepted_loss_and_are_released_once(int replicas)
