@@ -42,14 +42,19 @@ public sealed class PassivationScaleTests(ITestOutputHelper output)
         var startedAt = TimeProvider.System.GetTimestamp();
         await using var again = await BrokerNode.StartAsync(options);
         output.WriteLine($"started again after {TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds:F1} s");
-        Assert.Empty(Active(again));
+        await AssertActiveAsync(again, 0);
 
         await using var back = await KafkaClient.ConnectAsync(again);
         Assert.Equal(1, await back.ProduceAsync("many", 1234, "more"));
         Assert.Equal(["a", "more"], await back.ConsumeAsync("many", 1234));
-        Assert.Single(Active(again));
+        await AssertActiveAsync(again, 1);
         await ProduceAsync(back, "many", Partitions);
     }
+
+    /// <summary>After a start, the node opens each passivated log for a moment to check its size. An active one stays open for a day.
+    /// </summary>
+    private static async Task AssertActiveAsync(BrokerNode node, int count) =>
+        await Eventually.GetAsync(() => Active(node), active => active.Count == count, TimeLimit);
 
     /// <summary>The actors of closed partitions may take a moment to stop.</summary>
     private static async Task AssertLowMemoryAsync(BrokerNode node, long before)
