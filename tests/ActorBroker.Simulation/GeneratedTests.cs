@@ -15,7 +15,8 @@ public sealed class GeneratedTests(ITestOutputHelper output)
         CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20"));
 
     [Fact]
-    public Task No_change_of_a_file_has_a_new_failure() => CheckAsync("--scenario files");
+    public Task No_change_of_a_file_has_a_new_failure() =>
+        Task.WhenAll(CheckAsync("--scenario files --part 1/2"), CheckAsync("--scenario files --part 2/2"));
 
     [Fact]
     public Task More_swarm_seeds_have_no_new_failure() => CheckAsync("--scenario swarm --seed 21 --runs 60");
