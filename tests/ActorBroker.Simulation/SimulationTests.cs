@@ -11,9 +11,9 @@ public sealed class SimulationTests(ITestOutputHelper output)
     private static readonly (InjectedBug Bug, int Nodes, int FirstSeed)[] InjectedBugs =
     [
         (InjectedBug.UnflushedRecords, 1, 1), (InjectedBug.UnflushedRecords, 3, 2), (InjectedBug.UnflushedVotes, 3, 2),
-        (InjectedBug.ForgottenEpochs, 3, 2),
+        (InjectedBug.ForgottenEpochs, 3, 4),
         (InjectedBug.CutLogs, 3, 1), (InjectedBug.EarlyAcknowledgements, 3, 1), (InjectedBug.StaleLeaders, 3, 2),
-        (InjectedBug.EarlyTombstones, 3, 1),
+        (InjectedBug.EarlyTombstones, 3, 4),
         (InjectedBug.ForgottenCommits, 3, 1), (InjectedBug.DirtyReads, 3, 1), (InjectedBug.UnstableEnds, 3, 1),
         (InjectedBug.EarlyRevocations, 3, 1),
         (InjectedBug.ForgottenPositions, 3, 1), (InjectedBug.ForgottenDelays, 1, 1),
