@@ -56,12 +56,12 @@ internal sealed class ReplicaCheck(ScriptContext run)
     {
         var partitions = run.Cluster.Partitions;
         var startsByFolder = starts.ToDictionary(each => PartitionFolder.NameOf(each.Key), each => each.Value);
+
+        // When a script recreates a topic, a node that still has the earlier one's directory sets it aside.
         var left =
             from node in Nodes
             let assigned = partitions.Where(each => each.Value.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Key))
             from folder in node.Folders.Except(assigned)
-
-            // When a script recreates a topic, a node that still has the earlier one's directory sets it aside.
             where run.Topics.Count == 0 || !folder.EndsWith(".stray", StringComparison.Ordinal)
             select $"node {node.Id} keeps {folder}, which is not assigned to it";
         return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
