@@ -94,6 +94,14 @@ groups:
           summary: "Uploads of {{ $labels.instance }} to the object store fail or lag"
           description: "Its disk fills, and a restore would lose more. `actorbroker doctor` names the cause."
 
+      - alert: BrokerUpgradeNotFinalized
+        expr: max by (job) (last_over_time(actorbroker_upgrade_pending[1h])) > 0
+        for: 7d
+        labels: { severity: warning }
+        annotations:
+          summary: "An upgrade has waited for a week"
+          description: "New features are off until you run actorbroker cluster upgrade finalize, which ends the possibility of a rollback."
+
       - alert: BrokerDiskSlow
         expr: actorbroker_disk_slow > 0
         for: 5m

@@ -148,6 +148,7 @@ internal static class CommandLine
         ClusterImageCommand.Create(io),
         ClusterRestoreCommand.Create(io),
         ClusterOkToStopCommand.Create(io),
+        ClusterUpgradeCommand.Create(io),
         ClusterScrubCommand.Create(io),
         ClusterRebalanceCommand.Create(io),
         ClusterDrainCommand.Create(io),

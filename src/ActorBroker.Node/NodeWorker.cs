@@ -1,6 +1,7 @@
 extern alias Connect;
 
 using ActorBroker.Storage;
+using ActorBroker.Versions;
 using Akka.Event;
 using Connect::ActorBroker.Connect;
 using Connect::ActorBroker.Tables;
@@ -37,7 +38,7 @@ internal sealed class NodeWorker : IAsyncDisposable
         var tables = new TableContext(node.Bucket.Store, Math.Clamp(Environment.ProcessorCount / 2, 1, 4))
         {
             AfterCommit = _catalog is null ? null : _catalog.PublishAsync,
-            SupportsEngineLocations = () => node.Metadata.Current.Supports(TableContext.EngineLocationsSince),
+            SupportsEngineLocations = () => node.Metadata.Current.Supports(ClusterFeature.EngineLocations),
             WhyUnusable = () => node.Bucket.IsShared || node.Metadata.Current.Nodes.Count <= 1 ? null : NodeBucket.NotShared,
         };
         var options = settings.ToOptions() with { Worker = $"node {node.NodeId}", Clock = client.Clock };

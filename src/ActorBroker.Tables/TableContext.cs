@@ -10,9 +10,6 @@ internal sealed record TableCommit(string Topic, string MetadataUrl, byte[] Meta
 /// <remarks>Thread-safe.</remarks>
 internal sealed class TableContext(IObjectStore store, int concurrencyMax = 1)
 {
-    /// <summary>The first cluster metadata version at which all nodes can open a table whose URL has the form that query engines expect,
-    /// such as <c>abfss://</c>.</summary>
-    public const int EngineLocationsSince = 11;
     private readonly Channel<bool> _permits = Channel.CreateBounded<bool>(concurrencyMax);
     private long _cachedKeyBytes;
 

@@ -26,6 +26,7 @@ using ActorBroker.Testing;
 using ActorBroker.Topics;
 using ActorBroker.Transactions;
 using ActorBroker.Validation;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -58,6 +59,8 @@ internal sealed record NodeViews(PublishedImage Image, PartitionDirectory Direct
 internal sealed record NodeEnvironment(Props Members, PeerIdentity Identity, Random Random, Func<Guid> NewId)
 {
     public ClientSecurity Security { get; init; } = ClientSecurity.Unsecured;
+
+    public BrokerRelease Release { get; init; } = BrokerRelease.Current;
 }
 
 /// <summary>The node's root actor. Starts the controller, partitions, coordinators and listeners in order, and stops them in
@@ -190,6 +193,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _settings.PartitionsTotalMax, _settings.Cluster, environment.NewId, environment.Random, _events)
         {
             Process = _process,
+            Release = environment.Release,
             Timing = _settings.Partition.Timing,
             HasSharedStore = local.Storage.Bucket.IsShared,
             DiskSpeed = local.Storage.Speed,

@@ -126,6 +126,7 @@ public sealed class BrokerNode : IAsyncDisposable
         try
         {
             settings = BrokerSettings.Read(config);
+            settings = settings with { Kafka = settings.Kafka with { NewSettings = NodeConfig.NewSettingsIn(options) } };
             options.ReadMore?.Invoke(config);
             if (settings.DataDir.Length == 0 && !options.IsEmbedded)
             {
@@ -341,7 +342,7 @@ public sealed class BrokerNode : IAsyncDisposable
         system.RegisterOnTermination(bucket.Dispose);
         var isTrusted = options is { Clock: not null, ChecksClock: false };
         var nodeClock = isTrusted ? clock : ClusterClock.Open(clock, settings.Clock, options.Files!, data.Path);
-        var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket };
+        var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket, Identity = data.Identity };
         PrepareStorage(storage, bucket, data);
         NodeStorage.Register(system, storage);
         var cluster = Akka.Cluster.Cluster.Get(system);

@@ -8,6 +8,7 @@ using ActorBroker.Messages.Configuration;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 using ActorBroker.Storage;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
@@ -21,7 +22,7 @@ internal static class NodeConfig
     public const string SystemName = "ActorBroker";
 
     private const string Embedded = """
-        broker { data-dir = "", kafka.port = 0, http.port = -1, events.enabled = off }
+        broker { data-dir = "", kafka.port = 0, http.port = -1, events.enabled = off, cluster.auto-finalize = on }
         akka { loglevel = WARNING, cluster { leader-actions-interval = 20ms, periodic-tasks-initial-delay = 20ms } }
         akka.remote.dot-netty.tcp { port = 0, server-socket-worker-pool.pool-size-max = 1, client-socket-worker-pool.pool-size-max = 1 }
         """;
@@ -71,6 +72,11 @@ internal static class NodeConfig
         return config;
     }
 
+    /// <summary>Those of <see cref="BrokerRelease.NewSettings"/> that the user has set, even to their defaults.</summary>
+    public static string[] NewSettingsIn(BrokerNodeOptions options) =>
+        [.. Read(options)
+            .SelectMany(document => BrokerRelease.All.SelectMany(release => release.NewSettings).Where(document.Config.HasPath))];
+
     /// <summary>Builds the error for an invalid setting, with its source location.</summary>
     public static NodeStartException InvalidSettingError(SettingsException cause, BrokerNodeOptions options)
     {
@@ -111,7 +117,7 @@ internal static class NodeConfig
         var whole = ConfigurationFactory.ParseString(
             $"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\n{NodeGuardianStrategy.Setting}\n"
             + $"akka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}, "
-            + $"{ClusterMembersActor.FolderRolePrefix}{folder:N}, {ClusterMembersActor.VersionRolePrefix}{MetadataState.EventsVersion}], "
+            + $"{ClusterMembersActor.FolderRolePrefix}{folder:N}, {ClusterMembersActor.VersionRolePrefix}{BrokerRelease.Current.Version}], "
             + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{timeout}{minMembers}\n{transport}").WithFallback(config);
         return new Config(new HoconRoot(whole.Root));    // flattened, because Akka searches every fallback layer for each section
     }

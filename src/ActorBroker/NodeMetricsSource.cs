@@ -8,6 +8,7 @@ using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker;
@@ -146,6 +147,8 @@ internal sealed class NodeMetricsSource(
         TimeSpan.FromMilliseconds(Math.Max(0, Log.RetentionTime.Of(node.Clock).NowMs - node.Scrubs.DueMs)));
 
     public bool HasSlowDisk => node.Storage.Speed.Problem is not null;
+
+    public bool IsUpgradePending => published.Current.ClusterVersion < BrokerRelease.Current.Version;
 
     public int? OpenFiles => (node.Storage.Files as DiskFiles)?.OpenFileCount;
 

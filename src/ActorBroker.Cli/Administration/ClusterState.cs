@@ -19,6 +19,9 @@ internal sealed record ClusterState(
     /// it.</summary>
     public bool HasConfirmedIsrs { get; init; }
 
+    /// <summary>The release to which nodes can return, if the node that responded has an upgrade that is not finalized.</summary>
+    public string? RollbackRelease { get; init; }
+
     public int PartitionCount => Topics.Sum(topic => topic.Partitions.Length);
 
     /// <summary>The cluster id, or null if it has none.</summary>
@@ -74,6 +77,8 @@ internal sealed record ClusterState(
         return new ClusterState(cluster, topics, moves, (draining ?? []).ToHashSet())
         {
             HasConfirmedIsrs = lost.Length > 0,
+            RollbackRelease = settings?.Values.SelectMany(node => node)
+                .FirstOrDefault(setting => setting is { Name: UpgradeNames.RollbackRelease, Value.Length: > 0 })?.Value,
             LostTopics = lost
                 .SelectMany(each => each.Topics.Split(',', StringSplitOptions.RemoveEmptyEntries), (each, topic) => (topic, each.Node))
                 .OrderBy(each => each.Node.Value).ToLookup(each => each.topic, each => each.Node),

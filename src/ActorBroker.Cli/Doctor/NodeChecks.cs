@@ -25,6 +25,13 @@ internal static class NodeChecks
                 : "all nodes respond: check again in a moment, and then see their logs", "doctor");
         }
 
+        if (sample.State.RollbackRelease is { } previous)
+        {
+            yield return new(
+                Advice, "upgrade-pending", "", $"the upgrade is not finalized: new features wait, and nodes can return to {previous}",
+                "once all nodes are upgraded and you no longer need a rollback, finalize it", "cluster", "upgrade", "finalize");
+        }
+
         if (cluster.Nodes.Length == 2)
         {
             yield return new(

@@ -64,14 +64,18 @@ public static class ConfigAdmin
             NodeResource, node.ToString(), $"Settings of node {node} were not changed", set, reset, isValidateOnly, timeout, ct);
 
     /// <param name="failure">The start of the error message. If null, resources with an error are omitted instead.</param>
+    /// <param name="from">The node to ask; null for any.</param>
     internal static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(
-        this BrokerAdmin admin, sbyte type, Dictionary<string, T> byName, string? failure, TimeSpan? timeout, CancellationToken ct)
+        this BrokerAdmin admin, sbyte type, Dictionary<string, T> byName, string? failure, TimeSpan? timeout, CancellationToken ct,
+        NodeId? from = null)
         where T : notnull =>
             admin.Brokers.RetryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(
                 failure ?? "Could not describe settings", async end =>
     {
+        if (from is not null) await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
+        var connecting = from is { } node ? admin.Brokers.ConnectToNodeAsync(node, end) : admin.Brokers.ConnectToAnyAsync(end);
         var response = await admin.Brokers.RequestAsync<DescribeConfigsResponse>(
-            await admin.Brokers.ConnectToAnyAsync(end).ConfigureAwait(false), new DescribeConfigsRequest
+            await connecting.ConfigureAwait(false), new DescribeConfigsRequest
             {
                 Resources =
             [

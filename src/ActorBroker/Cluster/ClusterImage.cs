@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Cluster;
 
@@ -112,9 +113,8 @@ public sealed record ClusterImage(
         return false;
     }
 
-    /// <summary>Whether every current and future node understands the peer messages and records of this metadata version. Use it only for
-    /// versions 9 and later, because earlier ones are not recorded.</summary>
-    internal bool Supports(int version) => ClusterVersion >= version;
+    /// <summary>Whether every current and future node understands the feature's peer messages and records.</summary>
+    internal bool Supports(ClusterFeature feature) => feature.IsIn(ClusterVersion);
 
     internal ClusterImage With(TopicImage topic) => this with
     {

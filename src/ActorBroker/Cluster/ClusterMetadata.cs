@@ -18,7 +18,7 @@ public interface IClusterMetadata
     /// <summary>Takes commands that change the metadata, from any node of the cluster.</summary>
     IActorRef Controller { get; }
 
-    /// <summary>The <see cref="MetadataState.EventsVersion"/> that another node has reported; null if it has not connected yet.</summary>
+    /// <summary>The metadata version that another node has reported; null if it has not connected yet.</summary>
     int? VersionOf(NodeId node) => null;
 
     /// <summary>Whether <see cref="Controller"/> accepts a timeout with a command, and retries the command until that timeout

@@ -13,15 +13,12 @@ internal sealed record GroupConfigured(
     public const string HeartbeatInterval = "consumer.heartbeat.interval.ms";
     public const string AssignmentInterval = "consumer.assignment.interval.ms";
 
-    /// <summary>The first metadata version that knows <see cref="AssignmentIntervalMs"/>.</summary>
-    public const int AssignmentIntervalSince = 10;
-
     /// <summary>The shortest time between two target assignments (KIP-1263); null: none.</summary>
     [JsonPropertyName("AssignmentIntervalMs")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? AssignmentIntervalMs { get; init; }
 
-    /// <summary>A share group's settings by name; null for none. Since <see cref="IShareRpc.Since"/>.</summary>
+    /// <summary>A share group's settings by name; null for none. Since <see cref="Versions.ClusterFeature.ShareGroups"/>.</summary>
     [JsonPropertyName("Share")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string>? Share { get; init; }

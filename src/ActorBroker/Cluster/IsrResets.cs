@@ -6,9 +6,6 @@ namespace ActorBroker.Cluster;
 /// reset adds a replica again. Pure.</summary>
 internal static class IsrResets
 {
-    /// <summary>The first metadata version in which the ISR survives elections and is reset by the events of this class.</summary>
-    public const int Since = 10;
-
     /// <summary>Removes a restarted node from the ISR of its partitions. A partition's only replica stays in the ISR, unless the node has
     /// restarted with an empty data directory.</summary>
     public static ClusterImage OnStarted(ClusterImage image, NodeId node, bool isEmpty) => Reset(

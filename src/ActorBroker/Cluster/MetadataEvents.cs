@@ -56,7 +56,7 @@ public sealed record TopicDeleted(Guid TopicId, string Name) : IMetadataEvent;
 public sealed record PartitionsAdded(string Name, int[][] Replicas) : IMetadataEvent;
 
 /// <summary>Event: replaces a topic's setting overrides.</summary>
-/// <param name="Name">Empty for the cluster-wide topic defaults (since <see cref="MetadataState.TopicDefaultsSince"/>).</param>
+/// <param name="Name">Empty for the cluster-wide topic defaults.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicConfigured(string Name, Dictionary<string, string> Configs) : IMetadataEvent;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Cluster;
 
@@ -18,41 +19,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     /// <summary>See <see cref="ReplicasGivenUp.Folders"/>.</summary>
     public ImmutableHashSet<Guid> GivenUpFolders { get; init; } = [];
 
-    /// <summary>The metadata version of this broker. It is incremented for each new event type, and such events are written only when all
-    /// nodes support them. The data directory's format version is incremented with it (Storage/DataFolder.cs), because older releases
-    /// cannot read the new events.</summary>
-    public const int EventsVersion = 11;
-
-    /// <summary>The first version that knows <see cref="ReplicasGivenUp"/>.</summary>
-    public const int UncleanElectionSince = 1;
-
-    /// <summary>The first version that knows <see cref="ClusterImage.TopicDefaults"/>, and topics that compress.</summary>
-    public const int TopicDefaultsSince = 2;
-
-    /// <summary>The first version that knows <see cref="QuotaConfigured"/>.</summary>
-    public const int QuotasSince = 3;
-
-    /// <summary>The first version whose nodes can lead the partitions that transactions need.</summary>
-    public const int TransactionsSince = 4;
-
-    /// <summary>The first version that knows of partitions without a leader (<see cref="PartitionImage.IsLeaderless"/>).</summary>
-    public const int LostLeadershipsSince = 5;
-
-    /// <summary>The first version that knows <see cref="UserConfigured"/> and <see cref="AccessChanged"/>.</summary>
-    public const int AccessSince = 6;
-
-    /// <summary>The first version that supports delayed records.</summary>
-    public const int DeliverySince = Topics.DeliverySettings.Since;
-
-    /// <summary>The first version that reads the ACLs, quotas and topic setting values that Kafka accepts and 1.0.0 rejected.</summary>
-    internal const int WiderValuesSince = 8;
-
-    /// <summary>The first version that knows <see cref="GroupConfigured"/>.</summary>
-    internal const int GroupConfigsSince = 8;
-
     public static readonly MetadataState Empty = new(ClusterImage.Empty, 0, 1);
 
-    private bool KeepsIsr => Image.Supports(IsrResets.Since);
+    private bool KeepsIsr => Image.Supports(ClusterFeature.IsrResets);
 
     public static MetadataState From(StoredCluster snapshot, long version)
     {

@@ -88,7 +88,8 @@ public sealed record PartitionImage(
         WithOutOfSync(node) with { ReplicasWithLostLog = ReplicasWithLostLog.Remove(node).Add(node) };
 
     /// <summary>The partition in a new epoch. The election has shown that the leader holds every committed record.</summary>
-    /// <param name="keepsIsr">False before <see cref="IsrResets.Since"/>, when every epoch began with all replicas in the ISR.</param>
+    /// <param name="keepsIsr">False before <see cref="Versions.ClusterFeature.IsrResets"/>, when every epoch began with all replicas in the
+    /// ISR.</param>
     internal PartitionImage WithLeader(NodeId leader, LeaderEpoch epoch, bool keepsIsr)
     {
         var elected = this with { Leader = leader, Epoch = epoch };

@@ -6,9 +6,6 @@ namespace ActorBroker.Cluster;
 /// <summary>Event: partitions are placed by their measured load. The reassignments that this needs precede it in the same record.</summary>
 internal sealed record PartitionsBalanced([property: JsonPropertyName("Partitions")] BalancedPartition[] Partitions) : IMetadataEvent
 {
-    /// <summary>The first <see cref="MetadataState.EventsVersion"/> that reads this event, load reports and rebalance commands.</summary>
-    public const int Since = 11;
-
     /// <summary>Returns the topics that are mostly placed by load to the count-based balancers, which could otherwise not give a new node
     /// its share of them.</summary>
     public static ClusterImage ReleaseForNewNode(ClusterImage image) => image.Topics.Values

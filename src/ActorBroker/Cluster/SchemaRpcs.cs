@@ -3,8 +3,8 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>A peer RPC of schema validation. Sent only for validated topics, which need version
-/// <see cref="Topics.ValidationSettings.Since"/> on all nodes.</summary>
+/// <summary>A peer RPC of schema validation. Sent only for validated topics, which need
+/// <see cref="Versions.ClusterFeature.SchemaValidation"/> on all nodes.</summary>
 internal interface ISchemaRpc : ICoordinatorRpc;
 
 /// <summary>Request to the leader of the schema registry's topic for its batches from an offset on. Answered by

@@ -9,12 +9,8 @@ internal sealed record ShareKey(
     [property: JsonPropertyName("TopicId")] Guid TopicId,
     [property: JsonPropertyName("Partition")] int Partition);
 
-/// <summary>A peer RPC of share groups. Sent only to nodes of version <see cref="Since"/> or later.</summary>
-internal interface IShareRpc : ICoordinatorRpc
-{
-    /// <summary>The first metadata version with share groups and their settings.</summary>
-    const int Since = 9;
-}
+/// <summary>A peer RPC of share groups. Sent only in a cluster with <see cref="Versions.ClusterFeature.ShareGroups"/>.</summary>
+internal interface IShareRpc : ICoordinatorRpc;
 
 /// <summary>
 /// Command from a partition's leader to the group's coordinator. Answered by <see cref="ShareStateStored"/>; may be repeated.

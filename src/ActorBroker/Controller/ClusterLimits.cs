@@ -17,6 +17,8 @@ public sealed record ClusterLimits(
 {
     internal LoadSettings Load { get; init; } = LoadSettings.Default;
 
+    internal bool AutoFinalize { get; init; }
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static ClusterLimits Read(SettingsReader at) => new(
         at.Count("moves-max", 1, 10_000),
@@ -29,5 +31,6 @@ public sealed record ClusterLimits(
         at.Count("records-per-snapshot", 10, 10_000_000))
     {
         Load = LoadSettings.Read(at),
+        AutoFinalize = at.Flag("auto-finalize"),
     };
 }

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Controller.Commands;
+using ActorBroker.Controller.Nodes;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Kafka.Wire;
 using ActorBroker.Membership;
@@ -102,6 +103,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["ConfigureGroup"] = typeof(ConfigureGroup),
         ["MetadataBarrier"] = typeof(MetadataBarrier),
         ["RestoreMetadata"] = typeof(RestoreMetadata),
+        ["FinalizeUpgrade"] = typeof(FinalizeUpgrade),
         ["ReportKeyPlacement"] = typeof(ReportKeyPlacement),
     };
 

@@ -3,6 +3,7 @@ using ActorBroker.History;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Controller;
 
@@ -31,6 +32,9 @@ internal sealed record ControllerSettings(
 
     /// <summary>The random <see cref="ProcessId"/> that identifies this start of the node.</summary>
     public int Process { get; init; }
+
+    /// <summary>The simulation also runs as an earlier release.</summary>
+    public BrokerRelease Release { get; init; } = BrokerRelease.Current;
 
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
 

@@ -29,6 +29,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     private readonly TopicCommands _topics;
     private readonly KeyPlacementChecks _keyPlacements;
     private readonly NodeRegistry _registry;
+    private readonly UpgradeManager _upgrades;
     private readonly IsrManager _isr;
     private readonly ReassignmentManager _reassignments;
     private readonly UncleanElectionManager _uncleanElections;
@@ -48,6 +49,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _topics = new TopicCommands(this);
         _keyPlacements = new KeyPlacementChecks(this);
         _registry = new NodeRegistry(this, () => StoredMembership.Of(new MembershipAt(-1, -1, metadata.Replica.Membership)));
+        _upgrades = new UpgradeManager(this);
         _isr = new IsrManager(this, AwaitsVote);
         _reassignments = new ReassignmentManager(this);
         _uncleanElections = new UncleanElectionManager(this);
@@ -89,11 +91,11 @@ internal sealed class MetadataLeader : IMetadataLeader
     {
         if (ProposedState.Image.ClusterId == Guid.Empty)
         {
-            Propose([new ClusterCreated(clusterId), new ClusterUpgraded(MetadataState.EventsVersion)]);
+            Propose([new ClusterCreated(clusterId), new ClusterUpgraded(Settings.Release.Version)]);
         }
         else
         {
-            _registry.RaiseClusterVersion();
+            _upgrades.Advance();
         }
     }
 
@@ -170,6 +172,9 @@ internal sealed class MetadataLeader : IMetadataLeader
                 _topics.DropProducerIds();
                 RestoreCommands.Execute(this, restore, sender);
                 break;
+            case FinalizeUpgrade finalize:
+                _upgrades.Execute(finalize, sender);
+                break;
             case DescribeQuorum describe:
                 Reply(sender, _progress.Describe(describe.Id, Now));
                 break;
@@ -210,7 +215,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _commands.OnTick();
         _progress.OnTick(Now);
         _registry.OnTick();
-        _registry.RaiseClusterVersion();
+        _upgrades.Advance();
         _isr.OnTick();
         _reassignments.OnTick();
         _uncleanElections.OnTick();

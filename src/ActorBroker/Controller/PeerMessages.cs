@@ -86,11 +86,7 @@ internal sealed record SnapshotPart(
 /// <summary>Request of a <see cref="MetadataObserver"/> for committed records. Answered by <see cref="MetadataFetched"/>.</summary>
 internal sealed record FetchMetadata(
     [property: JsonPropertyName("ClusterId")] Guid ClusterId,
-    [property: JsonPropertyName("From")] long From) : IPeerMessage
-{
-    /// <summary>The first <see cref="MetadataState.EventsVersion"/> whose nodes read this request.</summary>
-    public const int Since = 8;
-}
+    [property: JsonPropertyName("From")] long From) : IPeerMessage;
 
 /// <summary>Response with whole batches from the requested offset on, if there are any.</summary>
 /// <param name="LogStart">Earlier records exist only in the snapshot that ends here.</param>

@@ -6,6 +6,7 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Controller;
@@ -67,7 +68,8 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 
     /// <summary>Whether this node can fetch metadata from the leader. The leader's version must support it, and this node must have
     /// published an image: without one it is not registered, and fails to start.</summary>
-    private bool CanObserve => Image.Version > 0 && _links.Find(_node.Published.Leader.Value)?.EventsVersion >= FetchMetadata.Since;
+    private bool CanObserve =>
+        Image.Version > 0 && ClusterFeature.MetadataFetches.IsIn(_links.Find(_node.Published.Leader.Value)?.EventsVersion);
 
     protected override void PreStart()
     {

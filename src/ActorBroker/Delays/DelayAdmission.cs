@@ -12,7 +12,7 @@ namespace ActorBroker.Delays;
 /// consumers do not see, until they are due.</summary>
 /// <param name="defaults">The node's topic defaults.</param>
 /// <param name="permissions">The producer's permissions.</param>
-internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, TopicSettings defaults, ClientPermissions permissions)
+internal readonly struct DelayAdmission(IClusterMetadata metadata, TopicSettings defaults, ClientPermissions permissions)
 {
     /// <summary>Delayed records are stored uncompressed. This is the size limit of a decompressed batch that contains any, unless the
     /// topic's batch limit is larger.</summary>
@@ -71,11 +71,6 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
             }
         }
 
-        if (CheckNodeVersions(partition) is { } notYet)
-        {
-            return notYet;
-        }
-
         split = Join(held, rest, batch, nowMs);
         return null;
     }
@@ -107,30 +102,5 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
 
         var reason = RetryTopicDependency.Validate(partition.Topic, metadata.Current, defaults);
         return reason is null ? null : new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: {reason}");
-    }
-
-    /// <summary>An older node would replicate the records, but never release them as leader.</summary>
-    private DelayRefusal? CheckNodeVersions(TopicPartition partition)
-    {
-        var image = metadata.Current;
-        foreach (var node in image.OnlineNodes)
-        {
-            var version = node.Id == self ? MetadataState.EventsVersion : metadata.VersionOf(node.Id);
-            if (version < MetadataState.DeliverySince)
-            {
-                return new DelayRefusal(
-                    ErrorCode.InvalidRecord,
-                    $"{partition}: node {node.Id} runs an older version of the broker, which does not support delays: upgrade all nodes "
-                        + "first");
-            }
-
-            if (version is null && image.Partition(partition)?.Replicas.Contains(node.Id) == true)
-            {
-                return new DelayRefusal(
-                    ErrorCode.NotEnoughReplicas, $"{partition}: node {node.Id} has not connected yet, and may not support delays");
-            }
-        }
-
-        return null;
     }
 }

@@ -3,11 +3,8 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Membership;
 
-/// <summary>A peer RPC that compares clocks. Sent only in a cluster of version <see cref="Since"/> or later.</summary>
-internal interface IClockRpc : ICoordinatorRpc
-{
-    const int Since = 10;
-}
+/// <summary>A peer RPC that compares clocks. Sent only in a cluster with <see cref="Versions.ClusterFeature.ClockComparison"/>.</summary>
+internal interface IClockRpc : ICoordinatorRpc;
 
 /// <summary>Request for a node's time. Answered by <see cref="ClockResponse"/>.</summary>
 /// <param name="SentMs">The sender's monotonic time, which identifies the round.</param>

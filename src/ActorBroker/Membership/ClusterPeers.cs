@@ -32,22 +32,13 @@ internal sealed class ClusterPeers(Address self)
     /// <summary>Replaces the whole view.</summary>
     public void UpdateMembers(MembershipView seen) => (_members, AwaitsSeeds) = (seen.Members, seen.AwaitsSeeds);
 
-    /// <summary>Records a node's <see cref="MetadataState.EventsVersion"/>.</summary>
+    /// <summary>Records a node's metadata version.</summary>
     public void SetVersion(NodeId node, int events) => Versions = Versions.SetItem(node, events);
 
-    /// <summary>An online node whose metadata version is lower or unknown; null if none.</summary>
-    public NodeId? FindOlderNode(ClusterImage image, NodeId self, int events)
-    {
-        foreach (var node in image.OnlineNodes)
-        {
-            if (node.Id != self && Versions.GetValueOrDefault(node.Id) < events)
-            {
-                return node.Id;
-            }
-        }
-
-        return null;
-    }
+    /// <summary>The metadata version of the process that now runs as this node: 0 before version 11, and null if none is reachable.
+    /// Unlike <see cref="Versions"/>, it is never that of an earlier process.</summary>
+    public int? RunningVersionOf(NodeImage node) =>
+        _members.Where(member => member.IsLive && member.Is(node)).Min(member => (int?)member.EventsVersion);
 
     /// <summary>Whether the process that has registered as this node is a reachable member.</summary>
     public bool IsReachable(NodeImage node) => _members.Any(member => member.IsLive && member.Is(node));

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Cluster;
 
@@ -11,7 +12,7 @@ namespace ActorBroker.Membership;
 /// <param name="IsStopping">It has announced its shutdown, during which it closes its listener.</param>
 internal sealed record MonitoredNode(ClusterMember Member, IActorRef Link, string? Endpoints, bool IsStopping)
 {
-    public bool SupportsRelays => Member.EventsVersion >= RelayedRpc.Since;
+    public bool SupportsRelays => ClusterFeature.Relays.IsIn(Member.EventsVersion);
 }
 
 /// <summary>Finds the broken links to running nodes, and routes peer links around them.</summary>
@@ -39,7 +40,7 @@ internal sealed class LinkMonitor(PeerTransportSettings settings, RemoteControll
         _nodes = nodes;
         remote.KeepOnly(view.Members.Select(member => member.Address));
         _heartbeats.UpdateMembers(
-            [.. view.Members.Where(member => member.EventsVersion >= RelayedRpc.Since && !member.Address.Equals(settings.Address)
+            [.. view.Members.Where(member => ClusterFeature.Relays.IsIn(member.EventsVersion) && !member.Address.Equals(settings.Address)
                 && member.Status is not (MemberStatus.Down or MemberStatus.Removed or MemberStatus.Exiting))],
             _now);
     }

@@ -10,7 +10,7 @@ namespace ActorBroker.Membership;
 /// <param name="ClusterId">The cluster that the node's data folder belongs to; empty: none yet.</param>
 /// <param name="Incarnation">The incarnation of the metadata replica in that folder. It increases when the node restarts with an empty
 /// disk, which makes the node a new replica.</param>
-/// <param name="EventsVersion">The node's <see cref="MetadataState.EventsVersion"/>; 0 before version 9.</param>
+/// <param name="EventsVersion">The node's metadata version; 0 before version 9.</param>
 /// <param name="IsRunning">True if the sender is already registered, and only checks that no other process has taken over its node ID. Such
 /// a request is answered only if the check fails.</param>
 internal sealed record RegisterNode(
@@ -26,9 +26,6 @@ internal sealed record RegisterNode(
     [property: JsonPropertyName("EventsVersion")] int EventsVersion = 0,
     [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage
 {
-    /// <summary>The first <see cref="MetadataState.EventsVersion"/> whose nodes read <see cref="IsRunning"/>.</summary>
-    public const int VerifiedSince = 10;
-
     /// <summary>The sender's <see cref="ProcessId"/>; 0 up to release 1.1.0.</summary>
     [JsonPropertyName("Process")]
     public int Process { get; init; }

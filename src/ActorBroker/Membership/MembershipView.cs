@@ -20,7 +20,7 @@ internal sealed record ClusterMember(Address Address, NodeId Node, MemberStatus 
     /// <summary>The address in the image's format.</summary>
     public string Text { get; } = Address.ToString();
 
-    /// <summary>Its <see cref="MetadataState.EventsVersion"/>; 0 before version 11.</summary>
+    /// <summary>Its metadata version; 0 before version 11.</summary>
     public int EventsVersion { get; init; }
 
     public bool IsUp => Status is MemberStatus.Up or MemberStatus.WeaklyUp;

@@ -5,6 +5,7 @@ using ActorBroker.History;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
@@ -296,7 +297,7 @@ internal sealed class PeerTransportActor : ReceiveActor, IWithTimers
         }
 
         _remote.At(address).Tell(new PeerTicket(
-            Identity.Node, Identity.Endpoints, Identity.Key.TicketFor(node), MetadataState.EventsVersion, DeduplicatesCommands: true,
+            Identity.Node, Identity.Endpoints, Identity.Key.TicketFor(node), BrokerRelease.Current.Version, DeduplicatesCommands: true,
             For: node));
     }
 
@@ -332,11 +333,13 @@ internal sealed class PeerTransportActor : ReceiveActor, IWithTimers
 
     private Address? AddressOf(int node) => MemberOf(node)?.Address;
 
-    /// <returns>Null for this node, and for one that is no member.</returns>
+    /// <returns>Null for this node, for one that is no member, and for one that is too old for the cluster. A node that
+    /// was rolled back too late thus gets no link, and so no data that it would misread before it is refused.</returns>
     private ClusterMember? MemberOf(int node)
     {
         var id = new NodeId(node);
-        return node == Identity.Node || id == NodeId.None ? null : _peers.Find(id, _registered.GetValueOrDefault(id));
+        var member = node == Identity.Node || id == NodeId.None ? null : _peers.Find(id, _registered.GetValueOrDefault(id));
+        return member is { EventsVersion: > 0 and var version } && version < _replicaPeers.ClusterVersion ? null : member;
     }
 
     private IActorRef LinkTo(int node)

@@ -33,6 +33,8 @@ internal sealed class BrokerMeter : IDisposable
         KeyIndexInstruments.Register(_meter, node);
         _meter.CreateObservableGauge(
             "actorbroker.disk.slow", () => node.HasSlowDisk ? 1 : 0, "{disk}", "1 while this node gives up leaderships for its slow disk.");
+        _meter.CreateObservableGauge(
+            "actorbroker.upgrade.pending", () => node.IsUpgradePending ? 1 : 0, "{upgrade}", "1 while an upgrade is not finalized.");
         RegisterCluster(node);
         RegisterResources(node);
     }

@@ -62,6 +62,9 @@ internal interface INodeMetricsSource : IShareReadings
 
     /// <summary>The disk is so much slower than those of the other nodes that this node does not lead.</summary>
     bool HasSlowDisk { get; }
+
+    /// <summary>The cluster's metadata version is below that of this node's release.</summary>
+    bool IsUpgradePending { get; }
 }
 
 /// <param name="Led">The partitions that this node leads.</param>

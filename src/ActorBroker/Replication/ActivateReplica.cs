@@ -6,8 +6,4 @@ namespace ActorBroker.Replication;
 /// that needs the log, it activates a passivated replica, and it has no other effect.</summary>
 internal sealed record ActivateReplica(
     [property: JsonPropertyName("TopicId")] Guid TopicId,
-    [property: JsonPropertyName("Partition")] int Partition) : IReplicaRpc
-{
-    /// <summary>The first cluster version that knows this message.</summary>
-    public const int Since = 11;
-}
+    [property: JsonPropertyName("Partition")] int Partition) : IReplicaRpc;

@@ -1,13 +1,14 @@
+using ActorBroker.Versions;
+
 namespace ActorBroker.Replication;
 
 /// <summary>Sends to the replicas on other nodes. Thread-safe.</summary>
 internal interface IReplicaPeers
 {
-    /// <summary>The first <see cref="ClusterVersion"/> in which Raft's control entries take no offsets.</summary>
-    const int ControlEntriesSince = 9;
-
     /// <summary>The metadata version that every node understands; 0 while a node is older than version 9. It never decreases.</summary>
-    int ClusterVersion => ControlEntriesSince;
+    int ClusterVersion => ClusterFeature.ControlEntries.Version;
+
+    sealed bool Supports(ClusterFeature feature) => feature.IsIn(ClusterVersion);
 
     /// <summary>Sends to the node of <c>Message.To</c>, and takes ownership of the records. Drops the message if the node is unreachable or
     /// the queue is full; Raft retries.</summary>

@@ -9,7 +9,7 @@ internal sealed record PeerTicketRequest([property: JsonPropertyName("Node")] in
 
 /// <summary>Reply: the sender's addresses, and the ticket that authenticates a link to it.</summary>
 /// <param name="Endpoints">To be tried in this order.</param>
-/// <param name="EventsVersion">The node's <see cref="Cluster.MetadataState.EventsVersion"/>.</param>
+/// <param name="EventsVersion">The node's metadata version.</param>
 /// <param name="DeduplicatesCommands">As metadata leader it recognises commands that other leaders have executed.</param>
 /// <param name="For">The node that may use it; another may have taken over its address. Null before release 1.2.0.</param>
 internal sealed record PeerTicket(

@@ -11,9 +11,6 @@ namespace ActorBroker.Replication;
 /// It is not JSON, so that a large body does not grow beyond the frame limit.</remarks>
 internal sealed record RelayedRpc(int From, int To, InboundPeerRpc Rpc)
 {
-    /// <summary>The first metadata version whose nodes relay, and read relayed messages.</summary>
-    public const int Since = 11;
-
     /// <summary>Its name on the wire, beside the serializer's manifests.</summary>
     public const string Kind = "relayed";
 

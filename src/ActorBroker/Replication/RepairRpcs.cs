@@ -3,11 +3,7 @@ using System.Text.Json.Serialization;
 namespace ActorBroker.Replication;
 
 /// <summary>A message between two replicas of a partition about a damaged range. It may be lost.</summary>
-internal interface IRepairRpc : IReplicaRpc
-{
-    /// <summary>The first metadata version in which nodes repair each other.</summary>
-    const int Since = 11;
-}
+internal interface IRepairRpc : IReplicaRpc;
 
 /// <summary>Request to any other replica for its batches from <paramref name="Offset"/> on. Answered by
 /// <see cref="CopyResponse"/>.</summary>

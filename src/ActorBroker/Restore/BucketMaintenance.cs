@@ -1,5 +1,6 @@
 using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
+using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Restore;
@@ -18,7 +19,7 @@ internal sealed class BucketMaintenance(BucketContext node, ILoggingAdapter log,
 
     public async Task RunAsync()
     {
-        if (!node.Image.Supports(RestoreCommands.Since))
+        if (!node.Image.Supports(ClusterFeature.ClusterSnapshots))
         {
             return;
         }

@@ -7,6 +7,7 @@ using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions;
 
@@ -32,10 +33,9 @@ internal static class CopyAdmission
             return (missing.Error, missing.Refusal);
         }
 
-        if (!image.Supports(LinkSettings.Since))
+        if (!image.Supports(ClusterFeature.Links))
         {
-            return (ErrorCode.NotEnoughReplicas, $"{partition}: a node, perhaps an offline one, runs an older "
-                + "version: upgrade all nodes first");
+            return (ErrorCode.NotEnoughReplicas, $"{partition}: {ClusterFeature.Links.Refusal}");
         }
 
         var source = image.Topic(partition.Topic)?.Configs.GetValueOrDefault(LinkNames.Source);

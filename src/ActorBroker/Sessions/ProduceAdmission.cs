@@ -123,7 +123,7 @@ internal readonly struct ProduceAdmission(NodeServices node, ClientPermissions p
         split = null;
         times = times with { MayAskForDelay = times.MayAskForDelay && !CopyAdmission.IsMirrored(TransactionalId, batch) };
         return !DelayAdmission.MayBeDelayed(topic, times) ? null
-            : new DelayAdmission(node.Node, node.Metadata, node.TopicDefaults, permissions)
+            : new DelayAdmission(node.Metadata, node.TopicDefaults, permissions)
                 .Split(partition, topic, batch, node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), BytesAvailable, out split);
     }
 

@@ -5,6 +5,7 @@ using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;
@@ -34,7 +35,7 @@ internal sealed record ShareServices(
     /// <returns>False if there is no such node, or the cluster may have nodes that are too old for the RPC.</returns>
     public bool TrySend(NodeId node, IShareRpc rpc)
     {
-        var canRead = node != NodeId.None && Metadata.Current.Supports(IShareRpc.Since);
+        var canRead = node != NodeId.None && Metadata.Current.Supports(ClusterFeature.ShareGroups);
         if (canRead)
         {
             Transport.Tell(new SendToNode(node, rpc));

@@ -1,5 +1,6 @@
 using ActorBroker.Log.Files;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Storage;
 
@@ -11,28 +12,22 @@ internal sealed class DataFolder : IDisposable
 {
     private const string LockName = "node.lock";
 
-    /// <summary>Incremented when a version stores data that earlier versions cannot read. A version reads all lower formats. The oldest
-    /// folders have no number.</summary>
-    /// <remarks>2: logs may hold delayed records. 3: the metadata may hold group settings and more kinds of ACLs. 4: the metadata has a
-    /// cluster version, and Raft's hard states may hold control entries. 5: the metadata may hold events of version 10. 6: hard states are
-    /// stored twice, and include the <c>ReplicaSummary</c> of each unreplicated partition; checkpoints have checksums.</remarks>
-    private const int Format = 6;
-
     private readonly FileStream _lock;
     private readonly bool _deleteAtEnd;
 
-    private DataFolder(string path, Guid id, FileStream @lock, bool deleteAtEnd)
+    private DataFolder(string path, DataIdentity identity, FileStream @lock, bool deleteAtEnd)
     {
         Path = path;
-        Id = id;
+        Identity = identity;
         _lock = @lock;
         _deleteAtEnd = deleteAtEnd;
     }
 
     public string Path { get; }
 
-    /// <summary>Identifies this folder, and distinguishes it from an earlier one at the same path.</summary>
-    public Guid Id { get; }
+    public DataIdentity Identity { get; }
+
+    public Guid Id => Identity.Id;
 
     /// <exception cref="NodeStartException">It is in use, it belongs to another node, or it cannot be written.</exception>
     public static DataFolder Claim(string folder, NodeId node, bool deleteAtEnd)
@@ -45,7 +40,8 @@ internal sealed class DataFolder : IDisposable
                 System.IO.Path.Combine(path, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             try
             {
-                return new DataFolder(path, Identify(path, node, isDurable: !deleteAtEnd), lockFile, deleteAtEnd);
+                var identity = new DataIdentity(new DiskFiles(isDurable: !deleteAtEnd), path, node, Guid.NewGuid(), BrokerRelease.Current);
+                return new DataFolder(path, identity, lockFile, deleteAtEnd);
             }
             catch
             {
@@ -96,33 +92,5 @@ internal sealed class DataFolder : IDisposable
         const int WouldBlock = 11;                                  // Linux
         const int WouldBlockOnMac = 35;
         return cause.HResult is SharingViolation or WouldBlock or WouldBlockOnMac;
-    }
-
-    /// <summary>Verifies that the folder belongs to this node, or records that it does.</summary>
-    private static Guid Identify(string path, NodeId node, bool isDurable)
-    {
-        var found = NodeProperties.Read(path);
-        if (found is not null && found.Node != node)
-        {
-            throw new NodeStartException(
-                $"data folder {path} belongs to another node ({NodeProperties.FileName} says node.id={found.Node}); "
-                + $"this one has node.id={node}: choose its folder or its id");
-        }
-
-        if (found?.Format > Format)
-        {
-            throw new NodeStartException(
-                $"data folder {path} was written by a newer version of the broker (format {found.Format}; this one reads up to {Format}): "
-                + "start that version, or a later one");
-        }
-
-        var id = found?.FolderId ?? Guid.NewGuid();
-        var current = new NodeProperties(node, id, Format);
-        if (current != found)
-        {
-            current.Write(path, isDurable);
-        }
-
-        return id;
     }
 }

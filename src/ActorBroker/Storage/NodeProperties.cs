@@ -1,11 +1,10 @@
 using System.Globalization;
 using System.Text;
+using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Storage;
-
-#pragma warning disable RS0030 // uses the real disk, because it runs before the node's file layer exists
 
 /// <summary>The file <c>node.properties</c>: which node a data folder belongs to, and in which format it is.</summary>
 /// <param name="FolderId">Null: the version that wrote the file gave folders no id.</param>
@@ -17,16 +16,17 @@ internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
 
     /// <returns>Null: the folder has no such file.</returns>
     /// <exception cref="NodeStartException">The file is damaged.</exception>
-    /// <exception cref="IOException">It cannot be read.</exception>
-    public static NodeProperties? Read(string folder)
+    /// <exception cref="LogIOException">It cannot be read.</exception>
+    public static NodeProperties? Read(ILogFiles files, string folder)
     {
         var file = Path.Combine(folder, FileName);
-        if (!File.Exists(file))
+        if (files.ReadAll(file) is not { } bytes)
         {
             return null;
         }
 
-        var lines = File.ReadAllLines(file);
+        using var reader = new StreamReader(new MemoryStream(bytes));    // an editor may have added a byte-order mark
+        var lines = reader.ReadToEnd().Split('\r', '\n');
         Guid? folderId = ValueOf(FolderKey) is not { } text ? null
             : Guid.TryParse(text, out var id) && id != Guid.Empty ? id
             : throw Damaged();
@@ -49,27 +49,16 @@ internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
     {
         try
         {
-            return Read(folder);
+            return Read(new DiskFiles(), folder);
         }
-        catch (Exception cause) when (cause is NodeStartException or IOException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is NodeStartException or LogIOException)
         {
             return null;
         }
     }
 
-    /// <param name="isDurable">False: a temporary folder, of which nothing is flushed.</param>
-    public void Write(string folder, bool isDurable)
-    {
-        var file = Path.Combine(folder, FileName);
-        var temporary = file + ".new";
-        using (var stream = new FileStream(temporary, FileMode.Create, FileAccess.Write))
-        {
-            stream.Write(Encoding.UTF8.GetBytes(
-                string.Create(CultureInfo.InvariantCulture, $"{NodeKey}{Node}\n{FolderKey}{FolderId}\n{FormatKey}{Format}\n")));
-            if (isDurable) DiskFlush.File(stream);    // the name must not survive a crash without the content
-        }
-
-        SharingRetry.Run(() => File.Move(temporary, file, overwrite: true));
-        if (isDurable) DiskFlush.Folder(folder);
-    }
+    public void Write(ILogFiles files, string folder) => files.Replace(
+        Path.Combine(folder, FileName),
+        Encoding.UTF8.GetBytes(
+            string.Create(CultureInfo.InvariantCulture, $"{NodeKey}{Node}\n{FolderKey}{FolderId}\n{FormatKey}{Format}\n")));
 }

@@ -19,6 +19,9 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     internal DamageRegistry Damage { get; } = new();
 
+    /// <summary>Null for storage that no node has claimed.</summary>
+    internal DataIdentity? Identity { get; init; }
+
     internal DiskSpeed Speed { get; } = new();
 
     internal NodeBucket Bucket

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Messages.Delivery;
+using ActorBroker.Versions;
 using static ActorBroker.Messages.Delivery.DeliverySettingNames;
 
 namespace ActorBroker.Topics;
@@ -56,7 +57,7 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
             ShareSettingNames.AcceptsDeadLetters, TopicSettingType.Boolean, "it must be true or false",
             "Share groups may write their dead letters to this topic.", (s, text) => bool.TryParse(text, out _) ? s : null, _ => "false")
         {
-            Since = 9,
+            Since = ClusterFeature.ShareGroups.Version,
         });
 
     /// <summary>Returns the conflict between the settings, or null.</summary>

@@ -1,4 +1,5 @@
 using ActorBroker.Kafka;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Topics;
 
@@ -8,10 +9,6 @@ namespace ActorBroker.Topics;
 /// <see cref="LinkPromotion"/>); empty if it was never promoted.</param>
 internal sealed record LinkSettings(string Source, string Promotion)
 {
-    /// <summary>The first metadata version in which a leader election consumes no offset in the log, so that a copy can keep the source's
-    /// offsets.</summary>
-    public const int Since = 9;
-
     private const int SourceLengthMax = 400;
 
     public static readonly LinkSettings None = new("", "");
@@ -24,7 +21,7 @@ internal sealed record LinkSettings(string Source, string Promotion)
     /// leader may learn that this has finished later than the client does.</summary>
     public ErrorCode WriteError => IsPromoting ? ErrorCode.NotLeaderOrFollower : ErrorCode.PolicyViolation;
 
-    public static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = Since });
+    public static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = ClusterFeature.Links.Version });
 
     /// <returns>Null if clients may write.</returns>
     public string? WhyReadOnly(string topic) => IsLinked

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Log;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Topics;
 
@@ -7,17 +8,12 @@ namespace ActorBroker.Topics;
 /// <param name="Offsets">See <see cref="TableNames.Offsets"/>.</param>
 internal sealed record TableSettings(bool IsEnabled, string Offsets)
 {
-    /// <summary>The first metadata version whose nodes keep records for a table.</summary>
-    public const int Since = 9;
-
-    /// <summary>The first metadata version whose nodes partition a table by a column.</summary>
-    public const int PartitionBySince = 11;
-
     public static readonly TableSettings None = new(false, "");
 
     private const long DayMs = 24 * 3600 * 1000;
 
-    public static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = Math.Max(setting.Since, Since) });
+    public static IEnumerable<TopicSetting> All() =>
+        Define().Select(setting => setting with { Since = Math.Max(setting.Since, ClusterFeature.Tables.Version) });
 
     public static bool IsEnabledIn(ImmutableDictionary<string, string> configs) =>
         bool.TryParse(configs.GetValueOrDefault(TableNames.Enable), out var isEnabled) && isEnabled;
@@ -54,7 +50,7 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
             TableNames.PartitionBy, TopicSettingType.Text, "it must be COLUMN, or year(COLUMN), month(COLUMN), day(COLUMN) or hour(COLUMN)",
             "Partitions the table's new files by a column instead of the record timestamp, as in region or day(paid).",
             (s, v) => v.Length == 0 || TableNames.ParsePartitionBy(v) is not null ? s : null, _ => "")
-        { Since = PartitionBySince };
+        { Since = ClusterFeature.PartitionedTables.Version };
         yield return Choice(
             TableNames.Format, "columns: a column for each field of the value. bytes: the value as one binary column.", "columns", "bytes");
         yield return new TopicSetting(

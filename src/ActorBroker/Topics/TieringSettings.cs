@@ -1,11 +1,10 @@
+using ActorBroker.Versions;
+
 namespace ActorBroker.Topics;
 
 /// <summary>A topic's settings for tiered storage.</summary>
 internal sealed record TieringSettings
 {
-    /// <summary>The first metadata version whose nodes replicate a partition's remote state.</summary>
-    public const int Since = 9;
-
     public const string Enable = "remote.storage.enable";
     public const string Restore = "remote.log.restore";
 
@@ -58,8 +57,8 @@ internal sealed record TieringSettings
             s => (long)s.Tiering.UploadInterval.TotalMilliseconds);
         var restore = Flag(Restore, "Set by a restore: an empty partition continues from its records in the object store.",
             (t, v) => t with { IsRestored = v }, t => t.IsRestored);
-        yield return interval with { Since = Since };
-        yield return restore with { Since = Since };
+        yield return interval with { Since = ClusterFeature.TieredStorage.Version };
+        yield return restore with { Since = ClusterFeature.TieredStorage.Version };
     }
 
     /// <summary>The limits for uploaded segments on the local disks; null where there is none.</summary>

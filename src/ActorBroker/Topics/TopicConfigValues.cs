@@ -7,9 +7,6 @@ namespace ActorBroker.Topics;
 /// <summary>The form in which the values of topic settings are stored, and which nodes can read them.</summary>
 internal static class TopicConfigValues
 {
-    /// <summary>The metadata version that all nodes must have for a value that <see cref="NeedsUpgrade"/>.</summary>
-    public const int Since = 8;
-
     /// <summary>What DescribeConfigs reports for a topic that is not a retry topic.</summary>
     private static readonly KeyValuePair<string, string>[] NoRetries =
         [new(RetryDelays, ""), new(RetryAttempts, "0"), new(RetryBackoff, "1")];

@@ -41,7 +41,7 @@ public sealed record TopicSetting(
     /// <summary>It has no effect, whatever its value: see <see cref="IgnoredTopicSettings"/>.</summary>
     public bool IsIdle { get; init; }
 
-    /// <summary>The first metadata version (MetadataState.EventsVersion) that knows the setting; 0 for all. It cannot be set while the
+    /// <summary>The first metadata version that knows the setting; 0 for all. It cannot be set while the
     /// cluster has older nodes.</summary>
     public int Since { get; init; }
 

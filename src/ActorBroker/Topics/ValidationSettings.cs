@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Topics;
 
@@ -25,9 +26,6 @@ internal sealed record FieldValidation(string? Chosen, bool IsConfluentOn, strin
 /// <param name="OnlyWarns">Invalid records are counted, and stored.</param>
 internal sealed record ValidationSettings(FieldValidation Key, FieldValidation Value, bool OnlyWarns)
 {
-    /// <summary>The first metadata version whose nodes validate records.</summary>
-    public const int Since = 11;
-
     public static readonly ValidationSettings Off = new(FieldValidation.Off, FieldValidation.Off, false);
 
     private static readonly string[] Strategies = ["TopicNameStrategy", "RecordNameStrategy", "TopicRecordNameStrategy"];
@@ -40,7 +38,7 @@ internal sealed record ValidationSettings(FieldValidation Key, FieldValidation V
             "What happens to a batch that fails schema validation: reject, or warn, which counts the records and stores them.",
             (s, v) => v is "reject" or "warn" ? s with { Validation = s.Validation with { OnlyWarns = v == "warn" } } : null,
             s => s.Validation.OnlyWarns ? "warn" : "reject"))
-        .Select(setting => setting with { Since = Since });
+        .Select(setting => setting with { Since = ClusterFeature.SchemaValidation.Version });
 
     /// <summary>Whether these overrides turn validation on.</summary>
     public static bool IsOnIn(ImmutableDictionary<string, string> configs) => configs.Any(config => TurnsOn(config.Key, config.Value));

@@ -152,7 +152,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
             subject == self || !suspicions[subject].Any(by => HasHeartbeatFrom(self, by, Unreachable)),
             subject.Folder)
         {
-            EventsVersion = MetadataState.EventsVersion,
+            EventsVersion = subject.Version,
         })];
     }
 
@@ -163,6 +163,8 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
         public Machine Machine { get; } = machine;
 
         public string HostName { get; } = node.Host.Name;
+
+        public int Version { get; } = node.Release.Version;
 
         public Guid Folder { get; } = node.FolderId;
 

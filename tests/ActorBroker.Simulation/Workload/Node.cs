@@ -8,6 +8,7 @@ using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
 using ActorBroker.Testing;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Simulation.Workload;
@@ -20,6 +21,9 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public const string PartitionsFolder = $"{DataFolder}/partitions";
     public const string MetadataFolder = $"{DataFolder}/metadata";
     public const string DataFolder = "/data";
+    /// <summary>Holds <c>node.properties</c>, apart from the files that steps change. Tests of real nodes change that file.</summary>
+    private const string IdentityFolder = "/identity";
+
     private static readonly TimeSpan StartAgain = TimeSpan.FromSeconds(1);
     private IActorRef _broker = ActorRefs.Nobody;
     private int _startCount;
@@ -49,6 +53,12 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     /// <summary>Settings of this node alone, by path. They apply from its next start.</summary>
     public Dictionary<string, string> Overrides { get; } = [];
 
+    /// <summary>The installed release. An earlier one is this program with that release's versions.</summary>
+    public BrokerRelease Release { get; set; } = BrokerRelease.Current;
+
+    /// <summary>The format of its data directory; 0 if it has none.</summary>
+    public int Format => NodeProperties.Read(Disk, IdentityFolder)?.Format ?? 0;
+
     /// <summary>The settings of its latest process.</summary>
     public BrokerSettings Settings { get; private set; } = null!;
 
@@ -69,7 +79,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public Machine? Machine { get; private set; }
 
     /// <summary>Why the cluster rejected this node, if it did.</summary>
-    public string? Refusal { get; private set; }
+    public string? Refusal { get; set; }
 
     /// <summary>While this is set, <c>Start</c> does nothing, for example until a replacement machine arrives.</summary>
     public bool IsKeptDown { get; set; }
@@ -129,15 +139,17 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         NodeStorage storage;
         try
         {
+            Disk.CreateFolder(IdentityFolder);
             storage = new NodeStorage(Disk, DataFolder, ClusterClock.Open(machine.Clock, read.Clock, Disk, DataFolder))
             {
                 Bucket = new NodeBucket(read.ObjectStore, Disk, DataFolder, machine.Clock, Bucket?.For(machine)),
+                Identity = new DataIdentity(Disk, IdentityFolder, Id, FolderId, Release),
             };
             Disk.CreateFolder(DataFolder);
             Disk.FlushFolder("/");
             storage.TakeOver();
         }
-        catch (LogIOException)
+        catch (Exception failure) when (failure is LogIOException or NodeStartException)
         {
             _ = EndAsync(machine);
             return;
@@ -152,7 +164,10 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         var secret = new byte[PeerKey.Bytes];
         world.Random.NextBytes(secret);
         var identity = new PeerIdentity(Id.Value, new PeerKey(secret), [new PeerEndpoint(Host.Name, Port)], new HostNetwork(network, Host));
-        var nodeEnvironment = new NodeEnvironment(gossip.MembersOf(this), identity, new Random(world.Random.Next()), NewId);
+        var nodeEnvironment = new NodeEnvironment(gossip.MembersOf(this), identity, new Random(world.Random.Next()), NewId)
+        {
+            Release = Release,
+        };
         _broker = machine.System.ActorOf(
             Props.Create(() => new BrokerActor(read, storage, listeners, image, views, nodeEnvironment)), "broker");
         _ = WatchAsync(machine);
@@ -199,6 +214,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         Kill();
         (IsKeptDown, IsEmptyReplacement) = (true, true);
         _folders++;
+        Disk.DeleteFolder(IdentityFolder);
         Disk.DeleteFolder(DataFolder);
         Disk.FlushFolder("/");
     }

@@ -5,6 +5,7 @@ using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -25,7 +26,7 @@ public sealed class ConfirmedIsrTests
     public ConfirmedIsrTests()
     {
         _isr = new IsrManager(_leader, node => _awaitingVote.Contains(node.Value));
-        _leader.Given(new ClusterUpgraded(IsrResets.Since));
+        _leader.Given(new ClusterUpgraded(ClusterFeature.IsrResets.Version));
         foreach (var node in (int[])[1, 2, 3])
         {
             Register(node, FirstProcess);

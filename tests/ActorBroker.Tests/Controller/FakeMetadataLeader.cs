@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -40,8 +41,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
         for (var node = 1; node <= nodes; node++)
         {
             _committed = _committed.Apply(Registered(node));
-            Join(node);
-            Peers.SetVersion(new NodeId(node), MetadataState.EventsVersion);
+            Join(node, BrokerRelease.Current);
         }
 
         ProposedState = _committed;
@@ -152,9 +152,10 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
 
     public void MarkReachable(int node) => PublishMembership(_lost.Remove(node));
 
-    private void Join(int node)
+    /// <summary>Starts a process of this release at the node's address.</summary>
+    public void Join(int node, BrokerRelease release)
     {
-        _members[node] = MemberAt(node, AddressOf(node));
+        _members[node] = MemberAt(node, AddressOf(node)) with { EventsVersion = release.Version };
         PublishMembership(_lost);
     }
 

@@ -4,6 +4,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -14,6 +15,7 @@ public sealed class GroupConfigCommandsTests
     [Fact]
     public void A_change_is_validated_with_earlier_ones_that_are_not_committed_yet()
     {
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
         Change(GroupConfigured.HeartbeatInterval, 20_000);
         Change(GroupConfigured.SessionTimeout, 10_000);
         _leader.Commit();
@@ -25,7 +27,6 @@ public sealed class GroupConfigCommandsTests
     [Fact]
     public void Nothing_is_written_while_a_node_of_1_0_0_runs()
     {
-        _leader.Peers.SetVersion(new NodeId(2), MetadataState.DeliverySince);
         Change(GroupConfigured.SessionTimeout, 60_000);
         _leader.Commit();
 

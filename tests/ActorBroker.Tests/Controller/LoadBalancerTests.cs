@@ -3,6 +3,7 @@ using ActorBroker.Controller.Balancing;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -40,7 +41,7 @@ public sealed class LoadBalancerTests
     public void Nothing_moves_while_a_node_is_older()
     {
         Assert.Empty(Run(3 * Settings.Window, 1, 2, 3));
-        Assert.Equal(LoadBalancer.NeedsUpgrade, Rebalance(isDryRun: false).Obstacle);
+        Assert.Equal(ClusterFeature.LoadBalancing.Refusal, Rebalance(isDryRun: false).Obstacle);
     }
 
     [Fact]
@@ -121,7 +122,7 @@ public sealed class LoadBalancerTests
         }
     }
 
-    private void Upgrade() => _leadership.Given(new ClusterUpgraded(PartitionsBalanced.Since));
+    private void Upgrade() => _leadership.Given(new ClusterUpgraded(ClusterFeature.LoadBalancing.Version));
 
     private RebalancePlanned Rebalance(bool isDryRun)
     {

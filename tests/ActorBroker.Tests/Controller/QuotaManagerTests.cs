@@ -51,14 +51,6 @@ public sealed class QuotaManagerTests
         Assert.Empty(_leadership.Committed.Quotas);
     }
 
-    [Fact]
-    public void Nothing_is_written_that_an_older_node_cannot_read()
-    {
-        _leadership.Peers.SetVersion(new NodeId(2), MetadataState.UncleanElectionSince);
-        Assert.Equal(ControllerError.NotAvailable, Change(Etl, (QuotaKey.ProducerByteRate, 1000))?.Error);
-        Assert.Null(_leadership.Peers.FindOlderNode(_leadership.Committed, new NodeId(1), MetadataState.UncleanElectionSince));
-    }
-
     private ControllerRefused? Change(QuotaEntity client, params (string Key, double? Limit)[] changes)
     {
         _quotas.Change(

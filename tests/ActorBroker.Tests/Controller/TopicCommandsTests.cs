@@ -4,6 +4,7 @@ using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -85,22 +86,21 @@ public sealed class TopicCommandsTests
     public void Values_that_older_nodes_cannot_read_wait_for_the_upgrade()
     {
         _leadership.GivenTopic("payments", 1);
-        _leadership.Peers.SetVersion(new NodeId(2), events: 1);
         ConfigureTopic[] commands =
         [
-            new(Id, "payments", [new("compression.type", SettingOperation.Set, "zstd")], IsWhole: false, ValidateOnly: false),
+            new(Id, "payments", [new("cleanup.policy", SettingOperation.Set, "")], IsWhole: false, ValidateOnly: false),
             new(Id, "payments", [new("key.partitioner", SettingOperation.Set, "crc32")], IsWhole: false, ValidateOnly: false),
-            new(Id, "", [new("retention.ms", SettingOperation.Set, "1000")], IsWhole: false, ValidateOnly: false),
+            new(Id, "", [new("remote.log.upload.interval.ms", SettingOperation.Set, "1000")], IsWhole: false, ValidateOnly: false),
         ];
         foreach (var command in commands)
         {
             _topics.Configure(command, FakeMetadataLeader.Sender);
             var refused = _leadership.OneReply<ControllerRefused>();
             Assert.Equal(ControllerError.NotAvailable, refused.Error);
-            Assert.StartsWith("Node 2 runs an older version", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("upgrade all nodes to", refused.Message, StringComparison.Ordinal);
         }
 
-        _leadership.Peers.SetVersion(new NodeId(2), MetadataState.EventsVersion);
+        _leadership.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
         foreach (var command in commands)
         {
             _topics.Configure(command, FakeMetadataLeader.Sender);
@@ -108,15 +108,15 @@ public sealed class TopicCommandsTests
             _leadership.OneReply<TopicReady>();
         }
 
-        Assert.Equal("1000", _leadership.Committed.ConfigsOf(_leadership.Committed.Topics["payments"])["retention.ms"]);
+        Assert.Equal("1000", _leadership.Committed.ConfigsOf(_leadership.Committed.Topics["payments"])["remote.log.upload.interval.ms"]);
     }
 
     /// <summary>An offline node may return with its old version, and lead a partition.</summary>
     [Theory]
-    [InlineData("schema.validation.key", "id", "does not validate schemas", ValidationSettings.Since)]
-    [InlineData("confluent.value.schema.validation", "TRUE", "does not validate schemas", ValidationSettings.Since)]
-    [InlineData("key.index", "true", "has no key index", KeySettings.Since)]
-    public void Checks_of_records_wait_until_no_older_node_can_return(string name, string value, string reason, int since)
+    [InlineData("schema.validation.key", "id")]
+    [InlineData("confluent.value.schema.validation", "TRUE")]
+    [InlineData("key.index", "true")]
+    public void Checks_of_records_wait_until_no_older_node_can_return(string name, string value)
     {
         _leadership.GivenTopic("payments", 1);
         var configure = new ConfigureTopic(Id, "payments", [new(name, SettingOperation.Set, value)], IsWhole: false, ValidateOnly: false);
@@ -131,10 +131,10 @@ public sealed class TopicCommandsTests
         foreach (var command in commands)
         {
             command();
-            Assert.Contains(reason, _leadership.OneReply<ControllerRefused>().Message, StringComparison.Ordinal);
+            Assert.Contains($"does not support {name}=", _leadership.OneReply<ControllerRefused>().Message, StringComparison.Ordinal);
         }
 
-        _leadership.Given(new ClusterUpgraded(since));
+        _leadership.Given(new ClusterUpgraded(TopicSetting.All[name].Since));
         Array.ForEach(commands, command => command());
         _leadership.Commit();
 

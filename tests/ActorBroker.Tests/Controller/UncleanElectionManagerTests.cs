@@ -173,16 +173,6 @@ public sealed class UncleanElectionManagerTests
         Assert.Equal(new NodeId(1), _leadership.Committed.LeaderOf(_leadership.Partition("orders", 0)));
     }
 
-    [Fact]
-    public void Nothing_is_written_that_an_older_node_cannot_read()
-    {
-        _leadership.Peers.SetVersion(new NodeId(2), 0);
-        Offline(3);
-        var refusal = Remove(3, mayLoseData: true)!;
-        Assert.Equal(ControllerError.NotAvailable, refusal.Error);
-        Assert.Contains("Node 2 runs an older version", refusal.Message, StringComparison.Ordinal);
-    }
-
     private void Offline(params int[] nodes) =>
         _leadership.Given([.. nodes.Select(node => new NodeStatusChanged(node, false, false, false))]);
 

@@ -15,14 +15,14 @@ public sealed class WiderValuesTests
     private static readonly AccessRule GroupAcl = new(ResourceKind.Topic, "t", false, "Group:devs", "*", AccessOperation.Read, true);
 
     [Theory]
-    [InlineData(MetadataState.DeliverySince, true, 4)]
-    [InlineData(MetadataState.DeliverySince, false, 0)]
-    [InlineData(MetadataState.EventsVersion, true, 0)]
-    public void Only_the_new_values_wait_for_the_end_of_a_rolling_upgrade(int peerVersion, bool isNew, int rejected)
+    [InlineData(0, true, 4)]
+    [InlineData(0, false, 0)]
+    [InlineData(11, true, 0)]
+    public void Only_the_new_values_wait_for_the_end_of_a_rolling_upgrade(int clusterVersion, bool isNew, int rejected)
     {
         var (leader, sender) = (new FakeMetadataLeader(), FakeMetadataLeader.Sender);
         leader.GivenTopic("t", 1);
-        leader.Peers.SetVersion(new NodeId(2), peerVersion);
+        leader.Given(new ClusterUpgraded(clusterVersion));
         var user = new QuotaEntity(QuotaEntity.User, "a");
         var rate = ImmutableDictionary<string, double?>.Empty.Add(QuotaKey.ProducerByteRate, 1);
         var policy = new SettingChange("cleanup.policy", SettingOperation.Set, isNew ? "" : " compact");

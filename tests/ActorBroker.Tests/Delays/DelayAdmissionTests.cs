@@ -23,13 +23,6 @@ public sealed class DelayAdmissionTests
     public void Retrying_records_requires_Write_on_the_dead_letter_topic(string allowed, ErrorCode? error) =>
         Assert.Equal(error, Split(Retrying, allowed: allowed)?.Error);
 
-    [Theory]
-    [InlineData(MetadataState.DeliverySince - 1, ErrorCode.InvalidRecord)]
-    [InlineData(null, ErrorCode.NotEnoughReplicas)]
-    [InlineData(MetadataState.DeliverySince, null)]
-    public void Delays_are_rejected_until_all_nodes_support_them(int? version, ErrorCode? error) =>
-        Assert.Equal(error, Split(Defaults, version)?.Error);
-
     [Fact]
     public void Compacted_companion_topic_is_rejected() =>
         Assert.Contains("is compacted", Split(Retrying, partnerPolicy: "compact")?.Message, StringComparison.Ordinal);
@@ -38,15 +31,14 @@ public sealed class DelayAdmissionTests
     public void Decompression_bomb_is_rejected() => Assert.Equal(ErrorCode.MessageTooLarge, Split(Defaults, valueBytes: 17 << 20)?.Error);
 
     private static DelayRefusal? Split(
-        TopicSettings topic, int? version = MetadataState.EventsVersion, string allowed = "billing.", string partnerPolicy = "delete",
-        int valueBytes = 1)
+        TopicSettings topic, string allowed = "billing.", string partnerPolicy = "delete", int valueBytes = 1)
     {
         var acls = new AccessBook([new(ResourceKind.Topic, allowed, IsPrefix: true, "User:alice", "*", AccessOperation.Write, true)]);
         var permissions = new ClientPermissions(new AccessSettings(true, []), () => acls, "1.1.1.1") { User = "alice" };
         var writer = new BatchWriter { Codec = CompressionCodec.Zstd };
         writer.Add(1, NullableBytes.Null, new byte[valueBytes], [new("deliver-after", "1s"u8.ToArray())]);
         Assert.Equal(BatchError.None, BatchCheck.Check(writer.ToArray(), int.MaxValue, out var batch));
-        var admission = new DelayAdmission(new NodeId(1), new TwoNodes(version, partnerPolicy), Defaults, permissions);
+        var admission = new DelayAdmission(new TwoNodes(partnerPolicy), Defaults, permissions);
 
         var refusal = admission.Split(new TopicPartition("billing.retry", 0), topic, batch, 1, int.MaxValue, out var split);
 
@@ -54,7 +46,7 @@ public sealed class DelayAdmissionTests
         return refusal;
     }
 
-    private sealed class TwoNodes(int? version, string partnerPolicy) : IClusterMetadata
+    private sealed class TwoNodes(string partnerPolicy) : IClusterMetadata
     {
         private static readonly ImmutableArray<NodeId> Ids = [new(1), new(2)];
 
@@ -65,8 +57,6 @@ public sealed class DelayAdmissionTests
         public NodeId Leader => Ids[0];
 
         public IActorRef Controller => ActorRefs.Nobody;
-
-        public int? VersionOf(NodeId node) => version;
 
         private static TopicImage Topic(string name, string policy) => new(
             Guid.NewGuid(), name, IsInternal: false, [new PartitionImage(0, Ids, Ids[0], new LeaderEpoch(1))],

@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Partitions;
 using ActorBroker.Tests.Support;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Partitions;
 
@@ -75,7 +76,7 @@ public sealed class ReplicaPassivationTests
     public async Task A_leader_whose_folder_vanished_while_it_was_passivated_does_not_resume()
     {
         await using var trio = await StartAsync();
-        trio.ClusterVersion = IsrResets.Since - 1;
+        trio.ClusterVersion = ClusterFeature.IsrResets.Version - 1;
         await trio.StoreAsync(1, "a");
         await PassivatedAsync(trio, end: 1, 1, 2, 3);
         Directory.Delete(trio[1].Storage.FolderOf(ReplicaTrio.Name), recursive: true);

@@ -4,6 +4,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Tests.Support;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
@@ -360,7 +361,7 @@ public class ReplicaTests
     public async Task Follower_that_lost_its_folder_is_rebuilt()
     {
         await using var trio = await ReplicaTrio.StartAsync();
-        trio.ClusterVersion = IsrResets.Since - 1;
+        trio.ClusterVersion = ClusterFeature.IsrResets.Version - 1;
         await trio.StoreAsync(1, "a", "b");
         await trio.AreSameAsync(1, 2, 3);
         var folder = trio[3].Storage.FolderOf(ReplicaTrio.Name);

@@ -11,6 +11,7 @@ using ActorBroker.Partitions.Hosting;
 using ActorBroker.Replication;
 using ActorBroker.Tests.Replication;
 using ActorBroker.Tests.Support;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
@@ -51,9 +52,9 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     /// <summary>The replication throttle of each node.</summary>
     public Func<NodeId, NodeThrottle?> ThrottleOf { get; set; } = _ => null;
 
-    /// <summary>The cluster version that the nodes see. From <see cref="IsrResets.Since"/> on, a replica that has lost its folder waits for
-    /// a controller, which a trio lacks.</summary>
-    public int ClusterVersion { get; set; } = MetadataState.EventsVersion;
+    /// <summary>The cluster version that the nodes see. From <see cref="Versions.ClusterFeature.IsrResets"/> on, a replica that has lost
+    /// its folder waits for a controller, which a trio lacks.</summary>
+    public int ClusterVersion { get; set; } = BrokerRelease.Current.Version;
 
     public static Task<ReplicaTrio> StartAsync(params (string Key, string Value)[] configs) => StartAsync([1, 2, 3], configs);
 

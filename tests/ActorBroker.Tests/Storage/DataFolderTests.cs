@@ -50,14 +50,40 @@ public sealed class DataFolderTests : IDisposable
         File.WriteAllText(Identity, Content);
 
         Assert.Contains(
-            "written by a newer version of the broker (format 999; this one reads up to 6)", Refusal(1), StringComparison.Ordinal);
+            "written by a newer version of the broker (format 999; this one reads up to 7)", Refusal(1), StringComparison.Ordinal);
         Assert.Equal(Content, File.ReadAllText(Identity));
+    }
+
+    [Theory]
+    [InlineData(0, 6)]
+    [InlineData(11, 6)]
+    [InlineData(12, 7)]
+    public void The_format_follows_the_cluster_version_and_never_decreases(int clusterVersion, int format)
+    {
+        foreach (var version in new[] { clusterVersion, 0 })
+        {
+            using var folder = DataFolder.Claim(_folder.Path, new NodeId(1), deleteAtEnd: false);
+            folder.Identity.Require(version);
+
+            Assert.Contains($"format={format}", File.ReadAllLines(Identity));
+        }
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public void An_identity_that_an_editor_has_saved_is_read(string encoding)
+    {
+        var id = Claim(1);
+        File.WriteAllText(Identity, File.ReadAllText(Identity).ReplaceLineEndings("\r\n"), System.Text.Encoding.GetEncoding(encoding));
+
+        Assert.Equal(id, Claim(1));
     }
 
     [Fact]
     public void Leftovers_of_a_crashed_first_start_are_harmless()
     {
-        File.WriteAllText(Identity + ".new", "node.id=9\nfold");
+        File.WriteAllText(Identity + ".tmp", "node.id=9\nfold");
 
         Assert.Equal(Claim(1), Claim(1));
     }

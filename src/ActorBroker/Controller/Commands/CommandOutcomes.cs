@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Balancing.Load;
+using ActorBroker.Controller.Nodes;
 using ActorBroker.Controller.Replication;
 
 namespace ActorBroker.Controller.Commands;
@@ -16,7 +17,7 @@ internal static class CommandOutcomes
         return (events, outcome) switch
         {
             ([ProducerIdsReserved], _) => null,    // a repetition only skips ids
-            _ when forwarded.Command is RestoreMetadata or ReportKeyPlacement => null,    // idempotent
+            _ when forwarded.Command is RestoreMetadata or ReportKeyPlacement or FinalizeUpgrade => null,    // idempotent
             _ when forwarded.Command is RebalanceCluster => null,    // a repetition plans from the result of the first
             (_, null) when forwarded.Command is MovePartitions => null,    // cancellations precede the command's own record
             ([TopicCreated created, ..], _) => receipt with { TopicId = created.TopicId },

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;
 
@@ -29,9 +30,6 @@ internal static class GroupConfigCommands
 {
     private const int GroupsMax = 10_000;
 
-    public static string NotUpgraded(NodeId node) =>
-        $"Node {node} runs a version without group settings, or has not connected yet: upgrade all nodes, then try again.";
-
     public static void Execute(IMetadataLeader leader, ConfigureGroup command, CommandSender sender)
     {
         var before = leader.ProposedState.Image.GroupConfigs.GetValueOrDefault(command.Group);
@@ -47,11 +45,12 @@ internal static class GroupConfigCommands
             AssignmentIntervalMs = command.Changes.GetValueOrDefault(GroupConfigured.AssignmentInterval, before?.AssignmentIntervalMs),
             Share = share.Count > 0 ? share : null,
         };
-        if (leader.Peers.FindOlderNode(leader.ProposedState.Image, leader.Settings.Node.Id, MetadataState.GroupConfigsSince) is { } node)
+        if (leader.RefuseWithout(ClusterFeature.GroupConfigs, sender, command.Id))
         {
-            leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, NotUpgraded(node)));
+            return;
         }
-        else if (!after.IsEmpty && ProblemOf(after, command, leader.ProposedState.Image) is { } problem)
+
+        if (!after.IsEmpty && ProblemOf(after, command, leader.ProposedState.Image) is { } problem)
         {
             leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.InvalidConfig, problem));
         }

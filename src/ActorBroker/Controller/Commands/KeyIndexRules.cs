@@ -4,16 +4,9 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Controller.Commands;
 
-/// <summary>Keeps each key of an indexed topic in one partition, and the index off until every node maintains it.</summary>
+/// <summary>Keeps each key of an indexed topic in one partition.</summary>
 internal static class KeyIndexRules
 {
-    /// <summary>Offline nodes count too: an older one could return, lead a partition, and store a conditional record unchecked.</summary>
-    public static string? FindUpgradeProblem(ClusterImage image, ImmutableDictionary<string, string> configs) =>
-        !image.Supports(KeySettings.Since) && KeySettings.IsIndexedIn(configs)
-            ? "A node, perhaps an offline one, runs an older version of the broker, which has no key index: upgrade or decommission it, "
-                + "and try again."
-            : null;
-
     public static string? WhyFixed(TopicImage topic) => KeySettings.IsIndexedIn(topic.Configs)
         ? $"Topic {topic.Name} has {KeyNames.Index}=true, so its partition count stays {topic.Partitions.Length}: more partitions would "
             + "separate keys from their records. Copy it to a new topic instead."

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;
 
@@ -22,13 +23,8 @@ internal sealed class QuotaCommands(IMetadataLeader leadership)
         var image = leadership.ProposedState.Image;
         var isNewKind = command.Entity.Type == QuotaEntity.UserAndClientId
             || command.Changes.GetValueOrDefault(QuotaKey.ControllerMutationRate) is not null;
-        var since = isNewKind ? MetadataState.WiderValuesSince : MetadataState.QuotasSince;
-        if (leadership.Peers.FindOlderNode(image, leadership.Settings.Node.Id, since) is { } node)
+        if (isNewKind && leadership.RefuseWithout(ClusterFeature.WiderValues, sender, command.Id))
         {
-            Refuse(
-                ControllerError.NotAvailable,
-                $"Node {node} runs a version of the broker without such quotas, or has not connected yet: upgrade all nodes first, and try "
-                    + "again.");
             return;
         }
 

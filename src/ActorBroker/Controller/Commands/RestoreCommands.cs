@@ -34,9 +34,6 @@ internal sealed record SnapshotTopic(
 /// <summary>The metadata leader's part in snapshots and restores. Both commands are idempotent.</summary>
 internal static class RestoreCommands
 {
-    /// <summary>The first metadata version whose nodes know these commands.</summary>
-    public const int Since = 9;
-
     public static void Execute(IMetadataLeader leader, MetadataBarrier command, CommandSender sender) =>
         Commit(leader, [new ProducerIdsReserved(leader.ProposedState.ProducerIdsEnd)], command.Id, sender);
 
@@ -48,11 +45,8 @@ internal static class RestoreCommands
         var totals = new TopicTotals(state.Image);
         foreach (var topic in command.Topics.Where(topic => leader.ProposedState.Image.Topic(topic.Id) is null))
         {
-            var configs = topic.Configs.ToImmutableDictionary();
-            if ((ValidationUpgrade.FindProblem(state.Image, configs) ?? KeyIndexRules.FindUpgradeProblem(state.Image, configs))
-                is { } problem)
+            if (leader.RefuseWithout(FeatureGate.NeededBy(topic.Configs), sender, command.Id))
             {
-                leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, $"topic {topic.Name}: {problem}"));
                 return;
             }
 

@@ -4,6 +4,7 @@ using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;
 
@@ -38,7 +39,7 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
             return;
         }
 
-        Store(sender, command.Id, events, MetadataState.AccessSince);
+        Store(sender, command.Id, events);
     }
 
     public void Change(ChangeAccess command, CommandSender sender)
@@ -61,8 +62,13 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
             return;
         }
 
-        var since = changed.Added.All(rule => rule.FindProblem() is null) ? MetadataState.AccessSince : MetadataState.WiderValuesSince;
-        Store(sender, command.Id, changed.Added.Length + changed.Removed.Length > 0 ? [changed] : [], since);
+        if (changed.Added.Any(rule => rule.FindProblem() is not null)
+            && leadership.RefuseWithout(ClusterFeature.WiderValues, sender, command.Id))
+        {
+            return;
+        }
+
+        Store(sender, command.Id, changed.Added.Length + changed.Removed.Length > 0 ? [changed] : []);
     }
 
     private static ImmutableArray<ScramCredential> With(ImmutableArray<ScramCredential> known, PasswordChange change) =>
@@ -81,16 +87,9 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
         : change.Credential.Mechanism != change.Mechanism ? (ControllerError.InvalidUser, "the password is for another mechanism")
         : null;
 
-    private void Store(CommandSender sender, RequestId id, IMetadataEvent[] events, int since)
+    private void Store(CommandSender sender, RequestId id, IMetadataEvent[] events)
     {
-        if (leadership.Peers.FindOlderNode(leadership.ProposedState.Image, leadership.Settings.Node.Id, since) is { } node)
-        {
-            Refuse(
-                sender, id, ControllerError.NotAvailable,
-                $"Node {node} runs a version of the broker without such users or ACLs, or has not connected yet: upgrade all nodes first, "
-                    + "and try again.");
-        }
-        else if (events.Length == 0)
+        if (events.Length == 0)
         {
             leadership.Reply(sender, new SecurityChanged(id));
         }

@@ -13,17 +13,6 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 {
     private const int ProducerIdsPerReservation = 1000;
 
-    /// <summary>The only value of each setting that nodes before <see cref="MetadataState.TopicDefaultsSince"/> accept; null if they lack
-    /// the setting.</summary>
-    private static readonly Dictionary<string, string?> LegacyFixedValues = new(StringComparer.Ordinal)
-    {
-        ["cleanup.policy"] = "delete",
-        ["compression.type"] = "producer",
-        ["flush.messages"] = "9223372036854775807",
-        ["message.downconversion.enable"] = null,
-        ["segment.jitter.ms"] = "0",
-    };
-
     private readonly Queue<(CommandSender Sender, RequestId Id)> _waitingForProducerIds = [];
     private long _nextProducerId = -1;
     private long _producerIdsEnd = -1;
@@ -44,6 +33,11 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (ValidateCreate(command, partitions) is { } refusal)
         {
             Refuse(sender, command.Id, refusal.Error, refusal.Message);
+            return;
+        }
+
+        if (leadership.RefuseWithout(FeatureGate.NeededBy(command.Configs), sender, command.Id))
+        {
             return;
         }
 
@@ -196,9 +190,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        if (UpgradeProblem(configs, isForAll ? MetadataState.TopicDefaultsSince : 0) is { } reason)
+        if (leadership.RefuseWithout(FeatureGate.NeededBy(configs), sender, command.Id))
         {
-            Refuse(sender, command.Id, ControllerError.NotAvailable, reason);
             return;
         }
 
@@ -226,34 +219,6 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     /// <summary>A pseudo topic that holds the cluster-wide defaults.</summary>
     private TopicImage AllTopics => new(Guid.Empty, "", IsInternal: false, [], ProposedImage.TopicDefaults);
-
-    /// <summary>The first metadata version that supports these settings.</summary>
-    private static int MinVersionFor(ImmutableDictionary<string, string> configs) =>
-        configs.Select(config => VersionFor(config.Key, config.Value)).DefaultIfEmpty().Max();
-
-    private static int VersionFor(string name, string value)
-    {
-        if (TopicConfigValues.NeedsUpgrade(name, value))
-        {
-            return TopicConfigValues.Since;
-        }
-
-        var isNewValue = LegacyFixedValues.TryGetValue(name, out var known) && value != known;
-        return isNewValue ? MetadataState.TopicDefaultsSince : TopicSetting.All[name].Since;
-    }
-
-    private string? UpgradeProblem(ImmutableDictionary<string, string> configs, int versionMin = 0) =>
-        UpgradeProblem(Math.Max(versionMin, MinVersionFor(configs))) ?? ValidationUpgrade.FindProblem(ProposedImage, configs)
-        ?? KeyIndexRules.FindUpgradeProblem(ProposedImage, configs);
-
-    private string? UpgradeProblem(int version) =>
-        version > 0 && leadership.Peers.FindOlderNode(ProposedImage, Settings.Node.Id, version) is { } node
-        ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not connected yet: upgrade all nodes "
-            + "first, and try again."
-        : null;
-
-    private NodeId? FindNodeWithoutTransactions() =>
-        leadership.Peers.FindOlderNode(ProposedImage, Settings.Node.Id, MetadataState.TransactionsSince);
 
     /// <summary>Allocates the next id from the reserved block. Ids left over when this leader's term ends are never used.</summary>
     public void ReserveProducerId(ReserveProducerId command, CommandSender sender)
@@ -344,13 +309,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             ?? (command.IsInternal
                 ? null
                 : TieredStorageRules.ValidateConfigs(Settings, ProposedImage, ProposedImage.TopicDefaults.SetItems(command.Configs)));
-        return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
-            : UpgradeProblem(command.Configs) is { } reason ? (ControllerError.NotAvailable, reason)
-            : command.Name == TopicNames.TransactionState && FindNodeWithoutTransactions() is { } node
-                ? (ControllerError.NotAvailable,
-                    $"Node {node} runs an older version of the broker, which has no transactions, or has not connected yet: upgrade all "
-                        + "nodes first.")
-            : null;
+        return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}") : null;
     }
 
     private string? ValidatePartitionTotal(int more)

@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Leaders;
 
@@ -18,7 +19,7 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
         var node = new NodeId(request.Node);
         var known = image.Nodes.GetValueOrDefault(node);
         var isEmpty = known is not null && known.FolderId != request.FolderId;
-        if (image.Supports(IsrResets.Since) && (isEmpty || known?.Process != request.Process))
+        if (image.Supports(ClusterFeature.IsrResets) && (isEmpty || known?.Process != request.Process))
         {
             yield return new NodeStarted(request.Node, request.Process, isEmpty);
         }
@@ -57,13 +58,10 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
             return;    // the sender reports again when it has seen the reset
         }
 
-        var supportsLeaderless = leadership.Peers.FindOlderNode(
-            Image, leadership.Settings.Node.Id, MetadataState.LostLeadershipsSince) is null;
         List<LaggingReplicas> changes = [];
         foreach (var lagging in report.Change.Partitions)
         {
-            if (Image.Topic(lagging.TopicId)?.Partition(lagging.Partition) is not { } partition || lagging.Epoch < partition.Epoch.Value
-                || (!supportsLeaderless && lagging.Nodes.Contains(partition.Leader.Value)))
+            if (Image.Topic(lagging.TopicId)?.Partition(lagging.Partition) is not { } partition || lagging.Epoch < partition.Epoch.Value)
             {
                 continue;
             }

@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Partitions;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Controller.Leaders;
@@ -44,7 +45,7 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
             return;
         }
 
-        if (image.Supports(IsrResets.Since) && partition.Replicas.Contains(context.Id)
+        if (image.Supports(ClusterFeature.IsrResets) && partition.Replicas.Contains(context.Id)
             && !partition.ReplicasWithLostLog.Contains(context.Id))
         {
             leader.Send(new ReportLogLoss(new ReplicaWithLostLog(lost.TopicId, number, context.Id.Value), partition.Epoch.Value));

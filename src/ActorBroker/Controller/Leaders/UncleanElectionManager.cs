@@ -12,12 +12,6 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
     /// <summary>Elects the best reachable replica of each partition that has lost its majority.</summary>
     public void Elect(ElectRemaining command, CommandSender sender)
     {
-        if (UpgradeProblem() is { } reason)
-        {
-            leadership.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, reason));
-            return;
-        }
-
         var image = leadership.ProposedState.Image;
         List<Loss> losses = [];
         MoveRefusal?[] refusals = [.. command.Partitions.Select(name => TryPlanElection(image, name, losses))];
@@ -52,12 +46,6 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
                 ControllerError.NodeIsOnline,
                 $"Node {node.Id} is online: drain it, and stop it. If it holds nothing by then it is removed automatically; otherwise "
                     + "remove it then.");
-            return;
-        }
-
-        if (UpgradeProblem() is { } reason)
-        {
-            Refuse(ControllerError.NotAvailable, reason);
             return;
         }
 
@@ -161,11 +149,4 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         losses.Add(loss);
         return null;
     }
-
-    /// <summary>Nodes of an older version would not understand what is written to the metadata log.</summary>
-    private string? UpgradeProblem() =>
-        leadership.Peers.FindOlderNode(
-            leadership.ProposedState.Image, leadership.Settings.Node.Id, MetadataState.UncleanElectionSince) is { } node
-        ? $"Node {node} runs an older version of the broker, or has not connected yet: upgrade all nodes first, and try again."
-        : null;
 }

@@ -3,6 +3,7 @@ using ActorBroker.Controller.Replication;
 using ActorBroker.Membership;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -81,7 +82,7 @@ internal sealed class NodeRegistration(
         {
             _nextVerification = context.Now + VerifyInterval;
         }
-        else if (context.Now >= _nextVerification && image.Supports(RegisterNode.VerifiedSince))
+        else if (context.Now >= _nextVerification && image.Supports(ClusterFeature.RegistrationChecks))
         {
             _nextVerification = context.Now + VerifyInterval;
             SendToAll(Request() with { IsRunning = true });
@@ -222,7 +223,7 @@ internal sealed class NodeRegistration(
         var node = context.Settings.Node;
         return new RegisterNode(
             node.Id.Value, node.FolderId, replica.ClusterId, replica.Incarnation, node.Host, node.Port, node.Rack, node.AkkaAddress,
-            node.Listeners, MetadataState.EventsVersion)
+            node.Listeners, context.Settings.Release.Version)
         {
             Process = context.Settings.Process,
             HasLostState = replica.HasLostState,

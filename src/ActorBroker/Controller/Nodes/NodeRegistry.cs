@@ -5,6 +5,7 @@ using ActorBroker.Controller.Voters;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -89,19 +90,6 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                 Accept(client, incarnation, command);
             }
         });
-    }
-
-    /// <summary>Raises the cluster's metadata version once all nodes support it. Offline nodes count too, because they may still run
-    /// replicas on the other side of a network split.</summary>
-    public void RaiseClusterVersion()
-    {
-        const int Version = MetadataState.EventsVersion;
-        var (image, versions) = (leadership.ProposedState.Image, leadership.Peers.Versions);
-        if (!image.Supports(Version)
-            && image.Nodes.Keys.All(node => node == leadership.Settings.Node.Id || versions.GetValueOrDefault(node) >= Version))
-        {
-            leadership.Propose([new ClusterUpgraded(Version)]);
-        }
     }
 
     public void Drain(DrainNode command, CommandSender sender)
@@ -246,7 +234,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     /// <summary>A retry is ignored while the first request is pending. A node that lost its state is ignored while the metadata version is
     /// too old to record its process ID, because each of its retries would then raise its incarnation again.</summary>
     private bool MustIgnore(NodeId id, RegisterNode command) =>
-        _proposed.Contains(id) || (command.HasLostState && !leadership.ProposedState.Image.Supports(IsrResets.Since));
+        _proposed.Contains(id) || (command.HasLostState && !leadership.ProposedState.Image.Supports(ClusterFeature.IsrResets));
 
     /// <summary>How many of the node's partitions lose their majority without it, and how many it holds.</summary>
     private (int Stopped, int Held) CountOfflineWithout(NodeId node)
@@ -327,7 +315,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             : leadership.ProposedState.GivenUpFolders.Contains(command.FolderId)
                 ? $"node {id} was removed with its data, and its replicas were reassigned: start it with an empty data folder"
             : command.EventsVersion < image.ClusterVersion
-                ? $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it"
+                ? $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it to "
+                    + $"{BrokerRelease.Introducing(image.ClusterVersion).Name} or later. A finalized upgrade cannot be rolled back"
             : known is null ? TieredStorageRules.ValidateNodeJoin(leadership.Settings, image)
             : IsSuperseded(command, known)
                 ? $"node {id} has run with another data folder since this one, last at {known.AkkaAddress}: use that one. "

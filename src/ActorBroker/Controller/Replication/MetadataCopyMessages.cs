@@ -9,11 +9,7 @@ namespace ActorBroker.Controller.Replication;
 internal sealed record FetchMetadataCopy(
     [property: JsonPropertyName("ClusterId")] Guid ClusterId,
     [property: JsonPropertyName("Transfer")] Guid Transfer,
-    [property: JsonPropertyName("Position")] int Position) : IPeerMessage
-{
-    /// <summary>The first <see cref="Cluster.MetadataState.EventsVersion"/> whose nodes read this request.</summary>
-    public const int Since = 11;
-}
+    [property: JsonPropertyName("Position")] int Position) : IPeerMessage;
 
 /// <param name="Total">The size of the whole copy.</param>
 internal sealed record MetadataCopyPart(

@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Replication;
 
@@ -81,7 +82,9 @@ internal sealed class MetadataObserver
         var before = Image;
         if (image.Version > before.Version)
         {
-            _published.Publish(image);
+            // New features wait until the controller runs again, and has raised the format of the data directory.
+            var versionMax = BrokerRelease.RequiredBy(before.ClusterVersion).Version;
+            _published.Publish(image with { ClusterVersion = Math.Min(image.ClusterVersion, versionMax) });
             _applied(before, events);
         }
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Replication;
@@ -66,7 +67,7 @@ internal sealed class MetadataRepair(
         }
 
         var due = Array.FindAll(
-            nodes, node => context.Links.Find(node)?.EventsVersion >= FetchMetadataCopy.Since && NextRequestTimeOf(node) <= context.Now);
+            nodes, node => ClusterFeature.Repair.IsIn(context.Links.Find(node)?.EventsVersion) && NextRequestTimeOf(node) <= context.Now);
         if (due.Length > 0)
         {
             _received.ResetWrittenCount();

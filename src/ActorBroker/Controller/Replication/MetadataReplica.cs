@@ -270,7 +270,11 @@ internal sealed class MetadataReplica : IMetadataLogHost
 
     void IMetadataLogHost.WriteSnapshot(MetadataSnapshot snapshot) => _writer.Tell(new WriteSnapshot(_store!, snapshot), _context.Self);
 
-    void IMetadataLogHost.OnApplied(MetadataState before, IReadOnlyList<IMetadataEvent>? events) => _owner.OnApplied(before, events);
+    void IMetadataLogHost.OnApplied(MetadataState before, IReadOnlyList<IMetadataEvent>? events)
+    {
+        _storage.Identity?.Require(Image.ClusterVersion);
+        _owner.OnApplied(before, events);
+    }
 
     void IMetadataLogHost.RoleChanged(RaftRole role, ReplicaId? leader) => _owner.RoleChanged(role, leader);
 
@@ -284,6 +288,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
         if (snapshot is not null)
         {
             _context.Log.Info("This node is behind the start of the metadata log: installing the leader's snapshot up to offset {0}", end);
+            _storage.Identity?.Require(snapshot.State.ClusterVersion);
         }
 
         Log!.SnapshotFetched(end, snapshot);
@@ -301,6 +306,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
         var (self, settings, state) = (new ReplicaId(_context.Id.Value, Incarnation), _context.Settings, stored.ToHardState());
         Log = new MetadataLog(
             self, settings.Timing.Metadata, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
+        _storage.Identity?.Require(Image.ClusterVersion);
         Log.Begin();
         _context.Links.Attach(Image);
         var membership = Log.Replica.Membership;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Groups.Sharing;
 
@@ -138,7 +139,9 @@ internal sealed class ShareGroup
 
         return new ShareHeartbeatResponded(beat.Id, AssignmentEpoch, interval, includesAssignment ? member.Assigned : null)
         {
-            NewTopics = image.Supports(TopicStart.Since) ? [.. member.Profile.Topics.Where(topic => IsNew(topic, image))] : [],
+            NewTopics = image.Supports(ClusterFeature.ShareTopicStarts)
+                ? [.. member.Profile.Topics.Where(topic => IsNew(topic, image))]
+                : [],
         };
     }
 

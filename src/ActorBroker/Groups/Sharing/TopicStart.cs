@@ -7,9 +7,6 @@ namespace ActorBroker.Groups.Sharing;
 /// <param name="Ends">The end offset of each partition; −1 if it is unknown.</param>
 internal sealed record TopicStart(Guid TopicId, long StartedAtMs, long[] Ends)
 {
-    /// <summary>The first metadata version whose coordinators store and delete these records.</summary>
-    public const int Since = 11;
-
     public bool HasStarted => StartedAtMs > 0;
 
     /// <summary>The highest offset at which the group may start a partition, or null if that is unknown. All records of an added

@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.History;
 using ActorBroker.Messages;
 using ActorBroker.Storage;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -46,7 +47,7 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
         var (write, flush) = _storage.Speed.TakeLongest();
         _detector.OnSecond(Now, write, flush);
         Publish();
-        if (_detector.NeedsReports && _image.Current is var image && image.Supports(DiskSpeedReport.Since))
+        if (_detector.NeedsReports && _image.Current is var image && image.Supports(ClusterFeature.SlowDiskDetection))
         {
             var report = _detector.Report(isRequest: true);
             foreach (var node in image.Nodes.Keys.Where(node => node != _self).OrderBy(node => node.Value))

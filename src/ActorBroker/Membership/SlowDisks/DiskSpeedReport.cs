@@ -3,7 +3,8 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Membership.SlowDisks;
 
-/// <summary>A peer RPC with a node's disk latencies. Sent only in a cluster of version <see cref="Since"/> or later.</summary>
+/// <summary>A peer RPC with a node's disk latencies. Sent only in a cluster with
+/// <see cref="Versions.ClusterFeature.SlowDiskDetection"/>.</summary>
 /// <param name="WriteMs">See <see cref="LatencyHistory.RecentMs"/>.</param>
 /// <param name="FlushMs">The same for flushes.</param>
 /// <param name="IsSlow">The node should not lead.</param>
@@ -13,7 +14,4 @@ internal sealed record DiskSpeedReport(
     [property: JsonPropertyName("WriteMs")] int? WriteMs,
     [property: JsonPropertyName("FlushMs")] int? FlushMs,
     [property: JsonPropertyName("IsSlow")] bool IsSlow,
-    [property: JsonPropertyName("IsRequest")] bool IsRequest) : ICoordinatorRpc
-{
-    public const int Since = 11;
-}
+    [property: JsonPropertyName("IsRequest")] bool IsRequest) : ICoordinatorRpc;

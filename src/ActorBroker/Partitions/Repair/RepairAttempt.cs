@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Repair;
@@ -225,7 +226,7 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
     private string? WhyUnreachable(int node) =>
         node == ObjectStore ? Range.End <= Log.Offsets.HighWatermark ? null : "cannot be used until the partition has a leader"
         : actor.Peers.Sessions.GetValueOrDefault(node) == PeerSession.None ? "is offline"
-        : PartitionContext.Peers.ClusterVersion < IRepairRpc.Since ? "cannot be asked until all nodes are upgraded"
+        : !PartitionContext.Peers.Supports(ClusterFeature.Repair) ? "cannot be asked until all nodes are upgraded"
         : null;
 
     private void Send(int source)

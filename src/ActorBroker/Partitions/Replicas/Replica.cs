@@ -12,6 +12,7 @@ using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -95,7 +96,7 @@ internal sealed class Replica : IReplicatedLogHost
 
     public int Ticks { get; private set; }
 
-    bool IReplicatedLogHost.StoresControlInHardState => PartitionContext.Peers.ClusterVersion >= IReplicaPeers.ControlEntriesSince;
+    bool IReplicatedLogHost.StoresControlInHardState => PartitionContext.Peers.Supports(ClusterFeature.ControlEntries);
 
     private PartitionContext PartitionContext => _actor.PartitionContext;
 

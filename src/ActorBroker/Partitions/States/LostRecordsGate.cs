@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Partitions.States;
@@ -24,7 +25,7 @@ internal sealed class LostRecordsGate(PartitionActor actor)
 
         // IsLeftAlone: an unclean election has made one replica the sole voter.
         var awaitsMetadata = isLost && assignment is { HasLostLog: false, IsLeftAlone: false }
-            && assignment.Replicas.Contains(actor.PartitionContext.Node) && actor.PartitionContext.Peers.ClusterVersion >= IsrResets.Since;
+            && assignment.Replicas.Contains(actor.PartitionContext.Node) && actor.PartitionContext.Peers.Supports(ClusterFeature.IsrResets);
         if (awaitsOperator && !_hasWarned)
         {
             _hasWarned = true;

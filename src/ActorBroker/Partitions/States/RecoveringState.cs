@@ -9,6 +9,7 @@ using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -117,7 +118,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     /// <summary>The other one of two voters cannot elect itself, so it could never rebuild this replica. The replica has to keep its vote
     /// and start with an empty log, which <see cref="LostRecordsGate"/> makes safe.</summary>
-    private bool IsNeededForMajority() => PartitionContext.Peers.ClusterVersion >= IsrResets.Since
+    private bool IsNeededForMajority() => PartitionContext.Peers.Supports(ClusterFeature.IsrResets)
         && stored?.ToHardState() is { KnowsFirstMembers: true, Memberships: [.., { Membership.Voters.Length: 2 }] };
 
     /// <summary>The replica's own vote is the majority, so it leads as soon as its term is durable.</summary>

@@ -9,9 +9,6 @@ namespace ActorBroker.Partitions.Tiering;
 /// <param name="Pass">Null between passes.</param>
 internal readonly record struct CompactionProgress(long DeletedTo, long DeletedMs, CompactionPass? Pass)
 {
-    /// <summary>The first metadata version whose nodes keep it. Until then a pass is one step, and maps all keys.</summary>
-    public const int Since = 11;
-
     public static CompactionProgress Read(BinaryReader r) => new(r.Long(), r.Long(), r.Long() == 0 ? null : new CompactionPass(
         r.Long() != 0, r.Long(), r.Long(), r.Long(), r.Long() != 0, ObjectId.Read(r), r.Long(), r.Long() != 0));
 

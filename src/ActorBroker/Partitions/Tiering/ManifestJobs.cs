@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Tiering;
@@ -107,7 +108,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
         else if (!IsRunning && _pass.MayStart && (_last == Expiry || !IsDue(Expiry, committed))
             && (_last == Repair || Loss is null) && _resources.Compactions.CurrentCount > 0)
         {
-            var isResumable = actor.PartitionContext.Peers.ClusterVersion >= CompactionProgress.Since;
+            var isResumable = actor.PartitionContext.Peers.Supports(ClusterFeature.ResumableCompaction);
             var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock, isResumable);
             var (keptFrom, localCleanEnd) = (TombstonesKeptFrom.Value, LocalCleanEnd);
             _pass.Start(TierResources.RunAsync(_resources.Compactions, () => pass.RunAsync(keptFrom, localCleanEnd), cancel));

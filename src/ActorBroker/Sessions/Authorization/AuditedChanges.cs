@@ -56,6 +56,8 @@ internal static class AuditedChanges
         DescribeClusterRequest { Scrub: { Action: not ScrubOperation.Describe } scrub } =>
             [scrub.Action == ScrubOperation.Cancel ? "cancel all scrubs" : $"scrub {Truncate(scrub.Topic ?? "all topics")}"],
         DescribeClusterRequest { Rebalance: RebalanceOperation.Start } => ["rebalance by load"],
+        UpdateFeaturesRequest { ValidateOnly: false } body =>
+            body.FeatureUpdates.Select(update => $"finalize {Truncate(update.Feature)} = {update.MaxVersionLevel}"),
         UnregisterBrokerRequest body => [$"node {body.BrokerId}{(body.MayLoseData ? ", also if data is lost" : "")}"],
         AlterClientQuotasRequest body => body.Entries.SelectMany(entry => entry.Ops, (entry, limit) =>
             string.Join(

@@ -2,14 +2,13 @@ using ActorBroker.Cluster;
 using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Sharing;
 
 /// <summary>Refusals that the requests to a share group's coordinator have in common.</summary>
 internal static class ShareGroupErrors
 {
-    public const string NotUpgraded = "the cluster has nodes of a version without share groups: upgrade or remove them first";
-
     public static string? MessageOf(GroupError error) => error switch
     {
         GroupError.GroupNotFound => "there is no share group with this id, or the id belongs to a consumer group",
@@ -22,13 +21,13 @@ internal static class ShareGroupErrors
     /// <summary>An older node could neither coordinate the group nor deliver its records.</summary>
     public static bool RefuseDuringUpgrade(PendingRequest request, IRequest body)
     {
-        if (request.Node.Metadata.Current.Supports(IShareRpc.Since))
+        if (request.Node.Metadata.Current.Supports(ClusterFeature.ShareGroups))
         {
             return false;
         }
 
-        request.LogRejection(NotUpgraded);
-        request.Refuse(body, ErrorCode.UnsupportedVersion, NotUpgraded);
+        request.LogRejection(ClusterFeature.ShareGroups.Refusal);
+        request.Refuse(body, ErrorCode.UnsupportedVersion, ClusterFeature.ShareGroups.Refusal);
         return true;
     }
 }

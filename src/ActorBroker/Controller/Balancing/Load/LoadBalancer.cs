@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Balancing.Load;
@@ -10,8 +11,6 @@ namespace ActorBroker.Controller.Balancing.Load;
 /// <param name="isInBackoff">Whether a partition must not start a reassignment now.</param>
 internal sealed class LoadBalancer(IMetadataLeader leadership, Predicate<TopicPartition> isInBackoff)
 {
-    public const string NeedsUpgrade = "balancing by load needs ActorBroker 1.3.0 or later on every node";
-
     /// <summary>A report is stale when this many have been missed.</summary>
     private const int MissedReportsMax = 3;
 
@@ -119,9 +118,9 @@ internal sealed class LoadBalancer(IMetadataLeader leadership, Predicate<TopicPa
             return "the cluster has only one node";
         }
 
-        if (!Image.Supports(PartitionsBalanced.Since))
+        if (!Image.Supports(ClusterFeature.LoadBalancing))
         {
-            return NeedsUpgrade;
+            return ClusterFeature.LoadBalancing.Refusal;
         }
 
         if (Array.FindAll(nodes, node => !Image.IsOnline(node)) is [_, ..] offline)

@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Balancing.Load;
 
@@ -38,7 +39,7 @@ internal sealed class LoadReporter
 
         _history.Add(Counters.Take(), now - _sampledAt);
         _sampledAt = now;
-        if (_context.Node.Published.Current is { Nodes.Count: > 1 } image && image.Supports(PartitionsBalanced.Since))
+        if (_context.Node.Published.Current is { Nodes.Count: > 1 } image && image.Supports(ClusterFeature.LoadBalancing))
         {
             _leader.Send(Report());
         }

@@ -4,6 +4,7 @@ using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
@@ -20,9 +21,9 @@ internal sealed class RebalanceOperation(PendingRequest request, DescribeCluster
         {
             Refuse(ErrorCode.InvalidRequest, $"{action} is not a rebalance action");
         }
-        else if (!Request.Node.Metadata.Current.Supports(PartitionsBalanced.Since))
+        else if (!Request.Node.Metadata.Current.Supports(ClusterFeature.LoadBalancing))
         {
-            response.Rebalance = new() { Obstacle = LoadBalancer.NeedsUpgrade };
+            response.Rebalance = new() { Obstacle = ClusterFeature.LoadBalancing.Refusal };
         }
         else
         {

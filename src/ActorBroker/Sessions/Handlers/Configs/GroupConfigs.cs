@@ -6,6 +6,7 @@ using ActorBroker.Groups;
 using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.Configs;
 
@@ -56,15 +57,15 @@ internal static class GroupConfigs
             .SetItems(changes.Where(change => ShareGroupSetting.Find(change.Name) is not null).Select(change =>
                 KeyValuePair.Create(change.Name, change.Operation == SettingOperation.Set ? change.Value : null)));
         command = command with { ShareChanges = share };
-        if (share.Values.Any(value => value is not null) && !node.Metadata.Current.Supports(IShareRpc.Since))
+        if (share.Values.Any(value => value is not null) && !node.Metadata.Current.Supports(ClusterFeature.ShareGroups))
         {
-            return (ErrorCode.InvalidConfig, Sharing.ShareGroupErrors.NotUpgraded);
+            return (ErrorCode.InvalidConfig, ClusterFeature.ShareGroups.Refusal);
         }
 
         if (values.GetValueOrDefault(GroupConfigured.AssignmentInterval) is not null
-            && !node.Metadata.Current.Supports(GroupConfigured.AssignmentIntervalSince))
+            && !node.Metadata.Current.Supports(ClusterFeature.AssignmentInterval))
         {
-            return (ErrorCode.InvalidConfig, $"{GroupConfigured.AssignmentInterval} needs version 1.2.0: upgrade all nodes first");
+            return (ErrorCode.InvalidConfig, ClusterFeature.AssignmentInterval.Refusal);
         }
 
         if (group.Length is 0 or > IdLengthMax)
@@ -80,9 +81,9 @@ internal static class GroupConfigs
         }
 
         // Checked here as well as on the metadata leader, because an older leader could not read the command.
-        var older = node.Metadata.Current.OnlineNodes
-            .FirstOrDefault(other => other.Id != node.Node && (node.Metadata.VersionOf(other.Id) ?? 0) < MetadataState.GroupConfigsSince);
-        return older is null ? null : (ErrorCode.NotController, GroupConfigCommands.NotUpgraded(older.Id));
+        return node.Metadata.Current.Supports(ClusterFeature.GroupConfigs)
+            ? null
+            : (ErrorCode.NotController, ClusterFeature.GroupConfigs.Refusal);
     }
 
     private static string? ProblemOf(SettingChange change, GroupSettings settings)

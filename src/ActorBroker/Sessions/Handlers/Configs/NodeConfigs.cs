@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.Configs;
 
@@ -53,7 +54,7 @@ internal static class NodeConfigs
     /// known.</summary>
     public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) =>
         OfAnyNode(node, self.Listener).Concat(OfReplicas(self.Metadata.Current, node.Id))
-            .Concat(node.Id == self.Node ? OfThisNode(self) : []);
+            .Concat(node.Id == self.Node ? OfThisNode(self) : []).Concat(UpgradeConfigs.Of(self, node));
 
     /// <param name="listener">The listener that the client uses.</param>
     public static IEnumerable<NodeSetting> OfAnyNode(NodeImage node, ListenerSettings? listener)
@@ -150,7 +151,9 @@ internal static class NodeConfigs
             .Where(topic => topic.Partitions.Any(partition => partition.MayHaveLostRecords && partition.ReplicasWithLostLog.Contains(node)))
             .Select(topic => topic.Name).Order(StringComparer.Ordinal).Take(TopicsMax);
         var documentation = $"Up to {TopicsMax} topics that wait for the operator to accept the loss of this node's records.";
-        return image.Supports(IsrResets.Since) ? [StaticTextSetting("node.lost.topics", string.Join(',', topics), documentation)] : [];
+        return image.Supports(ClusterFeature.IsrResets)
+            ? [StaticTextSetting("node.lost.topics", string.Join(',', topics), documentation)]
+            : [];
     }
 
     private static NodeSetting StaticTextSetting(string name, string value, string documentation) =>

@@ -1,0 +1,78 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Commands.Cluster;
+
+/// <summary><c>cluster upgrade</c></summary>
+internal static class ClusterUpgradeCommand
+{
+    public static Command Create(CliIo io) => new("upgrade", "Inspect and finalize an upgrade.")
+    {
+        new Command("status", "Show each node's release, whether a rollback is possible, and the features that wait.")
+            .WithAction(io, async context => Print(context, await ReadAsync(context))),
+        new Command("finalize", "Turn on the new release's features. Afterwards no node can return to an earlier release.")
+            .WithAction(io, FinalizeAsync),
+    };
+
+    private static async Task<UpgradeStatus> ReadAsync(CommandContext context) =>
+        await UpgradeStatus.ReadAsync(context.Admin, context.Cancellation)
+        ?? throw new CliException("no node that responds runs ActorBroker 1.4.0 or later: upgrade or start one first");
+
+    private static async Task FinalizeAsync(CommandContext context)
+    {
+        var status = await ReadAsync(context);
+        var (newest, wasPending) = (status.Newest, status.RollbackRelease is not null);
+        await context.Admin.FinalizeUpgradeAsync(newest.Id, newest.Version ?? status.ClusterVersion, context.Cancellation);
+        context.Report(
+            $"the upgrade to {newest.Release} {(wasPending ? "is" : "was already")} finalized: no node can return to an earlier release",
+            new() { ["release"] = newest.Release, ["metadataVersion"] = newest.Version, ["changed"] = wasPending });
+    }
+
+    private static void Print(CommandContext context, UpgradeStatus status)
+    {
+        if (context.IsJson)
+        {
+            context.Json.Write(ToJson(status));
+            return;
+        }
+
+        var table = new TextTable("NODE", "RELEASE", "NOTE");
+        foreach (var node in status.Nodes)
+        {
+            var settings = node.NewSettings.Length > 0 ? $"before a rollback, remove {string.Join(", ", node.NewSettings)}" : "";
+            table.Add(node.Id, node.Release ?? "unknown", node.Problem ?? settings);
+        }
+
+        table.WriteTo(context.Output);
+        context.Output.WriteLine($"\nmetadata version: {status.ClusterVersion}");
+        if (status.RollbackRelease is not { } previous)
+        {
+            context.Output.WriteLine("finalized: no node can return to an earlier release");
+            return;
+        }
+
+        var behind = status.Nodes.Where(node => node.Version != status.Newest.Version).Select(node => node.Id).ToArray();
+        var first = behind.Length > 0 ? $"start {MessageFormat.Nodes(behind)} with {status.Newest.Release}, " : "";
+        context.Output.WriteLine($"not finalized: any node can return to {previous}");
+        context.Output.WriteLine($"waiting: {string.Join(UpgradeNames.ListSeparator, status.WaitingFeatures)}");
+        context.Output.WriteLine($"next: {first}verify your applications, then run `{UpgradeNames.FinalizeCommand}`");
+    }
+
+    private static JsonObject ToJson(UpgradeStatus status) => new()
+    {
+        ["finalized"] = status.RollbackRelease is null,
+        ["metadataVersion"] = status.ClusterVersion,
+        ["rollbackRelease"] = status.RollbackRelease,
+        ["waitingFeatures"] = status.WaitingFeatures.ToJson(name => name),
+        ["nodes"] = status.Nodes.ToJson(node => new JsonObject
+        {
+            ["node"] = node.Id.Value,
+            ["release"] = node.Release,
+            ["metadataVersion"] = node.Version,
+            ["newSettings"] = node.NewSettings.ToJson(name => name),
+            ["problem"] = node.Problem,
+        }),
+    };
+}

@@ -1,0 +1,46 @@
+using System.Reflection;
+using ActorBroker.Cluster;
+using ActorBroker.Topics;
+using ActorBroker.Versions;
+
+namespace ActorBroker.Sessions.Handlers.Configs;
+
+/// <summary>The read-only broker configs that show the state of an upgrade.</summary>
+internal static class UpgradeConfigs
+{
+    private static readonly string ProgramName =
+        typeof(UpgradeConfigs).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+
+    public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) =>
+        node.Id == self.Node ? OfThisNode(self)
+        : node.IsOnline && self.Metadata.VersionOf(node.Id) is { } version && version <= BrokerRelease.Current.Version
+            ? OfProgram(BrokerRelease.Introducing(version).Name, version)
+        : [];
+
+    private static NodeSetting[] OfProgram(string release, int version) =>
+    [
+        Text(UpgradeNames.NodeRelease, [release], "The release that the node runs."),
+        StaticNodeConfigs.Int(UpgradeNames.NodeVersion, version, "The highest metadata version that the node can read."),
+    ];
+
+    private static NodeSetting[] OfThisNode(NodeServices self)
+    {
+        var image = self.Metadata.Current;
+        var oldest = BrokerRelease.RequiredBy(image.ClusterVersion);
+        var unknown = BrokerRelease.All.Where(release => release.Version > oldest.Version).SelectMany(release => release.NewSettings);
+        return
+        [
+            .. OfProgram(ProgramName, BrokerRelease.Current.Version),
+            StaticNodeConfigs.Int(UpgradeNames.ClusterVersion, image.ClusterVersion, "The metadata version that decides what is written."),
+            Text(UpgradeNames.RollbackRelease, oldest == BrokerRelease.Current ? [] : [oldest.Name],
+                "The release to which nodes can return; empty once the upgrade is finalized."),
+            Text(UpgradeNames.WaitingFeatures, ClusterFeature.All.Where(each => !image.Supports(each)).Select(each => each.Name),
+                "The features that begin when the upgrade is finalized."),
+            Text(UpgradeNames.NewSettings, unknown.Intersect(self.Settings.NewSettings),
+                "The settings to remove from this node's configuration before a rollback."),
+        ];
+    }
+
+    private static NodeSetting Text(string name, IEnumerable<string> values, string documentation) =>
+        new(name, string.Join(UpgradeNames.ListSeparator, values), ConfigSource.StaticNode, TopicSettingType.Text, documentation);
+}
