@@ -3,7 +3,7 @@ using static ActorBroker.Simulation.SimulationProcess;
 
 namespace ActorBroker.Simulation;
 
-/// <summary>Fixed seeds of the three generators, and the stored scripts.</summary>
+/// <summary>Fixed seeds of the generators, and the stored scripts.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class GeneratedTests(ITestOutputHelper output)
 {
@@ -12,11 +12,14 @@ public sealed class GeneratedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Gate)]
     public Task The_fixed_seeds_and_the_stored_scripts_have_no_new_failure() => Task.WhenAll(
         CheckAsync("--scenario settings", "--script Scripts/regressions.txt", "--script Scripts/expected-failures.txt"),
-        CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20"));
+        CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20", "--scenario upgrade --part 1/3"));
 
     [Fact]
     public Task No_change_of_a_file_has_a_new_failure() =>
         Task.WhenAll(CheckAsync("--scenario files --part 1/2"), CheckAsync("--scenario files --part 2/2"));
+
+    [Fact]
+    public Task A_finalization_survives_a_power_failure_at_each_step() => CheckAsync("--scenario upgrade --runs 3");
 
     [Fact]
     public Task More_swarm_seeds_have_no_new_failure() => CheckAsync("--scenario swarm --seed 21 --runs 60");

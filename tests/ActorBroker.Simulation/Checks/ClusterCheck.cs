@@ -16,6 +16,8 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
 
     public required TopicSteps Topics { get; init; }
 
+    public required UpgradeSteps Upgrades { get; init; }
+
     public required ClientState State { get; init; }
 
     public required ServedBatchChecker Served { get; init; }
@@ -24,10 +26,11 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
     public async Task RunAsync(WorkloadSteps? workloads)
     {
         Faults.HealAll();
+        await Upgrades.CheckAsync();
         var deadline = run.World.Now + RecoveryMax;
         await Task.WhenAll(workloads?.StopAndCheckAsync() ?? Task.CompletedTask, CheckModelAsync());
         run.Symptoms.AddRange(StoredCopies.Violations(run));
-        if (Served.Problem is { } served) verdict.Violations.Add(new(SymptomKind.Wrong, "", served));
+        CheckServedBatches();
 
         // The alarm has to be there before a scrub, and has to outlast a restart.
         if (await verdict.JudgeAsync(run.Budget.IsExceeded))
@@ -42,8 +45,14 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
         deadline = run.Topics.Count > 0 ? run.World.Now + RecoveryMax : deadline;
         var replicas = new ReplicaCheck(run).RunAsync(deadline, isIdle: workloads is not null);
         await LeaderChanges.WatchAsync(run, Task.WhenAll(replicas, run.PauseAsync(3)));
+        CheckServedBatches();    // the scrub has read and repaired more
         verdict.EndsRun = await verdict.JudgeAsync(run.Budget.IsExceeded);
         run.Budget.OnRecovered();
+    }
+
+    private void CheckServedBatches()
+    {
+        if (Served.Problem is { } served) verdict.Violations.Add(new(SymptomKind.Wrong, "", served));
     }
 
     private async Task CheckAfterRestartAsync()

@@ -44,7 +44,7 @@ internal sealed class SwarmGenerator
     private readonly List<string> _steps = [];
     private readonly HashSet<int> _down = [];
     private readonly int[] _nodes;
-    private readonly bool _drains;
+    private readonly bool _drains, _upgrades;
     private readonly string[] _topics = ["a", "b", "c"];
     private readonly string[] _faults, _endings, _changes, _actions, _settings, _ways, _shapes;
 
@@ -54,7 +54,7 @@ internal sealed class SwarmGenerator
         _nodes = [.. Enumerable.Range(1, _random.OneOf(1, 1, 3, 3, 3, 3, 3, 3, 3, 5))];
         _faults = [.. LastingFaults.SelectMany(kind => Some(kind, 2 * kind.Length))];
         (_endings, _changes, _actions) = (Some(Endings, 3), Some(OfflineChanges, 7), Some(Actions, 5));
-        _drains = _random.OneIn(3);
+        (_drains, _upgrades) = (_random.OneIn(3), seed % 5 == 0);
         (_ways, _shapes) = (Some(TopicChoices.Ways, 4), Some(TopicChoices.Shapes.Except(["large", "limit", "oversized"]), 4));
 
         // The fault budget goes by the nodes' flush policy.
@@ -72,7 +72,7 @@ internal sealed class SwarmGenerator
 
     private List<string> Steps()
     {
-        _steps.Add($"cluster {_nodes.Length} {string.Join(' ', Some(NodeSettings, 3))}");
+        _steps.Add($"cluster {_nodes.Length} {(_upgrades ? "release=previous" : "")} {string.Join(' ', Some(NodeSettings, 3))}");
         _steps.AddRange(Some(Workloads, 20).Select(workload => $"workload {workload} timeout={_random.OneOf(2, 120)}"));
         var reads = _random.OneIn(4) ? "reads=all" : "";
         foreach (var (at, topic) in _topics.Index())
@@ -92,6 +92,7 @@ internal sealed class SwarmGenerator
             if (_faults.Length > 0 && _random.OneIn(2)) AddSteadyFaults();
             else AddOutage();
             if (_drains) _steps.Add("undrain *");
+            if (_upgrades) _steps.Add("finalize");
             if (episodes > 1 && _random.OneIn(2)) _steps.Add("check");
         }
 
@@ -119,6 +120,7 @@ internal sealed class SwarmGenerator
         {
             Work();
             Add(Any(_endings, "kill $N"), node);
+            if (_upgrades) _steps.Add($"install {node}");
             _down.Add(node);
         }
 

@@ -4,6 +4,7 @@ using ActorBroker.Messages;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.Workload;
 using ActorBroker.Simulation.World;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Scripts;
 
@@ -15,6 +16,7 @@ internal sealed class SimulatedCluster
         broker.log { retention-age = 3650d, index-interval-bytes = 1k }
         broker.storage.retention-check-interval = 1s
         broker.object-store.snapshot-interval = 5s
+        broker.cluster.auto-finalize = off
         broker.groups.offsets-partitions = 1
         broker.transactions.state-partitions = 1
         broker.groups.share.heartbeat-interval = 1s
@@ -27,12 +29,14 @@ internal sealed class SimulatedCluster
     public SimulatedCluster(VirtualWorld world, VirtualNetwork network, Step step, int firstId = 1)
     {
         (_world, Bug, TiersAllTopics) = (world, step.Choice<InjectedBug>("bug"), step.Text("tiered") == "all");
+        BeginsHeld = ReleaseOf(step) != BrokerRelease.Current;
         Bucket = new VirtualBucket(world) { IsFaulty = false };
         var gossip = new Gossip(world, network);
         var settings = string.Join('\n', step.Settings.Select(each => $"{each.Key} = {each.Value}").Prepend(Defaults));
         var count = step.Number(0) is >= 1 and <= 7 and var number ? (int)number : throw step.Invalid("a cluster has 1 to 7 nodes");
         Nodes = [.. Enumerable.Range(firstId, count).Select(
             id => new Node(world, network, gossip, new NodeId(id), settings, Bug) { Bucket = Bucket, TiersAllTopics = TiersAllTopics })];
+        Array.ForEach(Nodes, node => node.Release = ReleaseOf(step));
         Array.ForEach(Nodes, node => node.Start());
         gossip.Begin(Nodes);
         (ClientHost, Client) = Workload.ClientHost.Start(world, network, Nodes);
@@ -45,6 +49,9 @@ internal sealed class SimulatedCluster
     public InjectedBug Bug { get; }
 
     public bool TiersAllTopics { get; }
+
+    /// <summary>Whether the previous release has founded it.</summary>
+    public bool BeginsHeld { get; }
 
     public Host ClientHost { get; }
 
@@ -61,6 +68,9 @@ internal sealed class SimulatedCluster
 
     public Dictionary<TopicPartition, PartitionImage> Partitions => Image.Topics.Values
         .SelectMany(topic => topic.Partitions, (topic, each) => (new TopicPartition(topic.Name, each.Number), each)).ToDictionary();
+
+    public static BrokerRelease ReleaseOf(Step step) =>
+        step.Text("release") is null ? BrokerRelease.Current : BrokerRelease.OldestRollbackTarget;
 
     /// <summary>Waits until the cluster can survive the loss of a node.</summary>
     public async Task AwaitReadyAsync()

@@ -68,6 +68,13 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
         node.Kill();
     }
 
+    public void CutPower(Node node, CrashKind kind)
+    {
+        KeepDown(node);
+        run.Budget.LoseUnflushed(node);
+        StoredCopies.Inject(run, () => node.CutPower(kind));
+    }
+
     private void KeepDown(Node node)
     {
         run.Budget.Disturb(node);
@@ -93,12 +100,7 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
             node.Kill();
         })));
         verbs.AddForNodes("cut-power NODES [loses=tear-writes|lose-sectors]", (node, step) =>
-        {
-            KeepDown(node);
-            run.Budget.LoseUnflushed(node);
-            var kind = step.Text("loses") is null ? CrashKind.LoseUnflushed : step.Choice<CrashKind>("loses");
-            StoredCopies.Inject(run, () => node.CutPower(kind));
-        });
+            CutPower(node, step.Text("loses") is null ? CrashKind.LoseUnflushed : step.Choice<CrashKind>("loses")));
         verbs.AddForNodes("throw NODES", (node, _) =>
         {
             run.Budget.Disturb(node);

@@ -1,0 +1,103 @@
+using ActorBroker.Client;
+using ActorBroker.Simulation.Checks;
+using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.Workload;
+using ActorBroker.Testing;
+using ActorBroker.Versions;
+
+namespace ActorBroker.Simulation.Steps;
+
+/// <summary>Upgrades, rollbacks and finalization, and the check that each directory's format agrees with the cluster's version.</summary>
+internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
+{
+    private bool _wasRequested, _wasAcknowledged;
+
+    private Node[] Nodes => run.Cluster.Nodes;
+
+    public void AddTo(Verbs verbs)
+    {
+        verbs.AddForNodes("install NODES [release=previous]", (node, step) =>
+        {
+            faults.Kill(node);
+            node.Release = SimulatedCluster.ReleaseOf(step);
+        });
+        verbs.Add("finalize", _ => FinalizeAsync());
+        verbs.Add("interrupt-finalize NODES CALLS", InterruptAsync);
+    }
+
+    /// <summary>Call it when all faults have ended. A node that was rolled back too late is upgraded again, as its error advises.</summary>
+    public async Task CheckAsync()
+    {
+        if (_wasRequested)
+        {
+            // A finalization whose outcome was unknown is decided once all nodes have registered or were refused.
+            await run.UntilAsync(run.World.Now + ClusterCheck.RecoveryMax, () => Nodes.Any(IsRaised) || Nodes.All(IsServing));
+            foreach (var node in Nodes.Where(node => node.Release != BrokerRelease.Current && Nodes.Any(IsRaised)))
+            {
+                if (IsServing(node) && IsFinalized(node)) Report($"node {node.Id} serves a finalized cluster with an earlier release");
+                node.Kill();
+                (node.Release, node.Refusal) = (BrokerRelease.Current, null);
+                node.Start();
+            }
+
+            await run.UntilAsync(run.World.Now + ClusterCheck.RecoveryMax, () => Nodes.All(IsServing));
+        }
+
+        if (run.Budget.IsExceeded || run.Budget.HasLostMetadata || !run.Cluster.BeginsHeld) return;
+        var isFinalized = Nodes.Any(IsFinalized);
+        if (isFinalized ? !_wasRequested : _wasAcknowledged) Report($"the upgrade is {(isFinalized ? "" : "not ")}finalized");
+        if (!isFinalized && Nodes.Any(IsRaised)) Report("a directory has the new format, although the upgrade is not finalized");
+    }
+
+    private static bool IsServing(Node node) => node.Machine is not null && node.Metadata.Current.Version > 0;
+
+    private static bool IsFinalized(Node node) => node.Metadata.Current.ClusterVersion == BrokerRelease.Current.Version;
+
+    private static bool IsRaised(Node node) => node.Format == BrokerRelease.Current.Format;
+
+    private void Report(string text) => run.Report(SymptomKind.Wrong, "", text);
+
+    private async Task FinalizeAsync()
+    {
+        _wasRequested = true;
+        var asked = Array.FindLast(Nodes, node => node.Release == BrokerRelease.Current && node.Machine is not null) ?? Nodes[0];
+        _wasAcknowledged |= await run.TryAsync(
+            ScriptContext.StepTimeout, () =>
+                run.Cluster.Admin.FinalizeUpgradeAsync(asked.Id, BrokerRelease.Current.Version, default)) is null;
+    }
+
+    /// <summary>Finalizes, and cuts the power of these nodes after they have made this many changes to their disks, or else at the end.
+    /// </summary>
+    private async Task InterruptAsync(Step step)
+    {
+        var (victims, left, isCut) = (run.NodesOf(step), (int)step.Number(1), false);
+        Array.ForEach(victims, node => node.Disk.Fails = Fails);
+        await FinalizeAsync();
+        await run.PauseAsync(0.5);
+        Cut();
+
+        bool Fails(DiskOperation call, string path)
+        {
+            if (call is DiskOperation.Open or DiskOperation.Read) return false;
+            if (left-- == 0)
+            {
+                run.World.AddTrace("fault", "the power fails", $"before {call} {path}");
+                run.World.After(TimeSpan.Zero, null, Cut);
+            }
+
+            return left < 0;
+        }
+
+        void Cut()
+        {
+            foreach (var node in isCut ? [] : victims)
+            {
+                node.Disk.Fails = null;
+                faults.CutPower(node, run.World.Random.Next(2) == 0 ? CrashKind.LoseUnflushed : CrashKind.TearWrites);
+                if (IsFinalized(node) && !IsRaised(node)) Report($"node {node.Id} used the new version before its format was durable");
+            }
+
+            isCut = true;
+        }
+    }
+}
