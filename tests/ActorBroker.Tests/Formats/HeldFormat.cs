@@ -1,0 +1,15 @@
+namespace ActorBroker.Tests.Formats;
+
+/// <summary>What a cluster may write until its upgrade is finalized: only what release 1.3.0 reads.</summary>
+internal static class HeldFormat
+{
+    public const int MetadataVersion = 11;
+
+    /// <summary>Types, properties, constants and enum members that a <c>ClusterFeature</c> gates, as "Type" or "Type.Member". A JSON
+    /// property has its stored name. The samples leave these unset, so the golden bytes still show that they are omitted.</summary>
+    private static readonly string[] WrittenOnlyAfterFinalization = [];
+
+    public static bool Includes(Type type) => !WrittenOnlyAfterFinalization.Contains(type.Name);
+
+    public static bool Includes(Type type, string member) => !WrittenOnlyAfterFinalization.Contains($"{type.Name}.{member}");
+}
