@@ -13,14 +13,13 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class RollingUpgradeSpec(ITestOutputHelper output)
 {
     /// <summary>The paths of the earlier versions' <c>actorbroker-node.dll</c>, separated as in <c>PATH</c>.</summary>
-    private const string EarlierNode = "ACTORBROKER_EARLIER_NODE";
+    internal const string EarlierNode = "ACTORBROKER_EARLIER_NODE";
 
     private static readonly TopicPartition ObservedPartition = new("orders", 1);
 
     public static TheoryData<string> EarlierNodes => [.. (Environment.GetEnvironmentVariable(EarlierNode) ?? "").Split(Path.PathSeparator)];
 
     [Theory]
-    [Trait(Tier.Name, Tier.Gate)]
     [MemberData(nameof(EarlierNodes))]
     public async Task Nodes_are_replaced_one_by_one_and_clients_notice_nothing(string earlier)
     {
@@ -76,13 +75,13 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
             (await admin.OffsetsAsync([ObservedPartition], OffsetSpec.Latest, Cluster.TimeLimit))[ObservedPartition].Offset;
     }
 
-    private static async Task<bool> HasThreeVotersAsync(ClusterNode node)
+    internal static async Task<bool> HasThreeVotersAsync(ClusterNode node)
     {
         using var admin = node.Admin();
         return (await admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) == 3;
     }
 
-    private static async Task CreateTopicAsync(ClusterNode node, string name)
+    internal static async Task CreateTopicAsync(ClusterNode node, string name)
     {
         using var admin = node.Admin();
         await admin.CreateTopicAsync(new NewTopic(name, ReplicatedLoad.Partitions, ReplicationFactor: 3), timeout: Cluster.TimeLimit);

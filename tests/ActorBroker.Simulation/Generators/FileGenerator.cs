@@ -54,7 +54,8 @@ internal static partial class FileGenerator
         using var trace = new Trace(null);
         var survey = new ScriptRun(use, trace) { EndsWithCheck = false };
         survey.Run(TimeSpan.FromMinutes(5));
-        var files = survey.Cluster.Nodes[0].Disk.Contents().Select(file => (Path: FileSteps.RelativePathOf(file.Key), file.Value.Length));
+        var files = survey.Cluster.Nodes[0].Disk.Contents().Where(file => FileSteps.IsData(file.Key))
+            .Select(file => (Path: FileSteps.RelativePathOf(file.Key), file.Value.Length));
         if (survey.Problems is [var problem, ..]) throw new InvalidOperationException(problem);
         var groups = files.GroupBy(file => FileNumber().Replace(file.Path, "*"), file => file.Length).ToList();
         return

@@ -15,6 +15,8 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
     private readonly Dictionary<Node, SortedDictionary<string, byte[]>> _snapshots = [];
     private readonly List<(Node Node, string File, int Position, byte Flipped)> _flips = [];
 
+    public static bool IsData(string file) => file.StartsWith(MemoryDisk.Native(Node.DataFolder), StringComparison.Ordinal);
+
     public static string RelativePathOf(string file) => file[(Node.DataFolder.Length + 1)..].Replace('\\', '/');
 
     public void AddTo(Verbs verbs)
@@ -45,7 +47,7 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
     private static List<string> Select(IEnumerable<string> files, string path)
     {
         var parts = path.Split('@');
-        var matches = files.Where(file => path == "." || Matches(parts[0], file) || Matches($"{parts[0]}/*", file));
+        var matches = files.Where(IsData).Where(file => path == "." || Matches(parts[0], file) || Matches($"{parts[0]}/*", file));
         return parts.Length == 1 ? [.. matches]
             : ushort.TryParse(parts[1], out var back) ? [.. matches.SkipLast(back).TakeLast(1)]
             : throw new ScriptException($"{path}: a number must follow the @");
