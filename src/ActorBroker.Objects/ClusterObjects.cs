@@ -4,7 +4,7 @@ namespace ActorBroker.Objects;
 /// <remarks><code>
 /// cluster/owners/GENERATION-CLUSTER                   the highest generation owns the prefix
 /// cluster/nodes/CLUSTER/NODE                          shows that the node uses this store
-/// cluster/snapshots/CLUSTER/heartbeat                 rewritten while the cluster runs
+/// cluster/snapshots/CLUSTER/heartbeat                 rewritten while the cluster runs, with its latest metadata offset
 /// cluster/snapshots/CLUSTER/metadata/VERSION          the last name in each of these folders is the newest snapshot
 /// cluster/snapshots/CLUSTER/offsets/PARTITION/EPOCH
 /// cluster/snapshots/CLUSTER/schemas/EPOCH

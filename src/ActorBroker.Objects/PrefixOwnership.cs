@@ -38,6 +38,9 @@ internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, 
     /// <summary>Raised on any thread, when a check succeeds for the first time or after a refusal.</summary>
     public event Action? Acquired;
 
+    /// <summary>A further condition for the owner, which throws <see cref="ObjectStoreException"/> if it is not met.</summary>
+    public Func<CancellationToken, Task> Admission { get; set; } = _ => Task.CompletedTask;
+
     public TimeSpan Lease => lease;
 
     public bool HasLease => _confirmedAt is { } at && clock.GetElapsedTime(at.Value) < lease;
@@ -76,6 +79,7 @@ internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, 
                 ObjectStoreError.Fenced, $"cluster {cluster} may not write to {store.Location}: {ReasonOf(owners)}");
         }
 
+        await Admission(ct).ConfigureAwait(false);
         marker.Create();
         if (Interlocked.Exchange(ref _confirmedAt, new(startedAt)) is null)
         {

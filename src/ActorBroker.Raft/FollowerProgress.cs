@@ -9,6 +9,12 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
     private int _powerLossCount;
     private long _acknowledgedMax;
 
+    /// <summary>The leader's tick when <see cref="MatchEnd"/> or the power-loss count last changed.</summary>
+    private long _changedAt = now;
+
+    /// <summary>Whether the follower has gone back in time, and has yet to be told.</summary>
+    private bool _hasUnnoticedLoss;
+
     /// <summary>The leader's tick when the follower had recovered from its last power loss; null until then.</summary>
     private long? _recoveredAt;
 
@@ -32,6 +38,9 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
     /// <summary>The follower's power-loss count, once it has recovered all entries that it may have acknowledged before; otherwise
     /// 0.</summary>
     public int RecoveredPowerLosses => MatchEnd >= _acknowledgedMax ? _powerLossCount : 0;
+
+    /// <summary>The value for <see cref="AppendRequest.RegainedAfter"/>.</summary>
+    public int RegainedAfter => _hasUnnoticedLoss ? -(_powerLossCount + 1) : RecoveredPowerLosses;
 
     /// <summary>Whether the follower has learned that it has recovered, so that its vote counts toward a majority again.</summary>
     public bool HasReliableVote { get; private set; } = true;
@@ -57,16 +66,35 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
     /// <param name="end">The leader's log end. The follower cannot have acknowledged more in this epoch, and the leader has all entries
     /// committed in earlier epochs.</param>
     /// <returns>False if the response predates a known power loss and must be ignored.</returns>
-    public bool ObservePowerCuts(int powerCuts, long end)
+    public bool ObservePowerCuts(int powerCuts, long end, long now)
     {
         if (powerCuts > _powerLossCount)
         {
             (_powerLossCount, _acknowledgedMax, MatchEnd) = (powerCuts, end, 0);
-            (_recoveredAt, HasReliableVote) = (null, false);
+            (_recoveredAt, HasReliableVote, _hasUnnoticedLoss, _changedAt) = (null, false, false, now);
             Become(ProgressState.Probe, Next);
         }
 
         return powerCuts == _powerLossCount;
+    }
+
+    /// <summary>Resets the progress if the follower lacks something that it had reported before it sent this response. Its storage has then
+    /// gone back in time, as after a restore from a volume snapshot.</summary>
+    public void ObserveRollback(AppendResponse response, long now)
+    {
+        if (response.SentAt <= _changedAt)
+        {
+            return;    // it may have been overtaken by what it contradicts
+        }
+
+        // Without a contradiction the flag is cleared, because a follower of an earlier release never confirms the loss.
+        _hasUnnoticedLoss = response.PowerCuts < _powerLossCount
+            || (response.PowerCuts == _powerLossCount && response.Outcome == AppendOutcome.Diverged && response.RequestOffset <= MatchEnd);
+        if (_hasUnnoticedLoss)
+        {
+            (MatchEnd, _changedAt) = (0, now);
+            Become(ProgressState.Probe, Next);
+        }
     }
 
     /// <summary>Call after each successful append. Sets <c>HasReliableVote</c> once the follower responds to a request sent after it
@@ -85,6 +113,7 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
 
     public void Acknowledged(long end)
     {
+        _changedAt = end > MatchEnd ? LastContactAt : _changedAt;
         MatchEnd = Math.Max(MatchEnd, end);
         Next = Math.Max(Next, MatchEnd);
         while (_inFlight.TryPeek(out var append) && append.EndOffset <= MatchEnd)

@@ -26,6 +26,10 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         {
             state.MarkTailRecovered();
         }
+        else if (-request.RegainedAfter > state.Power.Cuts)
+        {
+            state.MarkTailLost(-request.RegainedAfter);
+        }
 
         if (_pendingInstall is not null)
         {

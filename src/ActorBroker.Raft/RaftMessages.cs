@@ -37,6 +37,7 @@ public sealed record VoteResponse(
 /// <param name="SentAt">The leader's tick, which the response echoes.</param>
 /// <param name="RegainedAfter">
 /// The receiver's power-loss count, once it has recovered all records that it may have acknowledged before; otherwise 0.
+/// A negative value tells the receiver that it has lost acknowledged records without noticing, and is its new count, negated.
 /// </param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
 /// <param name="IsLast">This may be the final heartbeat, because the group is quiescing.</param>

@@ -126,6 +126,13 @@ internal sealed class RaftState
         Effects.Add(new PersistHardState(HardState));
     }
 
+    /// <summary>Records a loss that only the leader could notice, as if it were a power loss.</summary>
+    public void MarkTailLost(int cuts)
+    {
+        Power = Power with { Cuts = cuts, MayLackTail = true };
+        _mustPersist = true;
+    }
+
     /// <summary>Records that this replica has recovered all entries that it may have acknowledged before the power loss. If it has no vote
     /// in this epoch, it records one for the leader, so that it cannot vote twice. That is safe, because any vote that it has forgotten was
     /// either for this leader or for a candidate that lost.</summary>

@@ -89,7 +89,8 @@ internal sealed class Replication(RaftState state)
             return;    // removed meanwhile
         }
 
-        if (!follower.ObservePowerCuts(response.PowerCuts, state.Log.End))
+        follower.ObserveRollback(response, state.Now);
+        if (!follower.ObservePowerCuts(response.PowerCuts, state.Log.End, state.Now))
         {
             return;
         }
@@ -295,7 +296,7 @@ internal sealed class Replication(RaftState state)
 
     private AppendRequest Append(FollowerProgress follower, long from, long end, int entriesEpoch) => new(
         state.Self, follower.Id, state.Epoch, from, state.Log.Epochs.EpochBefore(from), end, entriesEpoch,
-        state.Memberships.Between(from, end), state.Log.Commit, state.Log.Start, state.Now, follower.RecoveredPowerLosses,
+        state.Memberships.Between(from, end), state.Log.Commit, state.Log.Start, state.Now, follower.RegainedAfter,
         state.Power.Epoch,
         IsLast: IsQuiescing && end == from)
     {

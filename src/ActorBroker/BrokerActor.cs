@@ -107,7 +107,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         (_settings, _process) = (settings, ProcessId.From(environment.NewId()));
         var (image, directory, faults, meter) = views;
         (_image, _faults, _views) = (image, faults, views);
-        BucketActor.Fence(storage.Bucket, image, settings.NodeId, Self);
+        GuardData(storage);
         var events = _events = settings.KeepsEvents ? new EventRecorder(Self, settings.NodeId, storage.Clock) : null;
 
         // Arguments are copied to locals, because Props.Create compiles any other expression, which would dominate the startup time.
@@ -171,6 +171,15 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Serve(deadLetters);
     }
 
+    /// <summary>Makes deletions and writes to the object store depend on the metadata. It precedes the start of any child.</summary>
+    private void GuardData(NodeStorage storage)
+    {
+        var image = _image;
+        storage.Disposal.Connect(topicId => image.Current.FateOf(topicId), _settings.Cluster.TrashRetention, _log);
+        BucketActor.Fence(storage.Bucket, image, _settings.NodeId, Self);
+        storage.Bucket.Ownership!.Admission = new BucketHistoryCheck(storage, image, _settings.NodeId).RunAsync;
+    }
+
     private NodeServices WithRecordChecks(NodeServices node, Func<Guid> newId) =>
         node with { Validation = CreateValidation(node, newId), UncheckedConditions = new(_log, _events, node.Clock) };
 
@@ -193,6 +202,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _settings.PartitionsTotalMax, _settings.Cluster, environment.NewId, environment.Random, _events)
         {
             Process = _process,
+            Declared =
+                AgreedSettings.ValuesOf(_settings.TopicDefaults, _settings.Groups.OffsetsRetention, _settings.Cluster.TrashRetention),
             Release = environment.Release,
             Timing = _settings.Partition.Timing,
             HasSharedStore = local.Storage.Bucket.IsShared,
@@ -315,7 +326,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         {
             var node = new BucketContext(
                 _settings.NodeId, _services.Storage.Bucket, new ClusterMetadata(_image, _controller), _views.Directory, _groups,
-                _settings.Groups.OffsetCache, _settings.TopicDefaults, _settings.Security.AuditTopic, _services.Storage.Clock);
+                _settings.Groups.OffsetCache, _settings.TopicDefaults, _settings.Security.AuditTopic, _services.Storage.Clock,
+                _services.Storage.Disposal, _image);
             _bucket = Context.ActorOf(Props.Create(() => new BucketActor(node)), "bucket");
         }
     }

@@ -22,7 +22,7 @@ internal static class NodeConfig
     public const string SystemName = "ActorBroker";
 
     private const string Embedded = """
-        broker { data-dir = "", kafka.port = 0, http.port = -1, events.enabled = off, cluster.auto-finalize = on }
+        broker { data-dir = "", kafka.port = 0, http.port = -1, events.enabled = off, cluster { auto-finalize = on, trash-retention = 0s } }
         akka { loglevel = WARNING, cluster { leader-actions-interval = 20ms, periodic-tasks-initial-delay = 20ms } }
         akka.remote.dot-netty.tcp { port = 0, server-socket-worker-pool.pool-size-max = 1, client-socket-worker-pool.pool-size-max = 1 }
         """;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Cluster;
@@ -41,6 +42,14 @@ public sealed record ClusterImage(
     /// <summary>The metadata version that all nodes support, from the latest <see cref="ClusterUpgraded"/>. It is 0 until all nodes support
     /// version 9, the first that is recorded. It never decreases.</summary>
     internal int ClusterVersion { get; init; }
+
+    internal AgreedSettings Agreed { get; init; } = AgreedSettings.Empty;
+
+    internal DeletedTopics Deleted { get; init; } = DeletedTopics.Empty;
+
+    /// <summary>What replaces a node's own topic defaults: the cluster-wide defaults, and else the agreed values.</summary>
+    internal ImmutableDictionary<string, string> SharedDefaults =>
+        Agreed.TopicOverrides.IsEmpty ? TopicDefaults : Agreed.TopicOverrides.SetItems(TopicDefaults);
 
     /// <summary>How often <see cref="IsrResets"/> have happened. An ISR report counts only if its sender has seen them all.</summary>
     internal long IsrResetCount { get; init; }
@@ -93,7 +102,7 @@ public sealed record ClusterImage(
     public ImmutableDictionary<string, string> ConfigsOf(TopicImage topic)
     {
         ArgumentNullException.ThrowIfNull(topic);
-        return topic.IsInternal || TopicDefaults.IsEmpty ? topic.Configs : TopicDefaults.SetItems(topic.Configs);
+        return topic.IsInternal || SharedDefaults.IsEmpty ? topic.Configs : SharedDefaults.SetItems(topic.Configs);
     }
 
     /// <summary>Null if the topic or the partition does not exist.</summary>
@@ -116,6 +125,9 @@ public sealed record ClusterImage(
     /// <summary>Whether every current and future node understands the feature's peer messages and records.</summary>
     internal bool Supports(ClusterFeature feature) => feature.IsIn(ClusterVersion);
 
+    internal TopicFate FateOf(Guid topicId) =>
+        TopicsById.ContainsKey(topicId) ? TopicFate.Exists : Deleted.Contains(topicId) ? TopicFate.Deleted : TopicFate.Unknown;
+
     internal ClusterImage With(TopicImage topic) => this with
     {
         Topics = Topics.SetItem(topic.Name, topic),
@@ -126,6 +138,7 @@ public sealed record ClusterImage(
     {
         Topics = Topics.Remove(topic.Name),
         TopicsById = TopicsById.Remove(topic.Id),
+        Deleted = Deleted.With(topic.Id),
     };
 }
 

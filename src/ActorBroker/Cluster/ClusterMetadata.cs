@@ -45,6 +45,13 @@ internal sealed class PublishedImage
         set => Volatile.Write(ref _leader, value.Value);
     }
 
+    /// <summary>Null until the node has registered. Only the controller sets it, before it publishes the image.</summary>
+    public AppliedHistory? History
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Handles commands while the controller is stopped; otherwise null.</summary>
     public IActorRef? Substitute
     {

@@ -175,6 +175,16 @@ public sealed record StoredCluster(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal BalancedPartition[]? Balanced { get; init; }
+
+    [JsonPropertyName("NodeSettings")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal NodeSettingsDeclared[]? NodeSettings { get; init; }
+
+    [JsonPropertyName("DeletedTopics")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Guid[]? DeletedTopics { get; init; }
 }
 
 /// <summary>A node of a <see cref="StoredCluster"/>.</summary>

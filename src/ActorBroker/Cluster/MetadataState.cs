@@ -50,6 +50,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             Access = snapshot.Access is { } rules ? new AccessBook([.. rules]) : AccessBook.Empty,
             GroupConfigs = (snapshot.Groups ?? []).ToImmutableDictionary(config => config.Group),
             ClusterVersion = snapshot.ClusterVersion,
+            Agreed = new AgreedSettings(snapshot.NodeSettings ?? []),
+            Deleted = DeletedTopics.Of(snapshot.DeletedTopics ?? []),
             IsrResetCount = snapshot.IsrResetCount,
         };
         var state = new MetadataState(image, snapshot.ProducerIdsEnd, snapshot.MoveNumbersEnd, snapshot.DeletedEpochsEnd);
@@ -69,6 +71,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     {
         Groups = Image.GroupConfigs.IsEmpty ? null : [.. Image.GroupConfigs.Values],
         ClusterVersion = Image.ClusterVersion,
+        NodeSettings = Image.Agreed.Nodes.IsEmpty ? null : [.. Image.Agreed.Nodes],
+        DeletedTopics = Image.Supports(ClusterFeature.Trash) ? [.. Image.Deleted.InOrder] : null,
         IsrResetCount = Image.IsrResetCount,
         ReplicasWithLostLog = Image.Topics.Values.SelectMany(LostLogsOf).ToArray() is [_, ..] lostLogs ? lostLogs : null,
         Balanced = Image.Topics.Values.SelectMany(PartitionsBalanced.In).ToArray() is [_, ..] balanced ? balanced : null,
@@ -95,7 +99,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         ReplicaLogsLost lostLogs => WithImage(IsrResets.IncrementResetCount(WithLostLogs(lostLogs.Replicas).Image)),
         NodeStatusChanged changed => FindNode(changed.Node) is { } node ? WithNode(WithStatus(node, changed)) : this,
         NodeThrottled throttled => FindNode(throttled.Node) is { } node ? WithNode(node with { Throttle = throttled.Throttle }) : this,
-        NodeRemoved removed => WithImage(Image with { Nodes = Image.Nodes.Remove(new NodeId(removed.Node)) }),
+        NodeSettingsDeclared declared => WithImage(Image with { Agreed = Image.Agreed.With(declared) }),
+        NodeRemoved removed =>
+            WithImage(Image with { Nodes = Image.Nodes.Remove(new NodeId(removed.Node)), Agreed = Image.Agreed.Without(removed.Node) }),
         TopicCreated created =>
             Image.Topic(created.TopicId) is null && Image.Topic(created.Name) is null ? WithImage(Image.With(ImageOf(created))) : this,
         TopicDeleted deleted => Image.Topic(deleted.TopicId) is { } topic ? Without(topic) : this,

@@ -24,6 +24,7 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
         ("replicas-emptied-1", typeof(ReplicaLogsLost)),
         ("node-status-changed-1", typeof(NodeStatusChanged)),
         ("node-throttled-1", typeof(NodeThrottled)),
+        ("node-settings-declared-1", typeof(NodeSettingsDeclared)),
         ("node-removed-1", typeof(NodeRemoved)),
         ("topic-created-1", typeof(TopicCreated)),
         ("topic-deleted-1", typeof(TopicDeleted)),
@@ -105,6 +106,7 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 [JsonSerializable(typeof(ReplicaLogsLost))]
 [JsonSerializable(typeof(NodeStatusChanged))]
 [JsonSerializable(typeof(NodeThrottled))]
+[JsonSerializable(typeof(NodeSettingsDeclared))]
 [JsonSerializable(typeof(NodeRemoved))]
 [JsonSerializable(typeof(LeadersElected))]
 [JsonSerializable(typeof(InSyncChanged))]

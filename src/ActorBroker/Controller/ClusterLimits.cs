@@ -19,6 +19,8 @@ public sealed record ClusterLimits(
 
     internal bool AutoFinalize { get; init; }
 
+    internal TimeSpan TrashRetention { get; init; }
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static ClusterLimits Read(SettingsReader at) => new(
         at.Count("moves-max", 1, 10_000),
@@ -32,5 +34,6 @@ public sealed record ClusterLimits(
     {
         Load = LoadSettings.Read(at),
         AutoFinalize = at.Flag("auto-finalize"),
+        TrashRetention = at.Duration("trash-retention", TimeSpan.Zero, TimeSpan.FromDays(365)),
     };
 }

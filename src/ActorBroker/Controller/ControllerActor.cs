@@ -77,6 +77,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _registration.CompleteIfCaughtUp();
         if (_registration.IsComplete)
         {
+            _replica.History.Record(_replica.Log!);
             _node.Published.Publish(image);
             _assignments.OnApplied(before.Image, image, events);
             _reporter.OnApplied(image);
@@ -204,7 +205,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<ControllerDetached>(_ => _context.Links.Reattach());
         Command<RegisterNode>(request => _registration.OnRequest(request, Sender));
         Command<NodeAccepted>(accepted => _registration.OnAccepted(accepted, Sender.Path.Address));
-        Command<NodeRejected>(rejected => _registration.OnRejected(rejected, Context.System));
+        Command<NodeRejected>(rejected => _registration.OnRejected(rejected, Sender.Path.Address, Context.System));
         Command<RegistrationRedirected>(response => _registration.OnNotLeader(response, Sender.Path.Address));
         Command<FindCluster>(probe => _isolation.OnProbe(probe, Sender, Context.System.EventStream));
         Command<ClusterFound>(found => _isolation.OnFound(found, Sender.Path.Address, Context.System));
@@ -231,6 +232,8 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     private void OnRegistered(ClusterImage image)
     {
         var before = _node.Published.Current;
+        _replica.History.Verify(_replica.Log!);
+        _assignments.KeepAll(_node.Storage.Disposal.IsSuspended, image);
         _node.Published.Publish(image);
         _node.Broker.Tell(new ControllerStarted(image));    // before any partition can report that it leads
         if (before.Version == 0)
@@ -257,6 +260,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         TickRaft();
         _reporter.OnTick();
         _load.OnTick();
+        _assignments.KeepAll(_node.Storage.Disposal.IsSuspended, _node.Published.Current);
         if (_knowsMembers)
         {
             _leader.Local?.OnTick();    // it would otherwise mark every other node offline

@@ -36,6 +36,9 @@ internal sealed record ControllerSettings(
     /// <summary>The simulation also runs as an earlier release.</summary>
     public BrokerRelease Release { get; init; } = BrokerRelease.Current;
 
+    /// <summary>This node's values of the <see cref="AgreedSettings"/>.</summary>
+    public Dictionary<string, string> Declared { get; init; } = [];
+
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
 
     /// <summary>False if this node's object store is a folder in its data directory.</summary>

@@ -27,6 +27,9 @@ internal interface IMetadataLeader
     /// <summary>As <see cref="IsResponsive"/>, but false until the node's replica has acknowledged the log in this term.</summary>
     bool IsReplicating(NodeId node);
 
+    /// <summary>Where the node's durable metadata log ends, as far as it has acknowledged that in this term.</summary>
+    long AcknowledgedBy(NodeImage node);
+
     ILoggingAdapter Log { get; }
 
     /// <summary>A reading of the node's clock, to be compared with others of the same node.</summary>

@@ -86,6 +86,9 @@ internal sealed class MetadataLeader : IMetadataLeader
     public bool IsReplicating(NodeId node) => _metadata.Replica.Followers.Any(
         follower => follower.Id.Node == node.Value && follower is { State: ProgressState.Replicate, SilentTicks: <= ResponsiveTicks });
 
+    public long AcknowledgedBy(NodeImage node) =>
+        _metadata.Replica.Followers.FirstOrDefault(follower => follower.Id == new ReplicaId(node.Id.Value, node.Incarnation)).DurableEnd;
+
     /// <summary>Starts the term. In a new cluster, writes the first record of the metadata log.</summary>
     public void Begin(Guid clusterId)
     {

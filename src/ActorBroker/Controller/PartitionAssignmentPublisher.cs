@@ -53,12 +53,24 @@ internal sealed class PartitionAssignmentPublisher(IActorRef partitions, IActorR
             partitions.Tell(new DropTopic(gone), self);
         }
 
-        foreach (var topicId in events is null ? after.TopicsById.Keys : Changed(before, after, events))
+        foreach (var topicId in events is null || before.Agreed.TopicOverrides != after.Agreed.TopicOverrides
+            ? after.TopicsById.Keys
+            : Changed(before, after, events))
         {
             if (after.Topic(topicId) is { } topic)
             {
                 partitions.Tell(new HostPartitions(_shared.In(after, topic)), self);
             }
+        }
+    }
+
+    /// <summary>Suspends or resumes retention and compaction on this node.</summary>
+    public void KeepAll(bool keepsAll, ClusterImage image)
+    {
+        if (_shared.KeepsAll != keepsAll)
+        {
+            _shared.KeepsAll = keepsAll;
+            OnApplied(image, image, events: null);
         }
     }
 

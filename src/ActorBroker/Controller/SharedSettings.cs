@@ -9,24 +9,28 @@ namespace ActorBroker.Controller;
 internal sealed class SharedSettings
 {
     private readonly Dictionary<Guid, (TopicImage Topic, ImmutableDictionary<string, string> Configs)> _known = [];
-    private ImmutableDictionary<string, string> _defaults = ImmutableDictionary<string, string>.Empty;
+    private (ImmutableDictionary<string, string>? Defaults, AgreedSettings? Agreed, bool KeepsAll) _sources;
+
+    /// <summary>Whether this node has suspended its deletions.</summary>
+    public bool KeepsAll { get; set; }
 
     public TopicImage In(ClusterImage image, TopicImage topic)
     {
-        if (!ReferenceEquals(image.TopicDefaults, _defaults))
+        if (_sources != (image.TopicDefaults, image.Agreed, KeepsAll))
         {
             _known.Clear();
-            _defaults = image.TopicDefaults;
+            _sources = (image.TopicDefaults, image.Agreed, KeepsAll);
         }
 
-        if (_defaults.IsEmpty)
+        if (image.SharedDefaults.IsEmpty && !KeepsAll)
         {
             return topic;
         }
 
         if (!_known.TryGetValue(topic.Id, out var known) || !ReferenceEquals(known.Topic.Configs, topic.Configs))
         {
-            _known[topic.Id] = known = (topic, image.ConfigsOf(topic));
+            var configs = image.ConfigsOf(topic);
+            _known[topic.Id] = known = (topic, KeepsAll && !topic.IsInternal ? configs.SetItems(AgreedSettings.KeepingAll) : configs);
         }
 
         return topic with { Configs = known.Configs };

@@ -73,6 +73,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
+        _hosting.KeepAll(_node.Storage.Disposal.IsSuspended, Image);
         _hosting.Resume();
         _links.Attach(Image);
         Timers.StartPeriodicTimer(nameof(CheckLeaderships), new CheckLeaderships(), CheckInterval);

@@ -133,13 +133,14 @@ internal sealed class GroupTable(GroupSettings settings)
     /// <param name="now">Milliseconds since 1970, UTC.</param>
     public IEnumerable<(string Group, ImmutableArray<TopicPartition> Positions, bool AlsoGroup)> Expired(ClusterImage image, long now)
     {
+        var retention = (long)image.Agreed.DurationOf(AgreedSettings.OffsetsRetention, settings.OffsetsRetention).TotalMilliseconds;
         var inTransaction = _pending.Groups.ToHashSet();
         foreach (var id in Ids.Where(id => !_commits.ContainsKey(id) && !inTransaction.Contains(id)).ToArray())
         {
             var group = FindGroup(id);
             var offsets = OffsetsOf(id);
             var old = offsets.Where(offset => !offset.Value.BelongsTo(image.Topic(offset.Key.Topic)) && !offset.Value.IsAheadOf(image))
-                .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now)).ToImmutableArray();
+                .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now, retention)).ToImmutableArray();
             var isUnused = old.Length == offsets.Count && group is null or { State: GroupState.Empty, NeedsTicks: false }
                 && Consumers.FindAlive(id) is null;
             if (old.Length > 0 || isUnused)
@@ -152,7 +153,7 @@ internal sealed class GroupTable(GroupSettings settings)
     /// <summary>KIP-211: offsets of subscribed topics never expire. Retention counts from when the group became empty, or from the commit
     /// for standalone consumers and unsubscribed topics.</summary>
     private IEnumerable<TopicPartition> ExpiredOf(
-        string id, Group? group, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, long now)
+        string id, Group? group, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, long now, long retention)
     {
         var idleSince = 0L;
         IReadOnlySet<string>? subscribed = ImmutableHashSet<string>.Empty;
@@ -170,7 +171,6 @@ internal sealed class GroupTable(GroupSettings settings)
             subscribed = consumers.SubscribedTopics;
         }
 
-        var retention = (long)settings.OffsetsRetention.TotalMilliseconds;
         return subscribed is null ? [] : offsets
             .Where(offset => !subscribed.Contains(offset.Key.Topic)
                 && now >= (offset.Value.ExpiresAt >= 0

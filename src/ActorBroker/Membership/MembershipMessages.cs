@@ -34,6 +34,21 @@ internal sealed record RegisterNode(
     [JsonPropertyName("HasLostState")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasLostState { get; init; }
+
+    /// <summary>The sender's values of the <see cref="AgreedSettings"/>; null up to release 1.3.0.</summary>
+    [JsonPropertyName("Settings")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Dictionary<string, string>? Settings { get; init; }
+
+    /// <summary>Where its metadata log ended when the process started; 0 if that is unknown.</summary>
+    [JsonPropertyName("MetadataEnd")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long MetadataEnd { get; init; }
+
+    /// <summary>Its partitions may hold producer IDs below this one, even if the metadata has gone back in time.</summary>
+    [JsonPropertyName("ProducerIdsEnd")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ProducerIdsEnd { get; init; }
 }
 
 /// <summary>Reply of the metadata leader: the node is registered.</summary>

@@ -13,6 +13,7 @@ using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
@@ -337,7 +338,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
         Abandon();
         try
         {
-            LogFolders.Delete(PartitionContext.Storage.Files, PartitionContext.Folder);
+            PartitionContext.Storage.Disposal.RemoveFolder(PartitionContext.Folder, Removal.Unassigned);
         }
         catch (LogIOException cause)
         {

@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Raft;
+using ActorBroker.Storage.Disposal;
 
 namespace ActorBroker.Replication;
 
@@ -37,6 +38,9 @@ internal interface IReplicatedLogHost
     /// <see cref="ReplicatedLog.ResetFailed"/>.</summary>
     /// <param name="epochBefore">The epoch of the record before the offset.</param>
     void ResetLog(ReplicaId leader, long startOffset, int epochBefore);
+
+    /// <summary>Removes the records from an offset on, because the leader lacks them.</summary>
+    void Truncate(PartitionLog log, Offset end, Removal reason);
 
     void SafetyViolated(string what);
 

@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Log;
 using ActorBroker.Raft;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 
 namespace ActorBroker.Replication;
 
@@ -27,6 +28,8 @@ internal sealed class ReplicatedLog
     private bool _isFlushing;
     private bool _isCallingCore;
     private bool _wasQuiesced;
+    private Offset _recoveredEnd;
+    private Offset _forgottenCommit;
     private long _flushGeneration;
     private long _flushedGeneration;
     private long _flushStartedAt;
@@ -38,7 +41,7 @@ internal sealed class ReplicatedLog
         ReplicaId self, RaftOptions options, HardState stored, PartitionLog log, ImmutableArray<EpochStart> epochs,
         IReplicatedLogHost host, TimeProvider clock, Random random, bool mayLackTail = false)
     {
-        (_log, _host, _clock) = (log, host, clock);
+        (_log, _host, _clock, _recoveredEnd) = (log, host, clock, log.Offsets.End);
         _core = new RaftCore(self, options, stored, new LogState(log.FirstBatch.Value, log.Offsets.End.Value, epochs, mayLackTail), random);
         UpdateHighWatermark(_core.Commit);
     }
@@ -442,7 +445,7 @@ internal sealed class ReplicatedLog
                 break;
             case TruncateLog truncate:
                 _flushGeneration++;
-                _log.TruncateTo(new Offset(truncate.EndOffset));
+                Truncate(new Offset(truncate.EndOffset));
                 break;
 
             // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
@@ -454,6 +457,7 @@ internal sealed class ReplicatedLog
                 _host.Committed(moved.Commit);
                 break;
             case CommitForgotten:
+                _forgottenCommit = Offset.Max(_forgottenCommit, _log.Offsets.HighWatermark);
                 _log.Offsets.ForgetCommitted();
                 break;
             case RoleChanged changed:
@@ -466,6 +470,14 @@ internal sealed class ReplicatedLog
             default:
                 break;    // no host needs the other effects: membership, leader's log start, failed transfer
         }
+    }
+
+    private void Truncate(Offset end)
+    {
+        _host.Truncate(
+            _log, end, end < _forgottenCommit
+                ? Removal.CommittedTail : end < _recoveredEnd ? Removal.RecoveredTail : Removal.UncommittedTail);
+        (_forgottenCommit, _recoveredEnd) = (Offset.Min(_forgottenCommit, end), Offset.Min(_recoveredEnd, end));
     }
 
     /// <summary>The commit offset can be below the log start, if records were deleted up to the middle of a batch.</summary>

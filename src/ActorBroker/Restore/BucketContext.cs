@@ -6,6 +6,7 @@ using ActorBroker.Messages;
 using ActorBroker.Objects;
 using ActorBroker.Partitions;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -22,7 +23,8 @@ internal sealed record BucketContext(
     CommittedOffsetCache Offsets,
     TopicSettings Defaults,
     string? AuditTopic,
-    TimeProvider Clock)
+    TimeProvider Clock, RecordDisposal Disposal,
+    PublishedImage Published)
 {
     /// <summary>The <see cref="BucketActor"/>.</summary>
     public IActorRef Actor { get; init; } = ActorRefs.Nobody;

@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
+using ActorBroker.Storage.Disposal;
 
 namespace ActorBroker.Restore;
 
@@ -23,13 +24,19 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
         if (hasChanged || isDue)
         {
             var (older, unknown) = (await node.Store.NamesAsync(node.Names.Metadata, ct), await FindUnknownTopicsAsync());
-            if (hasChanged || older.LastOrDefault() != _savedName || unknown.Count > 0)
+
+            // The store was listed first, so after the barrier the image is newer than all that was listed, even on a deposed leader.
+            // The barrier also advances the history, so that a copy of the cluster from before this heartbeat lacks its mark.
+            var committed = await node.AskAsync<MetadataCommitted>(node.Metadata.Controller, id => new MetadataBarrier(id));
+            image = node.Image;
+            await node.Store.PutAsync(node.Names.Heartbeat, node.Published.History!.End.Encode(), ct);
+            if (older.LastOrDefault() != _savedName || !ContentOf(image).AsSpan().SequenceEqual(_savedContent))
             {
-                image = await WriteAsync(older);
-                unknown.FindAll(id => image.Topic(id) is null).ForEach(_deletedTopics.Enqueue);
+                await WriteAsync(image, committed.ProducerIdsEnd, older);
             }
 
-            await node.Store.PutAsync(node.Names.Heartbeat, ReadOnlyMemory<byte>.Empty, ct);
+            unknown.FindAll(id => image.FateOf(id) == TopicFate.Deleted).ForEach(_deletedTopics.Enqueue);
+            node.Bucket.UnknownTopics = [.. unknown.Where(id => image.FateOf(id) == TopicFate.Unknown)];
         }
 
         _savedVersion = image.Version;
@@ -41,17 +48,12 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
     private byte[] ContentOf(ClusterImage image, long producerIdsEnd = 0) =>
         CheckedObjects.Encode(ClusterSnapshot.Of(image, producerIdsEnd, node.Defaults), SnapshotJson.Default.ClusterSnapshot);
 
-    /// <summary>Writes a snapshot after a metadata barrier. The caller lists the store first, so the image is newer than every snapshot and
-    /// topic folder that was listed, even on a deposed leader.</summary>
-    private async Task<ClusterImage> WriteAsync(List<string> older)
+    private async Task WriteAsync(ClusterImage image, long producerIdsEnd, List<string> older)
     {
-        var committed = await node.AskAsync<MetadataCommitted>(node.Metadata.Controller, id => new MetadataBarrier(id));
-        var image = node.Image;
         var name = $"{node.Names.Metadata}/{image.Version:D19}";
-        await node.Store.PutAsync(name, ContentOf(image, committed.ProducerIdsEnd), ct);
+        await node.Store.PutAsync(name, ContentOf(image, producerIdsEnd), ct);
         await node.Store.DeleteAsync(older.FindAll(each => each != name), ct);
         (_savedName, _savedContent) = (name, ContentOf(image));
-        return image;
     }
 
     private async Task<List<Guid>> FindUnknownTopicsAsync()
@@ -74,7 +76,7 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
         for (var left = DeletionsPerRound; left > 0 && _deletedTopics.TryPeek(out var topic);)
         {
             var names = await node.Store.ListAsync(FolderOf(topic), ct).Take(left).Select(each => each.Name).ToListAsync(ct);
-            await node.Store.DeleteAsync(names, ct);
+            await node.Disposal.DeleteObjectsAsync(node.Store, names, Removal.TopicDeleted, ct);
             left -= names.Count;
             if (left > 0)
             {

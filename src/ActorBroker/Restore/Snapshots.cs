@@ -13,7 +13,11 @@ namespace ActorBroker.Restore;
 internal sealed record ClusterSnapshot(StoredCluster Settings, SnapshotTopic[] Topics, Dictionary<string, string> NodeDefaults)
 {
     public static ClusterSnapshot Of(ClusterImage image, long producerIdsEnd, TopicSettings defaults) => new(
-        new MetadataState(image with { Nodes = image.Nodes.Clear(), Topics = image.Topics.Clear() }, producerIdsEnd, 1).ToSnapshot(),
+        new MetadataState(image with { Nodes = image.Nodes.Clear(), Topics = image.Topics.Clear() }, producerIdsEnd, 1).ToSnapshot() with
+        {
+            NodeSettings = null,
+            DeletedTopics = null,
+        },
         [
             .. image.Topics.Values.Where(topic => !topic.IsInternal).Select(topic => new SnapshotTopic(
                 topic.Id,
@@ -23,7 +27,7 @@ internal sealed record ClusterSnapshot(StoredCluster Settings, SnapshotTopic[] T
                 TieredStorageRules.IsTiered(defaults, image, topic),
                 topic.Configs.Remove(TableNames.Offsets).ToDictionary())),
         ],
-        ValuesOf(defaults));
+        ValuesOf(defaults.With(image.Agreed.TopicOverrides)));
 
     public static Dictionary<string, string> ValuesOf(TopicSettings defaults) =>
         TopicSetting.All.ToDictionary(setting => setting.Key, setting => setting.Value.Show(defaults));

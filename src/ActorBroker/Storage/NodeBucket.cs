@@ -54,6 +54,10 @@ internal sealed class NodeBucket : IDisposable
     /// <summary>Why the node cannot keep its snapshots in the store current; null if it can.</summary>
     public string? Problem { get; set; }
 
+    /// <summary>On the metadata leader: the topics that have objects, and that were neither created nor deleted as far as it
+    /// knows.</summary>
+    public IReadOnlyList<Guid> UnknownTopics { get; set; } = [];
+
     public ObjectStoreReadings Readings()
     {
         var lags = Uploads.Partitions.ToList();

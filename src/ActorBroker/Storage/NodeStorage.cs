@@ -1,5 +1,6 @@
 using ActorBroker.Log.Files;
 using ActorBroker.Messages;
+using ActorBroker.Storage.Disposal;
 using Akka.Actor;
 
 namespace ActorBroker.Storage;
@@ -21,6 +22,8 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     /// <summary>Null for storage that no node has claimed.</summary>
     internal DataIdentity? Identity { get; init; }
+
+    internal RecordDisposal Disposal => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Files, DataFolder, Clock, Space));
 
     internal DiskSpeed Speed { get; } = new();
 
@@ -74,6 +77,7 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
     {
         const string MetadataBefore = InternalNames.ClusterMetadata + "-0";
         DiskReserve.ReleaseForStartup(this);
+        Disposal.SetAside.Load();
         var isChanged = false;
         foreach (var name in Files.ListFolders(PartitionsFolder))
         {

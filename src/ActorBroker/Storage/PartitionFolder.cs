@@ -27,6 +27,9 @@ internal static class PartitionFolder
         return string.Concat(topic.AsSpan(0, Math.Min(topic.Length, LengthMax - ending.Length)), ending);
     }
 
+    /// <summary>The topic's name, which is cut short if it has capitals and is very long.</summary>
+    public static string TopicOf(string folderName) => folderName[..Math.Max(0, folderName.LastIndexOf('-'))].Split(ChecksumSeparator)[0];
+
     /// <summary>The partition's number; −1 for a folder that is no partition's.</summary>
     public static int NumberOf(string folderName)
     {

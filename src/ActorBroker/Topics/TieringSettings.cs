@@ -11,7 +11,7 @@ internal sealed record TieringSettings
     /// <summary>Local data is deleted by whole segments, so a tiered topic keeps them small.</summary>
     public const int RollBytesMax = 128 * ByteSizes.MiB;
 
-    private const string DeleteOnDisable = "remote.log.delete.on.disable";
+    public const string DeleteOnDisable = "remote.log.delete.on.disable";
     private const long SameAsTotalRetention = -2;
 
     public static TieringSettings Off { get; } = new();

@@ -35,7 +35,8 @@ internal sealed record ClusterFeature(int Version, string Name)
     public static readonly ClusterFeature PartitionedTables = Add(11, "tables that are partitioned by a column");
     public static readonly ClusterFeature EngineLocations = Add(11, "table locations that query engines open, such as abfss://");
 
-    public static readonly ClusterFeature DataFormat7 = Add(12, "data format 7");
+    public static readonly ClusterFeature AgreedSettings = Add(12, "agreement on the node settings that delete");
+    public static readonly ClusterFeature Trash = Add(12, "the trash");
 
     public static IReadOnlyList<ClusterFeature> All => Table;
 

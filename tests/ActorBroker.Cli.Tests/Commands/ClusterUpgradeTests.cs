@@ -20,7 +20,7 @@ public sealed class ClusterUpgradeTests : IDisposable
         await using var node = await StartAsync(isUpgraded: true, Hold);
 
         var status = (await RunAsync(node, "cluster upgrade status")).Ok().Output;
-        Assert.Matches(@"(?s)remove broker.cluster.auto-finalize.*can return to 1\.3\.0.*data format 7.*upgrade finalize", status);
+        Assert.Matches(@"(?s)remove broker.cluster.auto-finalize.*can return to 1\.3\.0.*the trash.*upgrade finalize", status);
         Assert.Contains("upgrade-pending", (await RunAsync(node, "doctor --json")).Output, StringComparison.Ordinal);
         Assert.Equal("format=6", FormatOf(node));
 

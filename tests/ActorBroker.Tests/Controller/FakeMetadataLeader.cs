@@ -63,6 +63,8 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
 
     public bool IsReplicating(NodeId node) => Replicating.Contains(node);
 
+    public long AcknowledgedBy(NodeImage node) => Committed.Version;
+
     public ClusterPeers Peers { get; }
 
     public ILoggingAdapter Log => NoLogger.Instance;

@@ -17,6 +17,7 @@ internal sealed class NodeRegistration(
     private static readonly TimeSpan VerifyInterval = TimeSpan.FromSeconds(1);
 
     private readonly NodeAdmission _admission = new(context.Peers, () => context.Now);
+    private readonly HashSet<Messages.NodeId> _refusedBy = [];
     private TimeSpan _nextVerification;
 
     public bool IsComplete { get; private set; }
@@ -57,15 +58,20 @@ internal sealed class NodeRegistration(
     }
 
     /// <summary>Registers again if the departure or the registration of this node's previous process was committed after the current
-    /// process had registered. Nothing else corrects the metadata, so call this method on each tick until a shutdown begins.</summary>
+    /// process had registered, or if a finalized upgrade allows it to declare its settings.
+    /// Nothing else corrects the metadata, so call this method on each tick until a shutdown begins.</summary>
     public void RenewIfDeparted()
     {
         var (node, self) = (replica.Image.Nodes.GetValueOrDefault(context.Id), context.Settings.Node);
         var showsPreviousProcess = node is { Process: not 0 } && node.Process != context.Settings.Process
             && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
 
+        var mustDeclare = node is { IsGivenUp: false } && node.Process == context.Settings.Process
+            && replica.Image.Supports(ClusterFeature.AgreedSettings) && !replica.Image.Agreed.Has(context.Id, context.Settings.Declared);
+
         // IsGivenUp means that an operator has decommissioned the node.
-        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsGivenUp: false } || showsPreviousProcess) && _admission.IsDue())
+        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsGivenUp: false } || showsPreviousProcess || mustDeclare)
+            && _admission.IsDue())
         {
             SendToLeader();
         }
@@ -78,7 +84,8 @@ internal sealed class NodeRegistration(
         var (image, self) = (replica.Image, context.Settings.Node);
         var seemsRegistered = image.Nodes.GetValueOrDefault(self.Id) is { } node
             && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
-        if (!IsComplete || (leader.IsKnown && seemsRegistered))
+        var mayHaveFoundedByMistake = image.Nodes.Count == 1 && context.Peers.OtherMembers.Any();
+        if (!IsComplete || (leader.IsKnown && seemsRegistered && !mayHaveFoundedByMistake))
         {
             _nextVerification = context.Now + VerifyInterval;
         }
@@ -143,7 +150,7 @@ internal sealed class NodeRegistration(
         CompleteIfCaughtUp();
     }
 
-    public void OnRejected(NodeRejected rejected, ActorSystem system)
+    public void OnRejected(NodeRejected rejected, Address from, ActorSystem system)
     {
         if ((rejected.FolderId is { } folder && folder != context.Settings.Node.FolderId) || rejected.IsRunning != IsComplete)
         {
@@ -154,6 +161,10 @@ internal sealed class NodeRegistration(
         {
             context.Log.Warning("This process is no longer node {0}: {1}; restarting to register again", context.Id, rejected.Reason);
             _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
+        else if (NodeRegistry.IsOtherCluster(rejected.Reason) && IsFromMinorityWithoutData(from))
+        {
+            _admission.Responded(from, hasMetadata: true);
         }
         else
         {
@@ -169,6 +180,20 @@ internal sealed class NodeRegistration(
             IsComplete = true;
             onComplete(image);
         }
+    }
+
+    /// <summary>Whether a refusal comes from a member of this node's cluster that has started with another data directory, while a majority
+    /// may still have its data. That member has founded a second cluster, and is the one that has to leave.</summary>
+    private bool IsFromMinorityWithoutData(Address from)
+    {
+        if (replica.Log?.ReadUncommitted().Nodes is not { } nodes || context.Peers.At(from) is not { } member
+            || nodes.GetValueOrDefault(member.Node) is not { } known || known.AkkaAddress != member.Text || member.Is(known))
+        {
+            return false;
+        }
+
+        _refusedBy.Add(member.Node);
+        return 2 * _refusedBy.Count < nodes.Count;
     }
 
     private void Fail(string reason) => context.Node.Broker.Tell(new NodeRejected(reason));
@@ -227,6 +252,9 @@ internal sealed class NodeRegistration(
         {
             Process = context.Settings.Process,
             HasLostState = replica.HasLostState,
+            Settings = context.Settings.Declared,
+            MetadataEnd = IsComplete ? 0 : replica.EndAtStart,
+            ProducerIdsEnd = replica.History.ProducerIdsEnd,
         };
     }
 }

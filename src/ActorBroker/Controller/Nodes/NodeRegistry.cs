@@ -14,9 +14,13 @@ namespace ActorBroker.Controller.Nodes;
 /// <summary>Tracks node registration and liveness on the metadata leader.</summary>
 internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMembership> membership)
 {
+    /// <summary>Every release begins that refusal with these words.</summary>
+    private const string OtherClusterPrefix = "its data folder belongs to cluster";
+
     private readonly HashSet<NodeId> _proposed = [];
     private readonly Dictionary<NodeId, TimeSpan> _leaving = [];
     private readonly NodeIdConflicts _conflicts = new(leadership);
+    private readonly CloneDetector _clones = new(leadership);
 
     /// <summary>A shutdown request expires if the node does not repeat it within this time.</summary>
     private static readonly TimeSpan LeaveRequestTimeout = TimeSpan.FromSeconds(10);
@@ -69,7 +73,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             events.Add(new NodeStatusChanged(command.Node, IsAlive: true, known.IsDrained, IsLeaving: false));
         }
 
-        events.AddRange(IsrManager.OnRegistration(leadership.ProposedState.Image, command));
+        events.AddRange(IsrManager.OnRegistration(leadership.ProposedState.Image, command).Concat(DeclarationsOf(command)));
         _leaving.Remove(id);
         _proposed.Add(id);
         leadership.Propose(events, isCommitted =>
@@ -194,6 +198,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     public void OnTick()
     {
         _conflicts.OnTick();
+        _clones.OnTick();
         List<IMetadataEvent> events = [];
         foreach (var node in leadership.ProposedState.Image.Nodes.Values)
         {
@@ -300,6 +305,21 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         return known.Select(replica => replica.Incarnation + 1).Append(command.Incarnation).Max();
     }
 
+    private IEnumerable<IMetadataEvent> DeclarationsOf(RegisterNode command)
+    {
+        var state = leadership.ProposedState;
+        if (command.Settings is { } settings && leadership.Committed.Supports(ClusterFeature.AgreedSettings)
+            && !state.Image.Agreed.Has(new NodeId(command.Node), settings))
+        {
+            yield return new NodeSettingsDeclared(command.Node, settings);
+        }
+
+        if (command.ProducerIdsEnd > state.ProducerIdsEnd)
+        {
+            yield return new ProducerIdsReserved(command.ProducerIdsEnd);
+        }
+    }
+
     private void Accept(IActorRef client, int incarnation, RegisterNode command) => client.Tell(
         new NodeAccepted(leadership.Committed.ClusterId, incarnation, membership(), leadership.Committed.Version, command.FolderId)
         {
@@ -324,7 +344,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                     + (command.Incarnation == known.Incarnation
                         ? $". If this is that folder, and its node.properties was deleted, set folder.id={known.FolderId} in that file"
                         : "")
-            : null;
+            : _clones.WhyRefused(command, known);
     }
 
     /// <summary>Whether the node has run with another data directory since it last used this one. Such a request is refused, because
@@ -336,7 +356,15 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     private void Verify(RegisterNode command, NodeImage? known, IActorRef client)
     {
         var isCurrent = known?.FolderId == command.FolderId && known.AkkaAddress == command.AkkaAddress;
-        if (!isCurrent && command.ClusterId == leadership.ProposedState.Image.ClusterId)
+        if (command.ClusterId != leadership.ProposedState.Image.ClusterId)
+        {
+            // A member has started without its data, and has founded a cluster of its own.
+            if (!isCurrent && known?.AkkaAddress == command.AkkaAddress)
+            {
+                Reject(command, client, OtherCluster(command.ClusterId, leadership.ProposedState.Image));
+            }
+        }
+        else if (!isCurrent)
         {
             Reject(command, client, known is null
                 ? $"node {command.Node} was removed from the cluster"
@@ -350,9 +378,12 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         client.Tell(new NodeRejected(reason, command.FolderId, command.IsRunning));
     }
 
+    public static bool IsOtherCluster(string reason) => reason.StartsWith(OtherClusterPrefix, StringComparison.Ordinal);
+
     /// <summary>Why a node with another cluster's data folder is refused.</summary>
     public static string OtherCluster(Guid folder, ClusterImage image) =>
-        $"its data folder belongs to cluster {ClusterImage.TextOf(folder)}, and this is cluster {image.ClusterIdText}: "
-        + "start it with the seeds of its own cluster. If an empty seed has formed this cluster by mistake, stop and empty that seed, "
-        + "and start it after the others. Only to discard this node's data, start it with an empty data folder";
+        $"{OtherClusterPrefix} {ClusterImage.TextOf(folder)}, and this is cluster {image.ClusterIdText}: "
+        + "start it with the seeds of its own cluster. If an empty seed has formed one of them by mistake, mount that seed's volume or "
+        + "move its new data folder away, and start it after the others. Only to discard this node's data, start it with an "
+        + "empty data folder";
 }

@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage.Disposal;
 
 namespace ActorBroker.Controller.Replication;
 
@@ -86,6 +88,8 @@ internal sealed class MetadataLog : IReplicatedLogHost
     public CommandReceipts Receipts { get; private set; }
 
     public ReplicatedLog Replica => _replica;
+
+    public ImmutableArray<EpochStart> Epochs => _store.Epochs();
 
     public MetadataSnapshot? Snapshot => _store.Snapshot;
 
@@ -218,6 +222,9 @@ internal sealed class MetadataLog : IReplicatedLogHost
     void IReplicatedLogHost.RoleChanged(RaftRole role, int epoch, ReplicaId? leader) => _reports.Enqueue((0, (role, leader)));
 
     void IReplicatedLogHost.ResetLog(ReplicaId leader, long startOffset, int epochBefore) => _host.FetchSnapshot(leader, startOffset);
+
+    /// <summary><see cref="HistoryCheck"/> notices if a committed record was among them.</summary>
+    void IReplicatedLogHost.Truncate(PartitionLog log, Offset end, Removal reason) => log.TruncateTo(end);
 
     void IReplicatedLogHost.SafetyViolated(string what) => _host.SafetyViolated(what);
 

@@ -60,6 +60,11 @@ internal sealed class MetadataReplica : IMetadataLogHost
 
     public Guid ClusterId { get; private set; }
 
+    public HistoryCheck History => field ??= new HistoryCheck(_context);
+
+    /// <summary>See <see cref="Membership.RegisterNode.MetadataEnd"/>.</summary>
+    public long EndAtStart { get; private set; }
+
     public int Incarnation { get; private set; }
 
     /// <summary>Null until the data directory belongs to a cluster.</summary>
@@ -304,6 +309,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
     {
         (_store, ClusterId, Incarnation) = (store, stored.GroupId, stored.Incarnation);
         var (self, settings, state) = (new ReplicaId(_context.Id.Value, Incarnation), _context.Settings, stored.ToHardState());
+        EndAtStart = store.MayLackTail || state.Power.MayLackTail ? 0 : store.End;
         Log = new MetadataLog(
             self, settings.Timing.Metadata, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
         _storage.Identity?.Require(Image.ClusterVersion);

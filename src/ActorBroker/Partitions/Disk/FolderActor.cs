@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using Akka.Actor;
 using Akka.Event;
 
@@ -38,7 +39,7 @@ internal sealed class FolderActor : ReceiveActor
                 }
                 else
                 {
-                    LogFolders.Delete(storage.Files, folder);
+                    storage.Disposal.RemoveFolder(folder, Removal.Unassigned);
                 }
 
                 Sender.Tell(new FolderDeleted(command.Partition, command.OnlyRenamed, Problem: null));

@@ -1,7 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Storage;
-using Akka.Event;
+using ActorBroker.Storage.Disposal;
 
 namespace ActorBroker.Partitions.Disk;
 
@@ -9,7 +9,7 @@ namespace ActorBroker.Partitions.Disk;
 /// name.</summary>
 internal static class FolderIdentity
 {
-    /// <summary>Takes the folder for the topic. A folder of another topic is set aside as <c>….stray</c>, never deleted.</summary>
+    /// <summary>Takes the folder for the topic. A folder of another topic is set aside, unless its deletion is recorded.</summary>
     /// <param name="hasState">The journal shows that this topic has used the folder, so a damaged topic ID file is rewritten and the folder
     /// is not set aside.</param>
     /// <param name="deferred">Receives the fsyncs that make the folder and its file durable, even if an earlier process created them. Null
@@ -17,8 +17,9 @@ internal static class FolderIdentity
     /// <returns>Whether the file was damaged and is repaired.</returns>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public static bool Claim(
-        ILogFiles files, string folder, Guid topicId, bool hasState = false, DeferredFlush? deferred = null, ILoggingAdapter? log = null)
+        NodeStorage storage, string folder, Guid topicId, bool hasState = false, DeferredFlush? deferred = null)
     {
+        var files = storage.Files;
         files.CreateFolder(folder);
         var path = Path.Combine(folder, FolderTopic.FileName);
         var present = files.ReadAll(path);
@@ -39,9 +40,7 @@ internal static class FolderIdentity
         var isDamaged = hasState && present is not null && FolderTopic.IsDamaged(present, topicId);
         if (present is not null && !isDamaged)
         {
-            var stray = FolderName.WithEnding(folder, $".{Read(files, folder) ?? Guid.Empty:N}.stray");
-            files.Rename(folder, stray);
-            log?.Warning("The data of an earlier topic of the same name was moved to {0}: delete it by hand when it is not needed", stray);
+            storage.Disposal.RemoveFolder(folder, Removal.Unknown);
             files.CreateFolder(folder);
         }
 

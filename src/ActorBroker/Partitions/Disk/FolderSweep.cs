@@ -4,12 +4,12 @@ using ActorBroker.Log.Files;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using Akka.Event;
 
 namespace ActorBroker.Partitions.Disk;
 
-/// <summary>Deletes the data of partitions that left this node, or whose topic was deleted, while the node was down. Data that this
-/// cluster never assigned to the node is kept and logged: it was copied in, or the metadata was lost.</summary>
+/// <summary>Passes to <see cref="RecordDisposal"/> the directories that the metadata does not assign to this node at its start.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 /// <param name="image">The first current metadata after the node's start.</param>
 /// <param name="storedIds">The journal's persistence IDs, if they were just read.</param>
@@ -99,17 +99,16 @@ internal sealed class FolderSweep(NodeStorage storage, ClusterImage image, NodeI
         if (id is null && !HasRecords(files, folder))
         {
             log.Info("{0}: deleted, it was being created when the node crashed or its disk was full", folder);
-            LogFolders.Delete(files, folder);
+            storage.Disposal.RemoveFolder(folder, Removal.Unusable);
         }
-        else if (id is null || (id != had && image.Topic(id.Value)?.Partition(number) is null))
+        else if (id is null || image.Topic(id.Value)?.Partition(number) is not { } partition)
         {
-            log.Warning("No topic has the data in {0}: it is left there, delete it by hand when it is not needed", folder);
+            storage.Disposal.RemoveFolder(folder, Removal.Unknown, id);
         }
         else if (id != wanted)
         {
-            log.Info("{0}: deleted, its partition is {1}", folder, image.Topic(id.Value)?.Partition(number) is { } partition
-                ? $"on node {string.Join(", ", partition.Replicas)} now" : "one of a deleted topic");
-            LogFolders.Delete(files, folder);
+            log.Info("{0}: removed, its partition is on node {1} now", folder, string.Join(", ", partition.Replicas));
+            storage.Disposal.RemoveFolder(folder, Removal.Unassigned, id);
         }
     }
 

@@ -11,6 +11,7 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using ActorBroker.Versions;
 using Akka.Actor;
@@ -262,6 +263,13 @@ internal sealed class Replica : IReplicatedLogHost
             return false;
         }
 
+        if (received.Message is AppendRequest { RegainedAfter: < 0 } request && -request.RegainedAfter > Raft.HardState.Power.Cuts)
+        {
+            _actor.Logger.Warning(
+                "{0}: lacks records that it has acknowledged, as after a restore from a copy: catching up from the leader",
+                PartitionContext.Name);
+        }
+
         (_received, _receivedProducers) = (received.Records, received.Producers);
         if (!Raft.Step(received.Message, received.Records?.Bytes ?? default))
         {
@@ -428,9 +436,12 @@ internal sealed class Replica : IReplicatedLogHost
     {
         _actor.Logger.Info(
             "{0}: is behind the start of the leader's log, restarting the log at offset {1}", PartitionContext.Name, startOffset);
-        Log.StartOverWith(new Offset(startOffset), new LeaderEpoch(epochBefore), _receivedProducers);
+        PartitionContext.Storage.Disposal.Reset(Log, new Offset(startOffset), new LeaderEpoch(epochBefore), _receivedProducers);
         Raft.WasReset();
     }
+
+    void IReplicatedLogHost.Truncate(PartitionLog log, Offset end, Removal reason) =>
+        PartitionContext.Storage.Disposal.Truncate(log, end, reason);
 
     void IReplicatedLogHost.SafetyViolated(string what) => _violation = what;
 

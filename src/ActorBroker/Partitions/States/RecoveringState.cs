@@ -8,6 +8,7 @@ using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using ActorBroker.Versions;
 using Akka.Actor;
@@ -214,7 +215,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
         if (start.MustDelete || _discardsLog)
         {
-            LogFolders.Delete(files, PartitionContext.Folder);
+            PartitionContext.Storage.Disposal.RemoveFolder(PartitionContext.Folder, _discardsLog ? Removal.Unusable : Removal.Unassigned);
         }
 
         if (start.State is not { } state)
@@ -374,7 +375,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         var mayBeUnflushed = Summary is { IsEmpty: true } || actor.Unflushed == UnflushedLog.Folder;
         var (files, hasState) = (PartitionContext.Storage.Files, stored is not null || actor.DurableTerm > 0);
         var flush = mayBeUnflushed ? _deferred ?? new DeferredFlush(files) : null;
-        if (FolderIdentity.Claim(files, PartitionContext.Folder, PartitionContext.TopicId, hasState, flush, actor.Logger))
+        if (FolderIdentity.Claim(PartitionContext.Storage, PartitionContext.Folder, PartitionContext.TopicId, hasState, flush))
         {
             actor.Logger.Warning("{0}: the file that names its topic was damaged, and is written again", PartitionContext.Name);
         }

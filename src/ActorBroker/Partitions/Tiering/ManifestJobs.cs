@@ -22,6 +22,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     private readonly int _epoch = replica.Raft.Epoch;
     private readonly TimeProvider _clock = actor.PartitionContext.Storage.Clock;
     private readonly TierResources _resources = actor.PartitionContext.Tiering;
+    private readonly StoreAheadCheck _storeAhead = new(actor.PartitionContext, replica, actor.HasPeers);
     private readonly PendingStarts _pending = new();
 
     private CompactionStep? _compacted;
@@ -216,6 +217,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
         var editor = EditorOf(root);
         return TierResources.RunAsync(_resources.Jobs, async () =>
         {
+            await _storeAhead.RunAsync(root, cancel);
             await editor.LoadAsync();
             await edit(editor);
             return await editor.SaveAsync();

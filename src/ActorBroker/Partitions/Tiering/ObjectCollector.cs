@@ -1,3 +1,5 @@
+using ActorBroker.Storage.Disposal;
+
 namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>Deletes the objects that the committed manifest no longer lists: by name, or in a sweep, which lists the partition's folder to
@@ -75,6 +77,7 @@ internal sealed class ObjectCollector(PartitionActor actor, RemoteObjects object
     private Task DeleteAsync(IReadOnlyList<string> names)
     {
         cancel.ThrowIfCancellationRequested();
-        return names.Count == 0 ? Task.CompletedTask : objects.Store.DeleteAsync(names, cancel);
+        return names.Count == 0 ? Task.CompletedTask : actor.PartitionContext.Storage.Disposal.DeleteObjectsAsync(
+            objects.Store, names, Removal.LeftManifest, cancel);
     }
 }

@@ -26,10 +26,11 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
     /// <summary>The newest manifest may be uncommitted, but it lists only committed records, and its objects are not
     /// garbage-collected.</summary>
     public static async Task<(ManifestRef Name, RemoteManifest Manifest)?> NewestAsync(
-        IObjectStore store, string folder, CancellationToken cancel)
+        IObjectStore store, string folder, CancellationToken cancel, ObjectId after = default)
     {
         var names = store.ListAsync($"{folder}/manifests", cancel);
-        if (await names.LastOrDefaultAsync(each => ObjectId.Parse(each.Name) is not null, cancel) is not { Name: var name })
+        if (await names.LastOrDefaultAsync(each =>
+            ObjectId.Parse(each.Name) is { } id && after.IsBefore(id), cancel) is not { Name: var name })
         {
             return null;
         }

@@ -106,7 +106,7 @@ internal static class NodeConfigs
             "num.partitions", node.DefaultPartitions.ToString(CultureInfo.InvariantCulture), TopicSettingType.Int,
             "Partitions of a new topic.");
         yield return StaticTextSetting("log.dirs", node.Storage.DataFolder, "broker.data-dir");
-        var defaults = node.TopicDefaults.With(node.Metadata.Current.TopicDefaults);
+        var defaults = node.TopicDefaults.With(node.Metadata.Current.SharedDefaults);
         yield return StaticNodeConfigs.Int(
             "log.retention.hours", defaults.RetentionAge?.TotalHours ?? -1, "log.retention.ms in whole hours.");
         yield return StaticNodeConfigs.Int("log.roll.hours", defaults.SegmentAge.TotalHours, "log.roll.ms in whole hours.");

@@ -16,7 +16,8 @@ internal sealed class SettingSources(
     NodeServices node, ImmutableDictionary<string, string> given, ImmutableDictionary<string, string> shared)
 {
     private readonly ImmutableDictionary<string, string> _all = shared.SetItems(given);
-    private readonly TopicSettings _effective = node.TopicDefaults.With(shared.SetItems(given));
+    private readonly TopicSettings _effective =
+        node.TopicDefaults.With(node.Metadata.Current.Agreed.TopicOverrides.SetItems(shared).SetItems(given));
 
     public static SettingSources Of(NodeServices node, TopicImage topic) => topic.IsInternal
         // An internal topic's policy cannot be overridden.

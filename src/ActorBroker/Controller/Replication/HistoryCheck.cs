@@ -1,0 +1,50 @@
+using ActorBroker.Cluster;
+using ActorBroker.Log;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Replication;
+
+/// <summary>Notices that the cluster's metadata is older than this node's partitions: because it was restored from a copy, or because stale
+/// nodes have outvoted this one.</summary>
+/// <remarks>The mark is never flushed, and earlier releases do not update it. An older mark is only less evidence.</remarks>
+internal sealed class HistoryCheck(ControllerContext context)
+{
+    public const string FileName = "metadata.mark";
+
+    private readonly HistoryMark? _atStart = HistoryMark.Decode(context.Node.Storage.Files.ReadAll(PathIn(context)));
+
+    public long ProducerIdsEnd => _atStart?.ProducerIdsEnd ?? 0;
+
+    /// <summary>Call it when the node has registered, and so has applied everything that was committed before its start.</summary>
+    public void Verify(MetadataLog log)
+    {
+        var history = new AppliedHistory(log.State, log.Epochs);
+
+        // A restored log can reuse the mark's epoch, but a process never leads in an epoch from before its start.
+        if (_atStart is { } mark && mark.ClusterId == history.End.ClusterId
+            && (!history.Contains(mark) || (log.IsLeading && mark.Epoch >= log.Replica.Epoch)))
+        {
+            context.Node.Storage.Disposal.Suspend(
+                $"the cluster's metadata has gone back in time: it lacks changes that node {context.Id} had applied, up to offset "
+                + $"{mark.Version} of epoch {mark.Epoch}. Topics, settings and ACLs may be missing or out of date");
+        }
+
+        Record(log);
+    }
+
+    public void Record(MetadataLog log)
+    {
+        var history = context.Node.Published.History = new AppliedHistory(log.State, log.Epochs);
+        try
+        {
+            using var file = context.Node.Storage.Files.Open(PathIn(context));
+            file.Write(history.End.Encode(), 0);
+        }
+        catch (LogIOException cause)
+        {
+            context.Log.Debug("{0} keeps its older content: {1}", FileName, cause.Message);
+        }
+    }
+
+    private static string PathIn(ControllerContext context) => Path.Combine(context.Node.Storage.DataFolder, FileName);
+}

@@ -1,0 +1,38 @@
+using ActorBroker.Objects;
+using ActorBroker.Partitions.Replicas;
+
+namespace ActorBroker.Partitions.Tiering;
+
+/// <summary>Before a leader's first manifest, verifies that the object store holds no record beyond its log. Only committed records are
+/// uploaded, so otherwise the log has gone back in time, and that manifest would turn their only copy into garbage.</summary>
+/// <remarks>Created at the election. Used by one background job at a time.</remarks>
+internal sealed class StoreAheadCheck(PartitionContext context, Replica replica, bool hasPeers)
+{
+    private readonly long _logEnd = replica.Log.Offsets.End.Value;
+    private readonly int _epoch = replica.Raft.Epoch;
+    private readonly RemoteObjects _objects = replica.Tier.Objects;
+
+    // IsLeftAlone: the operator has accepted a loss by an unclean election.
+    private bool _hasPassed = replica.Assignment.IsLeftAlone;
+
+    /// <exception cref="ObjectStoreException">The store is ahead, or cannot be read.</exception>
+    public async Task RunAsync(RemoteRoot root, CancellationToken cancel)
+    {
+        var disposal = context.Storage.Disposal;
+        if (!_hasPassed && !disposal.HasAcceptedRollback
+            && await RemoteObjects.NewestAsync(_objects.Store, _objects.Folder, cancel, after: root.Manifest.Id) is var (name, manifest)
+            && manifest.Summary.End > Math.Max(_logEnd, root.End.Value))
+        {
+            var finding = $"the object store is ahead of {context.Name}: it has the records up to offset {manifest.Summary.End}, and the "
+                + $"log on node {context.Node} ended at {_logEnd}. To get them, run `actorbroker cluster restore` on an empty cluster";
+            if (!hasPeers || name.Id.Epoch <= _epoch)    // otherwise this leader may merely be deposed
+            {
+                disposal.Suspend(finding);
+            }
+
+            throw new ObjectStoreException(ObjectStoreError.Fenced, finding);
+        }
+
+        _hasPassed = true;
+    }
+}

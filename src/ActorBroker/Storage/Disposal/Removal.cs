@@ -1,0 +1,38 @@
+namespace ActorBroker.Storage.Disposal;
+
+/// <summary>What the metadata has recorded about a topic ID.</summary>
+internal enum TopicFate
+{
+    /// <summary>Nothing. The topic may be newer than the metadata, or belong to another cluster.</summary>
+    Unknown,
+    Exists,
+    Deleted,
+}
+
+/// <summary>Why records are removed. <see cref="RecordDisposal"/> decides from it what happens to them.</summary>
+internal enum Removal
+{
+    /// <summary>The metadata does not assign the directory's replica to this node, or replaces it with a new one.</summary>
+    Unassigned,
+
+    /// <summary>The directory holds no intact record.</summary>
+    Unusable,
+
+    /// <summary>The directory belongs to no partition that the metadata knows.</summary>
+    Unknown,
+
+    /// <summary>The metadata records the deletion of the objects' topic.</summary>
+    TopicDeleted,
+
+    /// <summary>The partition's committed manifest no longer lists the objects.</summary>
+    LeftManifest,
+
+    /// <summary>The leader lacks records that this process has never seen committed.</summary>
+    UncommittedTail,
+
+    /// <summary>The leader lacks records that were written before the log was opened, and so may have been committed.</summary>
+    RecoveredTail,
+
+    /// <summary>The leader lacks records that this replica knows to be committed.</summary>
+    CommittedTail,
+}
