@@ -154,3 +154,15 @@ tests:
         exp_samples:
           - labels: '{alertname="BrokerUpgradeNotFinalized"}'
             value: 1
+
+  # A node sets data aside.
+  - interval: 1m
+    input_series:
+      - series: 'actorbroker_trash_alarms{job="actorbroker", instance="one"}'
+        values: "0 1 1"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname="BrokerDataSetAside", alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - labels: '{alertname="BrokerDataSetAside"}'
+            value: 1

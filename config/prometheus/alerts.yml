@@ -94,6 +94,13 @@ groups:
           summary: "Uploads of {{ $labels.instance }} to the object store fail or lag"
           description: "Its disk fills, and a restore would lose more. `actorbroker doctor` names the cause."
 
+      - alert: BrokerDataSetAside
+        expr: actorbroker_trash_alarms > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has set data aside, or has gone back in time"
+          description: "Topics may lack acknowledged records. `actorbroker trash list` names the cause."
+
       - alert: BrokerUpgradeNotFinalized
         expr: max by (job) (last_over_time(actorbroker_upgrade_pending[1h])) > 0
         for: 7d

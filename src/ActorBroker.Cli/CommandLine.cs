@@ -97,6 +97,7 @@ internal static class CommandLine
             ConnectCommand.Create(io),
             BackupCommand.Create(io),
             RestoreCommand.Create(io),
+            TrashCommand.Create(io),
             MigrateCommand.Create(io),
             new Command("groups", "Inspect, configure and delete consumer and share groups, and reset their offsets.")
             {

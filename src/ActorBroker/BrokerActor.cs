@@ -25,6 +25,7 @@ using ActorBroker.Storage;
 using ActorBroker.Testing;
 using ActorBroker.Topics;
 using ActorBroker.Transactions;
+using ActorBroker.Undo;
 using ActorBroker.Validation;
 using ActorBroker.Versions;
 using Akka.Actor;
@@ -118,11 +119,10 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
         var peers = new ReplicaPeers(_image);
         var watch = Context.ActorOf(PeerLivenessActor.Props(peers, _process, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
-        var partitions = Context.ActorOf(
+        var partitions = _partitions = Context.ActorOf(
             Props.Create(
                 () => new PartitionHostActor(
                     self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
-        _partitions = partitions;
         var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
         var transportSettings = new PeerTransportSettings(
             identity, Address.Parse(node.AkkaAddress), environment.Members, serializer, clock, watch, events);
@@ -155,6 +155,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Shares = shares,
             Scrubber = StartScrubber(storage),
             Scrubs = _scrubReadings,
+            Trash = Context.ActorOf(TrashActor.Props(self, storage, image), "trash"),
             BuiltInDefaults = settings.BuiltInTopicDefaults,
             DefaultReplicas = settings.DefaultReplicas,
             DefaultPartitions = settings.DefaultPartitions,
@@ -174,10 +175,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     /// <summary>Makes deletions and writes to the object store depend on the metadata. It precedes the start of any child.</summary>
     private void GuardData(NodeStorage storage)
     {
-        var image = _image;
-        storage.Disposal.Connect(topicId => image.Current.FateOf(topicId), _settings.Cluster.TrashRetention, _log);
-        BucketActor.Fence(storage.Bucket, image, _settings.NodeId, Self);
-        storage.Bucket.Ownership!.Admission = new BucketHistoryCheck(storage, image, _settings.NodeId).RunAsync;
+        storage.Disposal.Connect(_image, _settings.Cluster.TrashRetention, _log);
+        BucketActor.Fence(storage.Bucket, _image, _settings.NodeId, Self);
+        storage.Bucket.Ownership!.Admission = new BucketHistoryCheck(storage, _image, _settings.NodeId).RunAsync;
     }
 
     private NodeServices WithRecordChecks(NodeServices node, Func<Guid> newId) =>
@@ -202,6 +202,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _settings.PartitionsTotalMax, _settings.Cluster, environment.NewId, environment.Random, _events)
         {
             Process = _process,
+            Clock = local.Storage.Clock,
             Declared =
                 AgreedSettings.ValuesOf(_settings.TopicDefaults, _settings.Groups.OffsetsRetention, _settings.Cluster.TrashRetention),
             Release = environment.Release,
@@ -260,7 +261,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     /// <summary>Restarts only the children named here ("janitor" is the retention scheduler). Each of the others either has state that only
     /// a node start rebuilds, or matches replies to requests by a counter that a restart would reset.</summary>
     protected override SupervisorStrategy SupervisorStrategy() =>
-        new NodeSupervisor(mayRestart: child => child.Path.Name is "transport" or "janitor" or "scrubber" or "disk-watch" or "disk-speed");
+        new NodeSupervisor(
+            mayRestart: child => child.Path.Name is "transport" or "janitor" or "scrubber" or "trash" or "disk-watch" or "disk-speed");
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -446,6 +448,11 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         if (ReferenceEquals(image, _lastImage))
         {
             return;    // images that were published in a burst are scanned once
+        }
+
+        if (image.Trash != _lastImage?.Trash)
+        {
+            _services.Trash.Tell(new TrashChanged());
         }
 
         _lastImage = image;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Reflection;
-using ActorBroker.Cluster;
 using ActorBroker.Configuration;
 using ActorBroker.Membership;
 using ActorBroker.Messages;

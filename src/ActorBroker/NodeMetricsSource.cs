@@ -150,6 +150,8 @@ internal sealed class NodeMetricsSource(
 
     public bool IsUpgradePending => published.Current.ClusterVersion < BrokerRelease.Current.Version;
 
+    public int TrashAlarms => Undo.TrashContents.OwnOf(node.Metadata, node.Node, node.Storage).Count(each => each.Kind != TrashNames.Tail);
+
     public int? OpenFiles => (node.Storage.Files as DiskFiles)?.OpenFileCount;
 
     private IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Committed

@@ -10,6 +10,7 @@ internal static class UpgradeNames
     public const string NodeRelease = "node.release";
     public const string NodeVersion = "node.metadata.version";
     public const string NewSettings = "node.new.settings";
+    public const string AutoFinalize = "node.auto.finalize";
     public const string ListSeparator = "; ";
 
     /// <summary>The feature of an UpdateFeatures request whose level is the cluster's metadata version.</summary>

@@ -41,7 +41,11 @@ internal static class Diagnosis
             CheckAsync("share groups", new ShareChecks(admin, sample, ct).FindAsync),
             CheckAsync("connectors", () => ConnectorChecks.FindAsync(client, sample, admin.Options.Clock, ct)),
             CheckAsync("dead letters", deadLetters ?? groups.OfDeadLettersAsync));
-        return [.. NodeChecks.Of(sample, admin.Options.Security), .. TopicChecks.Of(sample, configs), .. found.SelectMany(each => each)];
+        return
+        [
+            .. NoticeChecks.Of(sample), .. NodeChecks.Of(sample, admin.Options.Security), .. TopicChecks.Of(sample, configs),
+            .. found.SelectMany(each => each),
+        ];
     }
 
     /// <summary>Reports a check that cannot run as a finding, so that it neither stops the others nor appears to have passed.</summary>

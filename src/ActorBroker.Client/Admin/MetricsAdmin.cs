@@ -40,6 +40,7 @@ public static class MetricsAdmin
         ObjectStoreProblem = metrics.ObjectStoreProblem,
         ClockProblem = metrics.ClockProblem,
         SlowDisk = metrics.SlowDisk,
+        Notices = [.. metrics.Notices.Select(notice => (notice.Kind, notice.Subject, notice.Text))],
         DamageFound = metrics.DamageFound,
         DamageRepaired = metrics.DamageRepaired,
         LastScrub = metrics.LastScrubMs is > 0 and < TimeMaxMs ? DateTimeOffset.FromUnixTimeMilliseconds(metrics.LastScrubMs) : null,

@@ -20,6 +20,10 @@ public sealed record NodeFigures(
     /// the other nodes.</summary>
     public string? SlowDisk { get; init; }
 
+    /// <summary>What the node has refused to delete: data that it has set aside, rollbacks, and settings in which nodes differ.
+    /// <c>Kind</c> is the name of the check in <c>actorbroker doctor</c>.</summary>
+    public IReadOnlyList<(string Kind, string Subject, string Text)> Notices { get; init; } = [];
+
     /// <summary>Damaged ranges that reads and scrubs have found since the node started.</summary>
     public long DamageFound { get; init; }
 

@@ -17,4 +17,8 @@ public sealed record RecoveryOptions(bool HasKeptPower = false, int EpochMax = i
     /// are not used again. Needs <see cref="LogSettings.TracksWrittenEnd"/>. Only for a log that has no other replica: the leader epochs
     /// inside that range are unknown.</summary>
     public bool KeepsLostOffsets { get; init; }
+
+    /// <summary>Called on any thread with the path of each segment file that the log start has passed, just before the file is deleted.
+    /// It may move the file away.</summary>
+    public Action<string>? BeforeSegmentDeletion { get; init; }
 }

@@ -414,7 +414,7 @@ internal sealed class LogOpener
         _damage.Epochs = _epochs;
         if (start > Offset.Zero && _rebuilt.Contains(LogCheckpoints.LogStartName)) _checkpoints.WriteLogStart(start);
         var snapshots = new SnapshotStore(_files, _folder);
-        var segments = new SegmentList(_files, _folder, _clock, _segments);
+        var segments = new SegmentList(_files, _folder, _clock, _segments) { BeforeRemovalOfFirst = _options?.BeforeSegmentDeletion };
         if (end < start)
         {
             // The log start offset is beyond the surviving records.

@@ -34,6 +34,9 @@ internal sealed class SegmentList : IDisposable
 
     public Segment Active => _segments[^1];
 
+    /// <summary>See <see cref="RecoveryOptions.BeforeSegmentDeletion"/>.</summary>
+    public Action<string>? BeforeRemovalOfFirst { get; init; }
+
     public Segment First => _segments[0];
 
     /// <summary>Counts the files that were created and deleted.</summary>
@@ -116,7 +119,7 @@ internal sealed class SegmentList : IDisposable
     public void RemoveFirst(DeferredWrites? deferred = null)
     {
         Check.That(_segments.Count > 1);
-        Remove(0, deferred);
+        Remove(0, deferred, BeforeRemovalOfFirst);
     }
 
     /// <summary>Deletes the last segment and its files. The previous segment becomes active again.</summary>
@@ -228,7 +231,7 @@ internal sealed class SegmentList : IDisposable
         FolderChanges++;
     }
 
-    private void Remove(int index, DeferredWrites? deferred = null)
+    private void Remove(int index, DeferredWrites? deferred = null, Action<string>? beforeDeletion = null)
     {
         var segment = _segments[index];
         _segments.RemoveAt(index);
@@ -240,7 +243,11 @@ internal sealed class SegmentList : IDisposable
         else deferred.Add(Delete);
         FolderChanges++;
 
-        void Delete() => DeleteFiles(_files, _folder, segment.BaseOffset);
+        void Delete()
+        {
+            beforeDeletion?.Invoke(segment.Path);
+            DeleteFiles(_files, _folder, segment.BaseOffset);
+        }
     }
 
     /// <summary>Deletes the log file last, so that an interrupted deletion leaves a segment whose indexes can be rebuilt.</summary>

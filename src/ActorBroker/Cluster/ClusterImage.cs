@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Storage.Disposal;
@@ -46,6 +47,13 @@ public sealed record ClusterImage(
     internal AgreedSettings Agreed { get; init; } = AgreedSettings.Empty;
 
     internal DeletedTopics Deleted { get; init; } = DeletedTopics.Empty;
+
+    /// <summary>By topic ID.</summary>
+    internal ImmutableDictionary<Guid, TrashEntry> Trash { get; init; } = ImmutableDictionary<Guid, TrashEntry>.Empty;
+
+    /// <summary><see cref="SharedDefaults"/>, with the values in which all nodes agree.</summary>
+    internal ImmutableDictionary<string, string> AllDefaults =>
+        Agreed.Nodes is [var any, ..] ? any.Values.ToImmutableDictionary().SetItems(SharedDefaults) : SharedDefaults;
 
     /// <summary>What replaces a node's own topic defaults: the cluster-wide defaults, and else the agreed values.</summary>
     internal ImmutableDictionary<string, string> SharedDefaults =>
@@ -126,7 +134,10 @@ public sealed record ClusterImage(
     internal bool Supports(ClusterFeature feature) => feature.IsIn(ClusterVersion);
 
     internal TopicFate FateOf(Guid topicId) =>
-        TopicsById.ContainsKey(topicId) ? TopicFate.Exists : Deleted.Contains(topicId) ? TopicFate.Deleted : TopicFate.Unknown;
+        TopicsById.ContainsKey(topicId) ? TopicFate.Exists
+        : Trash.ContainsKey(topicId) ? TopicFate.Trashed
+        : Deleted.Contains(topicId) ? TopicFate.Deleted
+        : TopicFate.Unknown;
 
     internal ClusterImage With(TopicImage topic) => this with
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Messages;
+using ActorBroker.Storage.Disposal;
 using Akka.Actor;
 
 namespace ActorBroker.Cluster;
@@ -27,7 +28,7 @@ public interface IClusterMetadata
 }
 
 /// <summary>Holds the controller's latest image for readers on other threads.</summary>
-internal sealed class PublishedImage
+internal sealed class PublishedImage : IDeletionDecisions
 {
     private ClusterImage _current = ClusterImage.Empty;
     private int _leader = NodeId.None.Value;
@@ -65,6 +66,13 @@ internal sealed class PublishedImage
         get => Volatile.Read(ref _versions);
         set => Volatile.Write(ref _versions, value);
     }
+
+    public TopicFate FateOf(Guid topicId) => Current.FateOf(topicId);
+
+    public string? TrashIdOf(Guid topicId) => Current.Trash.GetValueOrDefault(topicId)?.Id;
+
+    public IReadOnlyDictionary<string, string>? TrashedConfigsOf(Guid topicId) =>
+        Current is var image && image.Trash.TryGetValue(topicId, out var entry) ? image.AllDefaults.SetItems(entry.Configs) : null;
 
     /// <summary>Only the controller calls this.</summary>
     public void Publish(ClusterImage image)

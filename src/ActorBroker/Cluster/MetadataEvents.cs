@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
 using ActorBroker.Security.Login;
@@ -180,6 +181,11 @@ public sealed record StoredCluster(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal NodeSettingsDeclared[]? NodeSettings { get; init; }
+
+    [JsonPropertyName("Trash")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal TrashEntry[]? Trash { get; init; }
 
     [JsonPropertyName("DeletedTopics")]
     [JsonInclude]

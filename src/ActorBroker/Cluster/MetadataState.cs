@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
@@ -51,6 +52,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             GroupConfigs = (snapshot.Groups ?? []).ToImmutableDictionary(config => config.Group),
             ClusterVersion = snapshot.ClusterVersion,
             Agreed = new AgreedSettings(snapshot.NodeSettings ?? []),
+            Trash = (snapshot.Trash ?? []).ToImmutableDictionary(entry => entry.TopicId),
             Deleted = DeletedTopics.Of(snapshot.DeletedTopics ?? []),
             IsrResetCount = snapshot.IsrResetCount,
         };
@@ -72,6 +74,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         Groups = Image.GroupConfigs.IsEmpty ? null : [.. Image.GroupConfigs.Values],
         ClusterVersion = Image.ClusterVersion,
         NodeSettings = Image.Agreed.Nodes.IsEmpty ? null : [.. Image.Agreed.Nodes],
+        Trash = Image.Trash.IsEmpty ? null : [.. Image.Trash.Values],
         DeletedTopics = Image.Supports(ClusterFeature.Trash) ? [.. Image.Deleted.InOrder] : null,
         IsrResetCount = Image.IsrResetCount,
         ReplicasWithLostLog = Image.Topics.Values.SelectMany(LostLogsOf).ToArray() is [_, ..] lostLogs ? lostLogs : null,
@@ -105,6 +108,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         TopicCreated created =>
             Image.Topic(created.TopicId) is null && Image.Topic(created.Name) is null ? WithImage(Image.With(ImageOf(created))) : this,
         TopicDeleted deleted => Image.Topic(deleted.TopicId) is { } topic ? Without(topic) : this,
+        TopicsTrashed or TrashPurged or TrashOffsetsSaved or TrashTrimmed => WithImage(TrashEntry.Apply(Image, change)),
         PartitionsAdded added =>
             Image.Topic(added.Name) is { } topic ? WithImage(Image.With(WithAddedPartitions(topic, added.Replicas))) : this,
         TopicConfigured { Name: "" } given => WithImage(Image with { TopicDefaults = given.Configs.ToImmutableDictionary() }),

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Replication;
 using Akka.Actor;
 using Akka.Serialization;
@@ -28,6 +29,10 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
         ("node-removed-1", typeof(NodeRemoved)),
         ("topic-created-1", typeof(TopicCreated)),
         ("topic-deleted-1", typeof(TopicDeleted)),
+        ("topics-trashed-1", typeof(TopicsTrashed)),
+        ("trash-purged-1", typeof(TrashPurged)),
+        ("trash-offsets-saved-1", typeof(TrashOffsetsSaved)),
+        ("trash-trimmed-1", typeof(TrashTrimmed)),
         ("partitions-added-1", typeof(PartitionsAdded)),
         ("topic-configured-1", typeof(TopicConfigured)),
         ("leaders-elected-1", typeof(LeadersElected)),
@@ -94,6 +99,10 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 [JsonSerializable(typeof(ClusterUpgraded))]
 [JsonSerializable(typeof(TopicCreated))]
 [JsonSerializable(typeof(TopicDeleted))]
+[JsonSerializable(typeof(TopicsTrashed))]
+[JsonSerializable(typeof(TrashPurged))]
+[JsonSerializable(typeof(TrashOffsetsSaved))]
+[JsonSerializable(typeof(TrashTrimmed))]
 [JsonSerializable(typeof(PartitionsAdded))]
 [JsonSerializable(typeof(TopicConfigured))]
 [JsonSerializable(typeof(ProducerIdsReserved))]

@@ -34,6 +34,6 @@ public sealed record ClusterLimits(
     {
         Load = LoadSettings.Read(at),
         AutoFinalize = at.Flag("auto-finalize"),
-        TrashRetention = at.Duration("trash-retention", TimeSpan.Zero, TimeSpan.FromDays(365)),
+        TrashRetention = at.Duration("trash-retention", TimeSpan.Zero, TimeSpan.FromDays(36500)),
     };
 }

@@ -104,6 +104,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["MetadataBarrier"] = typeof(MetadataBarrier),
         ["RestoreMetadata"] = typeof(RestoreMetadata),
         ["FinalizeUpgrade"] = typeof(FinalizeUpgrade),
+        ["ChangeTrash"] = typeof(ChangeTrash),
         ["ReportKeyPlacement"] = typeof(ReportKeyPlacement),
     };
 

@@ -39,6 +39,8 @@ internal sealed record ControllerSettings(
     /// <summary>This node's values of the <see cref="AgreedSettings"/>.</summary>
     public Dictionary<string, string> Declared { get; init; } = [];
 
+    public required TimeProvider Clock { get; init; }
+
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
 
     /// <summary>False if this node's object store is a folder in its data directory.</summary>

@@ -30,6 +30,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     private readonly KeyPlacementChecks _keyPlacements;
     private readonly NodeRegistry _registry;
     private readonly UpgradeManager _upgrades;
+    private readonly TrashManager _trash;
     private readonly IsrManager _isr;
     private readonly ReassignmentManager _reassignments;
     private readonly UncleanElectionManager _uncleanElections;
@@ -50,6 +51,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _keyPlacements = new KeyPlacementChecks(this);
         _registry = new NodeRegistry(this, () => StoredMembership.Of(new MembershipAt(-1, -1, metadata.Replica.Membership)));
         _upgrades = new UpgradeManager(this);
+        _trash = new TrashManager(this);
         _isr = new IsrManager(this, AwaitsVote);
         _reassignments = new ReassignmentManager(this);
         _uncleanElections = new UncleanElectionManager(this);
@@ -105,7 +107,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null) => Propose(events, null, done);
 
     public void Propose(IReadOnlyList<IMetadataEvent> events, IReply? outcome, Action<bool>? done) => _commands.Propose(
-        events,
+        _trash.WithEntries(events),
         outcome,
         Settings.Events is { } recorder
             ? new MetadataHistory(ProposedState.Image, Settings.Node.Id).WhenCommitted(events, recorder, done)
@@ -138,6 +140,19 @@ internal sealed class MetadataLeader : IMetadataLeader
             case ReserveProducerId reserve:
                 _topics.ReserveProducerId(reserve, sender);
                 break;
+            case ChangeTrash change:
+                _trash.Execute(change, sender);
+                break;
+            default:
+                ExecuteOnCluster(command, sender);
+                break;
+        }
+    }
+
+    private void ExecuteOnCluster(IControllerCommand command, CommandSender sender)
+    {
+        switch (command)
+        {
             case MovePartitions move:
                 _reassignments.Reassign(move, sender, _topics.ValidateReplicas);
                 break;
@@ -219,6 +234,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _progress.OnTick(Now);
         _registry.OnTick();
         _upgrades.Advance();
+        _trash.OnTick();
         _isr.OnTick();
         _reassignments.OnTick();
         _uncleanElections.OnTick();

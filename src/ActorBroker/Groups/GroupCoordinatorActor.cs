@@ -234,6 +234,12 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
         var records = accepted.Select(
             each => (GroupRecords.OffsetKey(command.GroupId, each.Partition), (byte[]?)GroupRecords.OffsetValue(each.Offset)));
+        if (!image.Trash.IsEmpty && _store.OffsetsOf(command.GroupId) is var stored)
+        {
+            TrashedOffsets.Save(_metadata.Controller, image, accepted.Where(each => stored.ContainsKey(each.Partition))
+                .Select(each => TrashedOffsets.Of(command.GroupId, each.Partition.Partition, stored[each.Partition])));
+        }
+
         _store.BeginCommit(command.GroupId);
         Records.Write(records, command.Transaction, written =>
         {
@@ -522,8 +528,10 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnExpiry()
     {
         OnTick();    // removes timed-out members first; after a clock jump they would otherwise keep their offsets from expiring
-        _shares.ForgetDeletedTopics();
-        foreach (var (group, partitions, alsoGroup) in _store.Expired(_metadata.Current, RetentionTime.Of(Clock).DeletionMs).ToArray())
+        var image = _metadata.Current;
+        var unsaved = TrashedOffsets.Save(_metadata.Controller, image, TrashedOffsets.In(_store));
+        _shares.ForgetDeletedTopics(image, unsaved);
+        foreach (var (group, partitions, alsoGroup) in _store.Expired(image, RetentionTime.Of(Clock).DeletionMs, unsaved).ToArray())
         {
             Delete(group, partitions, alsoGroup, _ => { });
         }

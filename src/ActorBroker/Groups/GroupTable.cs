@@ -131,7 +131,8 @@ internal sealed class GroupTable(GroupSettings settings)
     /// <summary>Finds offsets of deleted topics, expired offsets, and empty groups without offsets. A consumer that never commits leaves an
     /// empty group without offsets behind on each run.</summary>
     /// <param name="now">Milliseconds since 1970, UTC.</param>
-    public IEnumerable<(string Group, ImmutableArray<TopicPartition> Positions, bool AlsoGroup)> Expired(ClusterImage image, long now)
+    public IEnumerable<(string Group, ImmutableArray<TopicPartition> Positions, bool AlsoGroup)> Expired(
+        ClusterImage image, long now, HashSet<Guid>? keptTopics = null)
     {
         var retention = (long)image.Agreed.DurationOf(AgreedSettings.OffsetsRetention, settings.OffsetsRetention).TotalMilliseconds;
         var inTransaction = _pending.Groups.ToHashSet();
@@ -140,6 +141,7 @@ internal sealed class GroupTable(GroupSettings settings)
             var group = FindGroup(id);
             var offsets = OffsetsOf(id);
             var old = offsets.Where(offset => !offset.Value.BelongsTo(image.Topic(offset.Key.Topic)) && !offset.Value.IsAheadOf(image))
+                .Where(offset => keptTopics?.Contains(offset.Value.TopicId) != true)
                 .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now, retention)).ToImmutableArray();
             var isUnused = old.Length == offsets.Count && group is null or { State: GroupState.Empty, NeedsTicks: false }
                 && Consumers.FindAlive(id) is null;

@@ -35,6 +35,8 @@ internal sealed class BrokerMeter : IDisposable
             "actorbroker.disk.slow", () => node.HasSlowDisk ? 1 : 0, "{disk}", "1 while this node gives up leaderships for its slow disk.");
         _meter.CreateObservableGauge(
             "actorbroker.upgrade.pending", () => node.IsUpgradePending ? 1 : 0, "{upgrade}", "1 while an upgrade is not finalized.");
+        _meter.CreateObservableGauge(
+            "actorbroker.trash.alarms", () => node.TrashAlarms, "{entry}", "Data that was set aside, and rollbacks that were noticed.");
         RegisterCluster(node);
         RegisterResources(node);
     }

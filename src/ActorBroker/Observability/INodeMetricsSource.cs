@@ -65,6 +65,9 @@ internal interface INodeMetricsSource : IShareReadings
 
     /// <summary>The cluster's metadata version is below that of this node's release.</summary>
     bool IsUpgradePending { get; }
+
+    /// <summary>The entries in the trash that wait for an operator.</summary>
+    int TrashAlarms { get; }
 }
 
 /// <param name="Led">The partitions that this node leads.</param>

@@ -1,4 +1,3 @@
-using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
 using ActorBroker.Versions;
 using Akka.Event;

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
 using ActorBroker.Storage.Disposal;
@@ -12,6 +14,7 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
     private const int DeletionsPerRound = 2000;
 
     private readonly Queue<Guid> _deletedTopics = [];
+    private ImmutableDictionary<Guid, TrashEntry> _trash = ClusterImage.Empty.Trash;
     private long _savedVersion = -1;
     private byte[] _savedContent = [];
     private string? _savedName;
@@ -21,7 +24,9 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
     {
         var image = node.Image;
         var hasChanged = image.Version != _savedVersion && !ContentOf(image).AsSpan().SequenceEqual(_savedContent);
-        if (hasChanged || isDue)
+        var wasPurged = image.Trash != _trash && _trash.Keys.Any(id => !image.Trash.ContainsKey(id));
+        _trash = image.Trash;
+        if (hasChanged || isDue || wasPurged)
         {
             var (older, unknown) = (await node.Store.NamesAsync(node.Names.Metadata, ct), await FindUnknownTopicsAsync());
 
@@ -61,7 +66,8 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
         List<Guid> unknown = [];
         foreach (var folder in await node.Store.ListFoldersAsync(ClusterObjects.Topics, ct))
         {
-            if (Guid.TryParseExact(folder, "N", out var id) && node.Image.Topic(id) is null && !_deletedTopics.Contains(id)
+            if (Guid.TryParseExact(folder, "N", out var id) && node.Image.FateOf(id) is TopicFate.Deleted or TopicFate.Unknown
+                && !_deletedTopics.Contains(id)
                 && await node.Store.ListAsync(FolderOf(id), ct).AnyAsync(ct))
             {
                 unknown.Add(id);

@@ -13,11 +13,7 @@ namespace ActorBroker.Restore;
 internal sealed record ClusterSnapshot(StoredCluster Settings, SnapshotTopic[] Topics, Dictionary<string, string> NodeDefaults)
 {
     public static ClusterSnapshot Of(ClusterImage image, long producerIdsEnd, TopicSettings defaults) => new(
-        new MetadataState(image with { Nodes = image.Nodes.Clear(), Topics = image.Topics.Clear() }, producerIdsEnd, 1).ToSnapshot() with
-        {
-            NodeSettings = null,
-            DeletedTopics = null,
-        },
+        new MetadataState(SettingsOf(image), producerIdsEnd, 1).ToSnapshot(),
         [
             .. image.Topics.Values.Where(topic => !topic.IsInternal).Select(topic => new SnapshotTopic(
                 topic.Id,
@@ -31,6 +27,15 @@ internal sealed record ClusterSnapshot(StoredCluster Settings, SnapshotTopic[] T
 
     public static Dictionary<string, string> ValuesOf(TopicSettings defaults) =>
         TopicSetting.All.ToDictionary(setting => setting.Key, setting => setting.Value.Show(defaults));
+
+    private static ClusterImage SettingsOf(ClusterImage image) => image with
+    {
+        Nodes = image.Nodes.Clear(),
+        Topics = image.Topics.Clear(),
+        Trash = image.Trash.Clear(),
+        Agreed = AgreedSettings.Empty,
+        Deleted = DeletedTopics.Empty,
+    };
 }
 
 /// <summary>A committed offset, or a share group's start offset.</summary>

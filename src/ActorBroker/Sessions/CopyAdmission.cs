@@ -6,7 +6,6 @@ using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Authorization;
-using ActorBroker.Topics;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions;

@@ -42,6 +42,8 @@ internal sealed record NodeServices(
     /// <summary>The node's <see cref="Scrubbing.ScrubberActor"/>.</summary>
     public IActorRef Scrubber { get; init; } = ActorRefs.Nobody;
 
+    public IActorRef Trash { get; init; } = ActorRefs.Nobody;
+
     public ScrubReadings Scrubs { get; init; } = new();
 
     public ClientSecurity Security { get; init; } = ClientSecurity.Unsecured;

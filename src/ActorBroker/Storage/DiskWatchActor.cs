@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorBroker.History;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Storage.Disposal;
 using Akka.Actor;
 using Akka.Event;
 
@@ -53,9 +54,31 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
 
         var threshold = _settings.MarkOf(total);
         var enough = threshold + (threshold / 4);    // hysteresis prevents flapping
+        free = EvictTrash(free, wanted: Math.Max(2 * threshold, Math.Min(total / 20, ByteSizes.GiB)));
         free = AdjustReserves(total, free, spare: mayReserve ? free - enough : 0);
         UpdateShortage(total, free, threshold, enough);
         _storage.Space.OnMeasured(free, threshold, _checkNow);
+    }
+
+    /// <returns>The free bytes afterwards.</returns>
+    private long EvictTrash(long free, long wanted)
+    {
+        try
+        {
+            if (free < wanted)
+            {
+                new TrashCollector(_storage, _log).Evict(needsSpace: () => Measure() < wanted);
+                return Measure();
+            }
+        }
+        catch (LogIOException cause)
+        {
+            _log.Warning("Could not free the disk space of the trash, will retry: {0}", cause.Message);
+        }
+
+        return free;
+
+        long Measure() => _storage.Files.MeasureDisk(_storage.DataFolder).Usable;
     }
 
     /// <returns>The free bytes afterwards.</returns>

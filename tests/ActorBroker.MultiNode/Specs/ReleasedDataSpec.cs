@@ -88,8 +88,12 @@ public sealed class ReleasedDataSpec
 
     private static async Task WithNodeAsync(string data, Func<BrokerClient, BrokerAdmin, Task> work)
     {
-        // The fixtures' committed offsets get older than the default retention.
-        var options = new BrokerNodeOptions { DataFolder = data, Set = ["broker.groups.offsets-retention=3650d"] };
+        // The fixtures' committed offsets and trash get older than the default retentions.
+        var options = new BrokerNodeOptions
+        {
+            DataFolder = data,
+            Set = ["broker.groups.offsets-retention=3650d", "broker.cluster.trash-retention=3650d"],
+        };
         await using var node = await BrokerNode.StartAsync(options);
         using var system = ActorSystem.Create(
             "application", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
@@ -100,7 +104,12 @@ public sealed class ReleasedDataSpec
 
     private static async Task WriteAsync(BrokerClient client, BrokerAdmin admin)
     {
-        await admin.CreateTopicAsync(new NewTopic("gone"));
+        await admin.CreateTopicAsync(new NewTopic("gone", Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+        await using (var writer = client.CreateProducer<string, string>())
+        {
+            await writer.SendAsync(new ProducerRecord<string, string>("gone", "key", "deleted"));
+        }
+
         await admin.DeleteTopicAsync("gone");
         await admin.CreateTopicAsync(
             new NewTopic("orders", Partitions, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));

@@ -3,7 +3,6 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Tests.Support;
 using Akka.Actor;
 
 namespace ActorBroker.MultiNode.Support;
@@ -143,8 +142,8 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
 
     private Task CommitAsync() => Interlocked.Exchange(ref _commit, null)?.Invoke() ?? Task.CompletedTask;
 
-    private async Task AwaitRoundsAsync(string topic) => Assert.Equal(
-        _rounds, await Eventually.GetAsync(() => ReadAsync(new(topic, 0)), values => values.Count == _rounds.Count, Cluster.TimeLimit));
+    private Task AwaitRoundsAsync(string topic) => cluster.AwaitAllAsync(
+        async _ => (await ReadAsync(new(topic, 0))).SequenceEqual(_rounds), $"{topic} holds the record of each round, once");
 
     private async Task<List<string>> ReadAsync(TopicPartition partition)
     {

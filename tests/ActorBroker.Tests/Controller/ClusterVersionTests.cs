@@ -5,7 +5,6 @@ using ActorBroker.Controller.Nodes;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
-using ActorBroker.Tests.Support;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
@@ -21,7 +20,7 @@ public sealed class ClusterVersionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_version_rises_once_after_the_last_upgrade_and_only_as_far_as_allowed(bool autoFinalize)
+    public void The_version_increases_once_after_the_last_upgrade_and_only_as_far_as_allowed(bool autoFinalize)
     {
         _leader.Settings = _leader.Settings with { Cluster = _leader.Settings.Cluster with { AutoFinalize = autoFinalize } };
         _leader.Join(3, BrokerRelease.OldestPeer);

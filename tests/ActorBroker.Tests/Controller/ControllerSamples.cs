@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Controller.Commands;
+using ActorBroker.Controller.Nodes;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Log;
 using ActorBroker.Membership;
@@ -119,6 +120,8 @@ internal static class ControllerSamples
             Request, new NodeId(4), [new RateChange(ThrottledRate.Follower, 1000), new RateChange(ThrottledRate.Folders, null)]),
         new DescribeQuorum(Request),
         new MetadataBarrier(Request),
+        new FinalizeUpgrade(Request, 12, ValidateOnly: true),
+        new ChangeTrash(Request, new([Id]), new(Id, [new("billing", IsShare: false, 1, 7)]), new(Id, 1, 5)),
         new ReportKeyPlacement(Request, new(Id, 2, "checking: 1", "crc32", -1, 17)),
         new RestoreMetadata(Request, new StoredCluster(Id, 7, 1, [], []), [new(Id, "orders", 3, 2, true, Configs.ToDictionary())]),
         new ElectRemaining(Request, [new TopicPartition("orders", 1)]),

@@ -35,7 +35,10 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
                 4, 2, TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15),
                 TimeSpan.FromMinutes(1), 1000),
             () => new Guid(++_ids, 0, 0, new byte[8]),
-            new Random(1));
+            new Random(1))
+        {
+            Clock = TimeProvider.System,
+        };
         Peers = new ClusterPeers(Address.Parse(AddressOf(1)));
         _committed = MetadataState.Empty.Apply(new ClusterCreated(ClusterId));
         for (var node = 1; node <= nodes; node++)

@@ -3,7 +3,6 @@ using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
-using ActorBroker.Messages;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;

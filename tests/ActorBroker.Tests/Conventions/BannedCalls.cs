@@ -8,6 +8,7 @@ namespace ActorBroker.Tests.Conventions;
 public static class BannedCalls
 {
     private const string Broker = "src/ActorBroker/";
+    private const string Disposal = Broker + "Storage/Disposal/";
     private const string Log = "src/ActorBroker.Log/";
     private const string Node = "src/ActorBroker.Node/";
     private const string Backup = "src/ActorBroker.Backup/";
@@ -111,6 +112,38 @@ public static class BannedCalls
             new Allowance(Broker + "Observability/", "takes samples"),
             new Allowance(Broker + "Partitions/Tiering/LogRefill.cs", "reads a control batch")),
         new("async void", @"\basync\s+void\b", "async Task, awaited or piped to an actor"),
+    ];
+
+    /// <summary>The calls with which the broker can destroy records.</summary>
+    public static readonly IReadOnlyList<Ban> InBroker =
+    [
+        new("removal of a log or its tail", @"\bLogFolders\.Delete\(|\.(TruncateTo|StartOver(With)?)\(", "RecordDisposal",
+            new Allowance(Disposal, "is that place"),
+            new Allowance(Broker + "Controller/Replication/", "the metadata log holds no client's records")),
+        new("move of a log's start", @"[lL]og\.(DeleteBefore|ApplyRetention|BeginMaintenance)\(", "DeferredMaintenance",
+            new Allowance(Broker + "Partitions/Maintenance/DeferredMaintenance.cs", "tells RecordDisposal, which also gets the segments"),
+            new Allowance(Broker + "Replication/ReplicatedLog.cs", "RecordDisposal gets the segments"),
+            new Allowance(Broker + "Controller/Replication/", "the metadata log holds no client's records")),
+        new("log without RecordDisposal's hook", @"\bPartitionLog\.Open\(", "the replica's log",
+            new Allowance(Broker + "Partitions/States/RecoveringState.cs", "sets the hook"),
+            new Allowance(Broker + "Undo/", "opens logs that are in the trash already"),
+            new Allowance(Broker + "Controller/Replication/", "the metadata log holds no client's records")),
+        new("removal of a directory", @"[fF]iles\.DeleteFolder\(", "RecordDisposal",
+            new Allowance(Disposal, "is that place"),
+            new Allowance(Broker + "Partitions/Keys/KeyedLog.cs", "the index is derived from the log")),
+        new("removal of a file", @"[fF]iles\.DeleteFile\(", "RecordDisposal if it holds records",
+            new Allowance(Disposal, "is that place"),
+            new Allowance(Broker + "Controller/Replication/", "the metadata log holds no client's records"),
+            new Allowance(Broker + "Partitions/Keys/Index/", "the index is derived from the log"),
+            new Allowance(Broker + "Partitions/Passivation/PassivatedLogsFile.cs", "summaries"),
+            new Allowance(Broker + "Partitions/States/FailedState.cs", "a probe"),
+            new Allowance(Broker + "Replication/HardStates.cs", "a replaced journal"),
+            new Allowance(Broker + "Security/Audit/", "rotates its files"),
+            new Allowance(Broker + "Storage/DiskReserve.cs", "holds no data")),
+        new("removal of objects", @"\.Delete(Folder)?Async\(", "RecordDisposal",
+            new Allowance(Disposal, "is that place"),
+            new Allowance(Broker + "Restore/", "replaces snapshots"),
+            new Allowance(Broker + "Storage/ObjectStoreCheck.cs", "a probe")),
     ];
 
     private static readonly Allowance SlowNetwork = new(

@@ -33,6 +33,10 @@ public sealed class ConventionTests
     public void Sources_use_no_banned_calls() => None(Sources.SelectMany(file => BannedCalls.Find(file, BannedCalls.InSources)));
 
     [Fact]
+    public void One_place_destroys_records() =>
+        None(Sources.Where(file => file.IsIn("src/ActorBroker/")).SelectMany(file => BannedCalls.Find(file, BannedCalls.InBroker)));
+
+    [Fact]
     public void Tests_wait_for_events_and_not_for_time() => None(Tests.SelectMany(file => BannedCalls.Find(file, BannedCalls.InTests)));
 
     [Fact]

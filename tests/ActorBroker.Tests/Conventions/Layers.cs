@@ -18,7 +18,8 @@ public static class Layers
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Cluster",
         "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller",
         "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Shares",
-        "ActorBroker.Restore", "ActorBroker.Scrubbing", "ActorBroker.Validation",
+        "ActorBroker.Restore",
+        "ActorBroker.Undo", "ActorBroker.Scrubbing", "ActorBroker.Validation",
         "ActorBroker.Sessions", "ActorBroker.Gateway", "ActorBroker.Testing",
     ];
 

@@ -34,7 +34,7 @@ public static class ProjectFiles
         ["ActorBroker.Samples.Retries"] = ["ActorBroker.Client"],
         ["ActorBroker.Samples.Bookshop"] = ["ActorBroker.Node", "ActorBroker.Streams"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
-        ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.SchemaRegistry"],
+        ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Backup", "ActorBroker.SchemaRegistry"],
         ["ActorBroker.Node"] =
             ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole", "ActorBroker.SchemaRegistry", "ActorBroker.Tables"],
         ["ActorBroker.Query"] = ["ActorBroker.Cli", "ActorBroker.Tables"],

@@ -7,7 +7,11 @@ internal static class HeldFormat
 
     /// <summary>Types, properties, constants and enum members that a <c>ClusterFeature</c> gates, as "Type" or "Type.Member". A JSON
     /// property has its stored name. The samples leave these unset, so the golden bytes still show that they are omitted.</summary>
-    private static readonly string[] WrittenOnlyAfterFinalization = [];
+    private static readonly string[] WrittenOnlyAfterFinalization =
+    [
+        "NodeSettingsDeclared", "TopicsTrashed", "TrashPurged", "TrashOffsetsSaved", "TrashTrimmed", "StoredCluster.NodeSettings",
+        "StoredCluster.DeletedTopics", "StoredCluster.Trash",
+    ];
 
     public static bool Includes(Type type) => !WrittenOnlyAfterFinalization.Contains(type.Name);
 

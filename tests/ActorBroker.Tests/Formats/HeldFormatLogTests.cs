@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Disk;
 using ActorBroker.Partitions.Keys;
 using ActorBroker.Partitions.Keys.Index;
+using ActorBroker.Storage;
 using static ActorBroker.Tests.Formats.GoldenDisk;
 
 namespace ActorBroker.Tests.Formats;
@@ -19,7 +20,7 @@ public sealed class HeldFormatLogTests
     {
         var golden = new GoldenFile("log");
         var disk = new GoldenDisk(golden);
-        FolderIdentity.Claim(disk.Files, Folder, JsonSamples.Id);
+        FolderIdentity.Claim(new NodeStorage(disk.Files, "node", TimeProvider.System), Folder, JsonSamples.Id);
         using var log = Open(disk, Settings);
         Append(log, Transactions());
         log.Roll();

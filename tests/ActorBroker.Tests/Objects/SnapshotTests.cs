@@ -53,16 +53,19 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public async Task Leader_with_a_stale_image_deletes_only_what_is_unknown_after_its_barrier()
+    public async Task Leader_deletes_only_the_objects_of_topics_whose_deletion_is_recorded()
     {
         var (store, published, created) = (new MemoryObjectStore(), new PublishedImage(), Guid.AllBitsSet);
-        string[] names = [$"topics/{Guid.Empty:N}/0/deleted", $"topics/{created:N}/0/live"];
+        var unknown = new Guid(1, 0, 0, new byte[8]);
+        string[] names = [$"topics/{Guid.Empty:N}/0/deleted", $"topics/{unknown:N}/0/newer", $"topics/{created:N}/0/live"];
+        published.Publish(published.Current with { Deleted = DeletedTopics.Of([Guid.Empty]) });
+        published.History = new(MetadataState.Empty, []);
         Array.ForEach(names, name => store.Set(name, []));
         var (settings, requests) = (BrokerSettings.Read(NodeConfig.Build(new())), new Requests());
         using var bucket = new NodeBucket(settings.ObjectStore, new FailingFiles(), "unused", TimeProvider.System, store);
         var node = new BucketContext(
             new NodeId(1), bucket, new ClusterMetadata(published, requests), new(), requests, new(), settings.TopicDefaults, null,
-            TimeProvider.System);
+            TimeProvider.System, new(new FailingFiles(), "unused", TimeProvider.System, new()), published);
         var uploader = new MetadataUploader(node with { Actor = requests }, default);
 
         await Assert.ThrowsAsync<StepFailedException>(() => uploader.SaveAsync(isDue: true));
@@ -75,13 +78,18 @@ public sealed class SnapshotTests
         };
         await uploader.SaveAsync(isDue: true);
         Assert.Equal(names[1..], await store.NamesAsync("topics", default));
+        Assert.Equal(unknown, Assert.Single(bucket.UnknownTopics));
     }
 
     [Fact]
     public void Removing_the_cluster_default_does_not_silently_end_the_tiering_of_its_topics()
     {
         var defaults = BrokerSettings.Read(NodeConfig.Build(new())).TopicDefaults;
-        var settings = new ControllerSettings(null!, defaults, 1, default!, 1, 1, null!, null!, null!) { HasSharedStore = true };
+        var settings = new ControllerSettings(null!, defaults, 1, default!, 1, 1, null!, null!, null!)
+        {
+            HasSharedStore = true,
+            Clock = TimeProvider.System,
+        };
         var none = ClusterImage.Empty.TopicDefaults;
         var image = ClusterImage.Empty.With(MetadataState.ImageOf(new TopicCreated(Guid.AllBitsSet, "orders", false, [[1]], []))) with
         {

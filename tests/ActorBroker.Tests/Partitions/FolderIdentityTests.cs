@@ -22,7 +22,7 @@ public sealed class FolderIdentityTests
             var disk = DiskWith(whole);
             disk.Corrupt(File, bit / 8, [(byte)(whole[bit / 8] ^ (1 << (bit % 8)))]);
 
-            Assert.True(FolderIdentity.Claim(disk, Folder, Topic, hasState: true));
+            Assert.True(FolderIdentity.Claim(new NodeStorage(disk, "node", TimeProvider.System), Folder, Topic, hasState: true));
 
             Assert.Equal(["t-0"], disk.ListFolders("data"));
             Assert.Equal(Topic, FolderIdentity.Read(disk, Folder));
@@ -36,9 +36,10 @@ public sealed class FolderIdentityTests
     {
         var disk = DiskWith(isDamaged ? [1, 2, 3] : FolderTopic.Encode(Guid.Parse("0f8fad5b-d9cb-469f-a165-70867728950f")));
 
-        Assert.False(FolderIdentity.Claim(disk, Folder, Topic, hasState));
+        Assert.False(FolderIdentity.Claim(new NodeStorage(disk, "node", TimeProvider.System), Folder, Topic, hasState));
 
-        Assert.Single(disk.ListFolders("data"), name => name.EndsWith(".stray", StringComparison.Ordinal));
+        Assert.Single(disk.Contents().Keys, path =>
+            path.Contains("set-aside", StringComparison.Ordinal) && path.EndsWith(FolderTopic.FileName, StringComparison.Ordinal));
     }
 
     private static MemoryDisk DiskWith(byte[] content)

@@ -44,19 +44,21 @@ public sealed class FolderSweepTests : IDisposable
         Make("__cluster_metadata-0", Guid.Empty);
         Directory.CreateDirectory(Path.Combine(_storage.PartitionsFolder, "not a partition"));
 
-        Assert.True(new FolderSweep(_storage, image, Self, NoLogger.Instance, storedIds: null).TryRun());
+        Sweep(image);
 
-        Assert.Equal(["__cluster_metadata-0", "deleted-0", "not a partition", "orders-0", "orders-2", "orders-3", "orders-4"], Folders());
+        Assert.Equal(["not a partition", "orders-0", "orders-2"], Folders());
+        Assert.Equal(["__cluster_metadata-0", "deleted-0", "orders-3", "orders-4"], SetAside());
     }
 
     [Fact]
-    public void Data_of_a_deleted_topic_is_deleted_when_this_node_had_it_in_this_cluster()
+    public void Data_of_a_deleted_topic_is_deleted_only_if_the_deletion_is_recorded()
     {
         var (orders, before, other) = (Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid());
         var image = ClusterImage.Empty.With(new TopicImage(
             orders, "orders", false,
             [.. Enumerable.Range(0, 3).Select(number => new PartitionImage(number, [Self], Self, new LeaderEpoch(1)))],
             ImmutableDictionary<string, string>.Empty));
+        image = image with { Deleted = image.Deleted.With(before) };
         Make("deleted-0", before);
         Make("deleted-1", other);
         Make("orders-0", before);
@@ -65,13 +67,14 @@ public sealed class FolderSweepTests : IDisposable
         using (var states = HardStates.Open(_storage))
         {
             states.Write(
-                [State("deleted", 0, before), State("deleted", 1, before), State("orders", 0, before), State("orders", 1, before),
+                [State("deleted", 0, before), State("deleted", 1, other), State("orders", 0, before), State("orders", 1, before),
                     State("orders", 2, orders)]);
         }
 
-        Assert.True(new FolderSweep(_storage, image, Self, NoLogger.Instance, storedIds: null).TryRun());
+        Sweep(image);
 
-        Assert.Equal(["deleted-1", "orders-1", "orders-2"], Folders());
+        Assert.Equal(["orders-1", "orders-2"], Folders());
+        Assert.Equal(["deleted-1"], SetAside());
     }
 
     [Fact]
@@ -94,9 +97,10 @@ public sealed class FolderSweepTests : IDisposable
             states.Write([State("orders", 0, orders)]);
         }
 
-        Assert.True(new FolderSweep(_storage, image, Self, NoLogger.Instance, storedIds: null).TryRun());
+        Sweep(image);
 
-        Assert.Equal(["orders-1"], Folders());
+        Assert.Empty(Folders());
+        Assert.Equal(["orders-1"], SetAside());
     }
 
     /// <summary>A power failure took the topic file of a new folder, and the topic was deleted and created again meanwhile.</summary>
@@ -115,7 +119,7 @@ public sealed class FolderSweepTests : IDisposable
             states.Write([State("orders", 0, Guid.NewGuid())]);
         }
 
-        Assert.True(new FolderSweep(_storage, image, Self, NoLogger.Instance, storedIds: null).TryRun());
+        Sweep(image);
 
         Assert.Empty(Folders());
     }
@@ -132,16 +136,28 @@ public sealed class FolderSweepTests : IDisposable
         File.WriteAllBytes(Path.Combine(_storage.PartitionsFolder, "begun-0", "00000000000000000000.log"), []);
         File.WriteAllBytes(Path.Combine(_storage.PartitionsFolder, "full-0", "00000000000000000000.log"), [1]);
 
-        Assert.True(new FolderSweep(_storage, ClusterImage.Empty, Self, NoLogger.Instance, storedIds: null).TryRun());
+        Sweep(ClusterImage.Empty);
 
-        Assert.Equal(["full-0"], Folders());
+        Assert.Empty(Folders());
+        Assert.Equal(["full-0"], SetAside());
     }
 
     private static StateEvent State(string topic, int partition, Guid topicId) =>
         new(NodeStorage.PersistenceIdOf(new TopicPartition(topic, partition), topicId), 1, IsSnapshot: true, 1, "state", [1]);
 
+    private void Sweep(ClusterImage image)
+    {
+        var published = new PublishedImage();
+        published.Publish(image);
+        _storage.Disposal.Connect(published, TimeSpan.Zero, NoLogger.Instance);
+        Assert.True(new FolderSweep(_storage, image, Self, NoLogger.Instance, storedIds: null).TryRun());
+    }
+
+    private IEnumerable<string> SetAside() =>
+        _storage.Disposal.SetAside.Entries.Select(_storage.Disposal.SetAside.PathOf).SelectMany(_files.ListFolders);
+
     private IEnumerable<string?> Folders() =>
         Directory.GetDirectories(_storage.PartitionsFolder).Select(Path.GetFileName).Order(StringComparer.Ordinal);
 
-    private void Make(string name, Guid topicId) => FolderIdentity.Claim(_files, Path.Combine(_storage.PartitionsFolder, name), topicId);
+    private void Make(string name, Guid topicId) => FolderIdentity.Claim(_storage, Path.Combine(_storage.PartitionsFolder, name), topicId);
 }

@@ -307,7 +307,7 @@ public sealed class HardStatesTests
     {
         for (var partition = 0; partition < partitions; partition++)
         {
-            FolderIdentity.Claim(disk, FolderOf(partition), Topic);
+            FolderIdentity.Claim(new NodeStorage(disk, "data", TimeProvider.System), FolderOf(partition), Topic);
         }
 
         disk.FlushFolder("data");

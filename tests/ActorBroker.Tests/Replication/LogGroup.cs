@@ -4,6 +4,7 @@ using ActorBroker.Kafka.Wire;
 using ActorBroker.Log;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Tests.Replication;
@@ -175,6 +176,8 @@ internal sealed class LogReplica : IReplicatedLogHost, IDisposable
         Partition.StartOver(new Offset(startOffset), new LeaderEpoch(epochBefore));
         Log.WasReset();
     });
+
+    public void Truncate(PartitionLog log, Offset end, Removal reason) => log.TruncateTo(end);
 
     void IReplicatedLogHost.SafetyViolated(string what) => Assert.Fail(what);
 

@@ -18,7 +18,7 @@ internal static class ClusterUpgradeCommand
 
     private static async Task<UpgradeStatus> ReadAsync(CommandContext context) =>
         await UpgradeStatus.ReadAsync(context.Admin, context.Cancellation)
-        ?? throw new CliException("no node that responds runs ActorBroker 1.4.0 or later: upgrade or start one first");
+        ?? throw new CliException("no upgrade is under way: no node that responds runs ActorBroker 1.4.0 or later");
 
     private static async Task FinalizeAsync(CommandContext context)
     {
@@ -58,6 +58,11 @@ internal static class ClusterUpgradeCommand
         context.Output.WriteLine($"not finalized: any node can return to {previous}");
         context.Output.WriteLine($"waiting: {string.Join(UpgradeNames.ListSeparator, status.WaitingFeatures)}");
         context.Output.WriteLine($"next: {first}verify your applications, then run `{UpgradeNames.FinalizeCommand}`");
+        if (status.Nodes.Where(node => node.AutoFinalizes).Select(node => node.Id).ToArray() is [_, ..] automatic)
+        {
+            context.Output.WriteLine($"warning: broker.cluster.auto-finalize is on at {MessageFormat.Nodes(automatic)}. As the metadata "
+                + "leader, such a node finalizes as soon as all nodes are upgraded");
+        }
     }
 
     private static JsonObject ToJson(UpgradeStatus status) => new()
@@ -72,6 +77,7 @@ internal static class ClusterUpgradeCommand
             ["release"] = node.Release,
             ["metadataVersion"] = node.Version,
             ["newSettings"] = node.NewSettings.ToJson(name => name),
+            ["autoFinalize"] = node.AutoFinalizes,
             ["problem"] = node.Problem,
         }),
     };

@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Commands.Cluster;
 /// <param name="Version">The highest metadata version that the node can read.</param>
 /// <param name="NewSettings">Its settings that the rollback's release does not know.</param>
 /// <param name="Problem">Why the node did not respond; null if it did.</param>
-internal sealed record NodeRelease(NodeId Id, string? Release, int? Version, string[] NewSettings, string? Problem);
+internal sealed record NodeRelease(NodeId Id, string? Release, int? Version, string[] NewSettings, string? Problem, bool AutoFinalizes);
 
 /// <summary>The state of an upgrade, from the broker configs of every node.</summary>
 /// <param name="Newest">A node with the newest release.</param>
@@ -38,7 +38,7 @@ internal sealed record UpgradeStatus(
             var report = own.Problem is null && own.Text(UpgradeNames.NodeRelease) is null ? newest with { Node = own.Node } : own;
             return new(
                 own.Node, report.Text(UpgradeNames.NodeRelease), report.Number(UpgradeNames.NodeVersion),
-                own.List(UpgradeNames.NewSettings), own.Problem);
+                own.List(UpgradeNames.NewSettings), own.Problem, own.Text(UpgradeNames.AutoFinalize) == "true");
         }
 
         async Task<Report> ReadReportAsync(NodeDescription node)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Backup.Trash;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands.Topics;
@@ -8,10 +9,13 @@ internal static class TopicsDeleteCommand
 {
     public static Command Create(CliIo io)
     {
-        var name = SharedOptions.Topic("Name of the topic. All its records are lost.");
-        return new Command("delete", "Delete a topic and all its records.") { name }.WithAction(io, async context =>
+        var name = SharedOptions.Topic();
+        var purge = OptionFactory.Flag("--purge", "Erase the records at once, instead of keeping them in the trash.");
+        return new Command("delete", "Delete a topic and all its records.") { name, purge }.WithAction(io, async context =>
         {
-            await context.Admin.DeleteTopicAsync(context.Get(name), ct: context.Cancellation);
+            await (context.Get(purge)
+                ? context.Admin.PurgeTopicAsync(context.Get(name), context.Cancellation)
+                : context.Admin.DeleteTopicAsync(context.Get(name), ct: context.Cancellation));
             context.Report($"deleted topic {context.Get(name)}", new() { ["topic"] = context.Get(name), ["deleted"] = true });
         });
     }

@@ -10,6 +10,12 @@ request DescribeClusterRequest key=60 versions=0-2 flexible=0+
     BytesPerSecond int64 0+
   IncludeClients bool 0+ tag=1002:0+ default=false
   Rebalance int8 0+ tag=1003:0+ default=0
+  Trash TrashCommand 0+ null=0+ tag=1004:0+ default=null
+    Action int8 0+
+    EntryId string 0+
+    Topic string 0+
+    PartitionIndex int32 0+
+    Offset int64 0+
 
 response DescribeClusterResponse key=60 versions=0-2 flexible=0+
   ThrottleTimeMs int32 0+
@@ -65,6 +71,10 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
       IsAkkaPort bool 0+
       Address string 0+
       RelayId int32 0+
+    Notices []NoticeData 0+ tag=7:0+
+      Kind string 0+
+      Subject string 0+
+      Text string 0+
   Scrub ScrubData 0+ null=0+ tag=1001:0+ default=null
     State int8 0+
     BytesChecked int64 0+
@@ -116,3 +126,28 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
       ReplicaFrom int32 0+
       To int32 0+
       Reason string 0+
+  Trash TrashData 0+ null=0+ tag=1004:0+ default=null
+    Entries []TrashEntryData 0+
+      EntryId string 0+
+      Kind string 0+
+      Topic string 0+
+      TopicId uuid 0+
+      AtMs int64 0+
+      ExpiresAtMs int64 0+
+      Reason string 0+
+    Configs []string 0+
+    Partitions []TrashPartitionData 0+
+      Replicas []int32 0+
+      RemovedFrom int64 0+ default=-1
+      StartOffset int64 0+
+      EndOffset int64 0+
+      LeaderEpoch int32 0+
+      Problem string 0+ null=0+ default=null
+    Offsets []TrashOffsetData 0+
+      GroupId string 0+ null=0+ default=null
+      IsShare bool 0+
+      PartitionIndex int32 0+
+      Offset int64 0+
+    Coordinators int32 0+
+    CoordinatorsTotal int32 0+
+    Records records 0+ null=0+

@@ -28,6 +28,8 @@ public sealed class DescribeClusterRequest : IRequest
 
     public sbyte Rebalance { get; set; }
 
+    public TrashCommand? Trash { get; set; }
+
     public static DescribeClusterRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 2)
@@ -69,6 +71,10 @@ public sealed class DescribeClusterRequest : IRequest
                     break;
                 case 1003:
                     message.Rebalance = reader.ReadInt8();
+                    reader.ExpectAt(end);
+                    break;
+                case 1004:
+                    message.Trash = reader.ReadInt8() < 0 ? null : TrashCommand.Read(ref reader, version);
                     reader.ExpectAt(end);
                     break;
                 default:
@@ -115,6 +121,11 @@ public sealed class DescribeClusterRequest : IRequest
             tags++;
         }
 
+        if (Trash is not null)
+        {
+            tags++;
+        }
+
         writer.WriteUnsignedVarInt(tags);
         if (IncludeFigures)
         {
@@ -146,6 +157,15 @@ public sealed class DescribeClusterRequest : IRequest
             writer.WriteTag(1003, (Message: this, Version: version), static (inner, state) =>
             {
                 inner.WriteInt8(state.Message.Rebalance);
+            });
+        }
+
+        if (Trash is not null)
+        {
+            writer.WriteTag(1004, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteInt8(state.Message.Trash is null ? (sbyte)-1 : (sbyte)1);
+                state.Message.Trash?.Write(inner, state.Version);
             });
         }
 
@@ -187,6 +207,53 @@ public sealed class DescribeClusterRequest : IRequest
             writer.WriteNullableString(Topic, true);
 
             writer.WriteInt64(BytesPerSecond);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class TrashCommand
+    {
+        public sbyte Action { get; set; }
+
+        public string EntryId { get; set; } = "";
+
+        public string Topic { get; set; } = "";
+
+        public int PartitionIndex { get; set; }
+
+        public long Offset { get; set; }
+
+        public static TrashCommand Read(ref WireReader reader, short version)
+        {
+            var message = new TrashCommand();
+            message.Action = reader.ReadInt8();
+
+            message.EntryId = reader.ReadString(true);
+
+            message.Topic = reader.ReadString(true);
+
+            message.PartitionIndex = reader.ReadInt32();
+
+            message.Offset = reader.ReadInt64();
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteInt8(Action);
+
+            writer.WriteString(EntryId, true);
+
+            writer.WriteString(Topic, true);
+
+            writer.WriteInt32(PartitionIndex);
+
+            writer.WriteInt64(Offset);
 
             writer.WriteUnsignedVarInt(0);
 

@@ -40,6 +40,8 @@ public sealed class DescribeClusterResponse : IResponse
 
     public RebalanceData? Rebalance { get; set; }
 
+    public TrashData? Trash { get; set; }
+
     public static DescribeClusterResponse Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 2)
@@ -106,6 +108,10 @@ public sealed class DescribeClusterResponse : IResponse
                     message.Rebalance = reader.ReadInt8() < 0 ? null : RebalanceData.Read(ref reader, version);
                     reader.ExpectAt(end);
                     break;
+                case 1004:
+                    message.Trash = reader.ReadInt8() < 0 ? null : TrashData.Read(ref reader, version);
+                    reader.ExpectAt(end);
+                    break;
                 default:
                     reader.SkipTo(end);
                     break;
@@ -161,6 +167,11 @@ public sealed class DescribeClusterResponse : IResponse
             tags++;
         }
 
+        if (Trash is not null)
+        {
+            tags++;
+        }
+
         writer.WriteUnsignedVarInt(tags);
         if (Figures is not null)
         {
@@ -195,6 +206,15 @@ public sealed class DescribeClusterResponse : IResponse
             {
                 inner.WriteInt8(state.Message.Rebalance is null ? (sbyte)-1 : (sbyte)1);
                 state.Message.Rebalance?.Write(inner, state.Version);
+            });
+        }
+
+        if (Trash is not null)
+        {
+            writer.WriteTag(1004, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteInt8(state.Message.Trash is null ? (sbyte)-1 : (sbyte)1);
+                state.Message.Trash?.Write(inner, state.Version);
             });
         }
 
@@ -262,6 +282,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         private List<BrokenLinkData>? _brokenLinks;
 
+        private List<NoticeData>? _notices;
+
         public long DiskBytes { get; set; }
 
         public long DiskFreeBytes { get; set; }
@@ -287,6 +309,8 @@ public sealed class DescribeClusterResponse : IResponse
         public long LastScrubMs { get; set; }
 
         public List<BrokenLinkData> BrokenLinks { get => _brokenLinks ??= []; set => _brokenLinks = value; }
+
+        public List<NoticeData> Notices { get => _notices ??= []; set => _notices = value; }
 
         public static FiguresData Read(ref WireReader reader, short version)
         {
@@ -386,6 +410,26 @@ public sealed class DescribeClusterResponse : IResponse
                         }
                         reader.ExpectAt(end);
                         break;
+                    case 7:
+                        {
+                            var count = reader.ReadArrayCount(true, 4);
+                            if (count < 0)
+                            {
+                                reader.NotNull();
+                            }
+                            else if (count > 0)
+                            {
+                                var list = new List<NoticeData>(Math.Min(count, 1024));
+                                for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                                {
+                                    list.Add(NoticeData.Read(ref reader, version));
+                                }
+
+                                message.Notices = list;
+                            }
+                        }
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -453,6 +497,11 @@ public sealed class DescribeClusterResponse : IResponse
                 tags++;
             }
 
+            if (_notices?.Count > 0)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (ObjectStoreProblem is not null)
             {
@@ -508,6 +557,18 @@ public sealed class DescribeClusterResponse : IResponse
                 {
                     inner.WriteArrayCount(state.Message._brokenLinks?.Count ?? 0, true);
                     foreach (var element in CollectionsMarshal.AsSpan(state.Message._brokenLinks))
+                    {
+                        element.Write(inner, state.Version);
+                    }
+                });
+            }
+
+            if (_notices?.Count > 0)
+            {
+                writer.WriteTag(7, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteArrayCount(state.Message._notices?.Count ?? 0, true);
+                    foreach (var element in CollectionsMarshal.AsSpan(state.Message._notices))
                     {
                         element.Write(inner, state.Version);
                     }
@@ -861,6 +922,41 @@ public sealed class DescribeClusterResponse : IResponse
             writer.WriteString(Address, true);
 
             writer.WriteInt32(RelayId);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class NoticeData
+    {
+        public string Kind { get; set; } = "";
+
+        public string Subject { get; set; } = "";
+
+        public string Text { get; set; } = "";
+
+        public static NoticeData Read(ref WireReader reader, short version)
+        {
+            var message = new NoticeData();
+            message.Kind = reader.ReadString(true);
+
+            message.Subject = reader.ReadString(true);
+
+            message.Text = reader.ReadString(true);
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteString(Kind, true);
+
+            writer.WriteString(Subject, true);
+
+            writer.WriteString(Text, true);
 
             writer.WriteUnsignedVarInt(0);
 
@@ -1356,6 +1452,328 @@ public sealed class DescribeClusterResponse : IResponse
             writer.WriteInt32(To);
 
             writer.WriteString(Reason, true);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class TrashData
+    {
+        private List<TrashEntryData>? _entries;
+
+        private List<string>? _configs;
+
+        private List<TrashPartitionData>? _partitions;
+
+        private List<TrashOffsetData>? _offsets;
+
+        public List<TrashEntryData> Entries { get => _entries ??= []; set => _entries = value; }
+
+        public List<string> Configs { get => _configs ??= []; set => _configs = value; }
+
+        public List<TrashPartitionData> Partitions { get => _partitions ??= []; set => _partitions = value; }
+
+        public List<TrashOffsetData> Offsets { get => _offsets ??= []; set => _offsets = value; }
+
+        public int Coordinators { get; set; }
+
+        public int CoordinatorsTotal { get; set; }
+
+        public ReadOnlyMemory<byte>? Records { get; set; }
+
+        public static TrashData Read(ref WireReader reader, short version)
+        {
+            var message = new TrashData();
+            {
+                var count = reader.ReadArrayCount(true, 37);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else if (count > 0)
+                {
+                    var list = new List<TrashEntryData>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(TrashEntryData.Read(ref reader, version));
+                    }
+
+                    message.Entries = list;
+                }
+            }
+
+            {
+                var count = reader.ReadArrayCount(true, 1);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else if (count > 0)
+                {
+                    var list = new List<string>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(reader.ReadString(true));
+                    }
+
+                    message.Configs = list;
+                }
+            }
+
+            {
+                var count = reader.ReadArrayCount(true, 31);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else if (count > 0)
+                {
+                    var list = new List<TrashPartitionData>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(TrashPartitionData.Read(ref reader, version));
+                    }
+
+                    message.Partitions = list;
+                }
+            }
+
+            {
+                var count = reader.ReadArrayCount(true, 15);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else if (count > 0)
+                {
+                    var list = new List<TrashOffsetData>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(TrashOffsetData.Read(ref reader, version));
+                    }
+
+                    message.Offsets = list;
+                }
+            }
+
+            message.Coordinators = reader.ReadInt32();
+
+            message.CoordinatorsTotal = reader.ReadInt32();
+
+            message.Records = reader.ReadNullableBytes(true);
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteArrayCount(_entries?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_entries))
+            {
+                element.Write(writer, version);
+            }
+
+            writer.WriteArrayCount(_configs?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_configs))
+            {
+                writer.WriteString(element, true);
+            }
+
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
+            {
+                element.Write(writer, version);
+            }
+
+            writer.WriteArrayCount(_offsets?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_offsets))
+            {
+                element.Write(writer, version);
+            }
+
+            writer.WriteInt32(Coordinators);
+
+            writer.WriteInt32(CoordinatorsTotal);
+
+            writer.WriteNullableBytes(Records, true);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class TrashEntryData
+    {
+        public string EntryId { get; set; } = "";
+
+        public string Kind { get; set; } = "";
+
+        public string Topic { get; set; } = "";
+
+        public Guid TopicId { get; set; }
+
+        public long AtMs { get; set; }
+
+        public long ExpiresAtMs { get; set; }
+
+        public string Reason { get; set; } = "";
+
+        public static TrashEntryData Read(ref WireReader reader, short version)
+        {
+            var message = new TrashEntryData();
+            message.EntryId = reader.ReadString(true);
+
+            message.Kind = reader.ReadString(true);
+
+            message.Topic = reader.ReadString(true);
+
+            message.TopicId = reader.ReadUuid();
+
+            message.AtMs = reader.ReadInt64();
+
+            message.ExpiresAtMs = reader.ReadInt64();
+
+            message.Reason = reader.ReadString(true);
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteString(EntryId, true);
+
+            writer.WriteString(Kind, true);
+
+            writer.WriteString(Topic, true);
+
+            writer.WriteUuid(TopicId);
+
+            writer.WriteInt64(AtMs);
+
+            writer.WriteInt64(ExpiresAtMs);
+
+            writer.WriteString(Reason, true);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class TrashPartitionData
+    {
+        private List<int>? _replicas;
+
+        public List<int> Replicas { get => _replicas ??= []; set => _replicas = value; }
+
+        public long RemovedFrom { get; set; } = -1;
+
+        public long StartOffset { get; set; }
+
+        public long EndOffset { get; set; }
+
+        public int LeaderEpoch { get; set; }
+
+        public string? Problem { get; set; }
+
+        public static TrashPartitionData Read(ref WireReader reader, short version)
+        {
+            var message = new TrashPartitionData();
+            {
+                var count = reader.ReadArrayCount(true, 4);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else if (count > 0)
+                {
+                    var list = new List<int>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(reader.ReadInt32());
+                    }
+
+                    message.Replicas = list;
+                }
+            }
+
+            message.RemovedFrom = reader.ReadInt64();
+
+            message.StartOffset = reader.ReadInt64();
+
+            message.EndOffset = reader.ReadInt64();
+
+            message.LeaderEpoch = reader.ReadInt32();
+
+            message.Problem = reader.ReadNullableString(true);
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteArrayCount(_replicas?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_replicas))
+            {
+                writer.WriteInt32(element);
+            }
+
+            writer.WriteInt64(RemovedFrom);
+
+            writer.WriteInt64(StartOffset);
+
+            writer.WriteInt64(EndOffset);
+
+            writer.WriteInt32(LeaderEpoch);
+
+            writer.WriteNullableString(Problem, true);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class TrashOffsetData
+    {
+        public string? GroupId { get; set; }
+
+        public bool IsShare { get; set; }
+
+        public int PartitionIndex { get; set; }
+
+        public long Offset { get; set; }
+
+        public static TrashOffsetData Read(ref WireReader reader, short version)
+        {
+            var message = new TrashOffsetData();
+            message.GroupId = reader.ReadNullableString(true);
+
+            message.IsShare = reader.ReadBool();
+
+            message.PartitionIndex = reader.ReadInt32();
+
+            message.Offset = reader.ReadInt64();
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteNullableString(GroupId, true);
+
+            writer.WriteBool(IsShare);
+
+            writer.WriteInt32(PartitionIndex);
+
+            writer.WriteInt64(Offset);
 
             writer.WriteUnsignedVarInt(0);
 

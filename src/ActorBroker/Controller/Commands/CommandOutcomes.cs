@@ -17,11 +17,11 @@ internal static class CommandOutcomes
         return (events, outcome) switch
         {
             ([ProducerIdsReserved], _) => null,    // a repetition only skips ids
-            _ when forwarded.Command is RestoreMetadata or ReportKeyPlacement or FinalizeUpgrade => null,    // idempotent
+            _ when forwarded.Command is RestoreMetadata or ReportKeyPlacement or FinalizeUpgrade or ChangeTrash => null,    // idempotent
             _ when forwarded.Command is RebalanceCluster => null,    // a repetition plans from the result of the first
             (_, null) when forwarded.Command is MovePartitions => null,    // cancellations precede the command's own record
             ([TopicCreated created, ..], _) => receipt with { TopicId = created.TopicId },
-            ([TopicDeleted deleted, ..], _) => receipt with { TopicId = deleted.TopicId },
+            ([.., TopicDeleted deleted], _) => receipt with { TopicId = deleted.TopicId },
             (_, MovesPlanned { Refusals: var all }) when all.Any(refusal => refusal is not null) => receipt with { Refusals = [.. all] },
             (_, NodeChanged changed) => receipt with { Loss = changed.Loss },
             _ => receipt,

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Balancing;
@@ -79,7 +78,7 @@ internal static class RestoreCommands
         .. settings.Groups ?? [],
     ];
 
-    private static void Commit(IMetadataLeader leader, List<IMetadataEvent> events, RequestId id, CommandSender sender) =>
+    public static void Commit(IMetadataLeader leader, List<IMetadataEvent> events, RequestId id, CommandSender sender) =>
         leader.Propose(events, isCommitted => leader.Reply(sender, isCommitted
             ? new MetadataCommitted(id, leader.ProposedState.ProducerIdsEnd)
             : new ControllerRefused(id, ControllerError.NotAvailable, "The metadata leader has changed.")));

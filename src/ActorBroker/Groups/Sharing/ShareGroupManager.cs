@@ -103,13 +103,13 @@ internal sealed class ShareGroupManager(
     }
 
     /// <summary>Share offsets do not expire, except with their topic.</summary>
-    public void ForgetDeletedTopics()
+    public void ForgetDeletedTopics(ClusterImage image, HashSet<Guid> keptTopics)
     {
-        var image = metadata.Current;
         foreach (var group in table.Shares.Groups)
         {
             var gone = group.Offsets.Where(each => image.Topic(each.Key.TopicId) is null && each.Value.MetadataVersion <= image.Version);
-            if (Forget(group, gone.Select(each => each.Key)) is { Length: > 0 } tombstones)
+            if (Forget(group, gone.Select(each => each.Key)
+                .Where(each => !keptTopics.Contains(each.TopicId))) is { Length: > 0 } tombstones)
             {
                 log.Write(tombstones, _ => { });
             }

@@ -29,6 +29,7 @@ internal sealed class DeferredMaintenance(PartitionActor actor, Replica replica)
     {
         if (!(start <= _wantedStart) && Log.HasRecordsBefore(start))
         {
+            actor.PartitionContext.Storage.Disposal.BeforeStartMoves(actor.PartitionContext.TopicId, Log, actor.Topic);
             _wantedStart = start;
             Advance();
         }

@@ -397,7 +397,11 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         var settings = actor.Topic.ToLogSettings() with { TracksWrittenEnd = true };
         _opened = PartitionLog.Open(
             PartitionContext.Storage.Files, PartitionContext.Folder, settings, PartitionContext.Storage.Clock,
-            (options ?? new RecoveryOptions()) with { DistrustsCleanClose = actor.Unflushed != UnflushedLog.None });
+            (options ?? new RecoveryOptions()) with
+            {
+                DistrustsCleanClose = actor.Unflushed != UnflushedLog.None,
+                BeforeSegmentDeletion = PartitionContext.Storage.Disposal.SegmentRemoverOf(PartitionContext.TopicId),
+            });
         var report = _opened.Recovery;
         if (report.HasCutDamage)
         {

@@ -32,7 +32,8 @@ internal sealed class ObjectCollector(PartitionActor actor, RemoteObjects object
     public void Advance(RemoteRoot committed, bool maySweep)
     {
         _needsSweep |= _task.TryFinish(out var done) && done is null;
-        if (IsIdle || !_task.MayStart || (_needsSweep && !maySweep))
+        if (IsIdle || !_task.MayStart || (_needsSweep && !maySweep)
+            || actor.PartitionContext.Storage.Disposal.KeepsObjectsOf(actor.PartitionContext.TopicId))
         {
             return;
         }

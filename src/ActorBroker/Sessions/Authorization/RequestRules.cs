@@ -27,7 +27,10 @@ internal static class RequestRules
         new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster)
             .ForEntireRequest(body => body.Scrub is not null || body.Rebalance == RebalanceOperation.Start
                 ? RequiredPermission.OnCluster(Alter)
-                : body.IncludeFigures || body.Rebalance != RebalanceOperation.None ? RequiredPermission.OnCluster(Describe) : null),
+                : body.IncludeFigures || body.Rebalance != RebalanceOperation.None ? RequiredPermission.OnCluster(Describe) : null)
+            .ForEntireRequest(body => body.Trash is not { Action: not TrashNames.List } trash ? null
+                : trash.Topic.Length == 0 ? RequiredPermission.OnCluster(Alter)
+                : On(trash.Action == TrashNames.Purge ? Delete : Read, trash.Topic)),
     ];
 
     private static readonly RequestRule[] RecordRules =

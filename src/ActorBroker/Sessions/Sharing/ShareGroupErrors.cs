@@ -1,4 +1,3 @@
-using ActorBroker.Cluster;
 using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Objects;
+using ActorBroker.Topics;
 using Akka.Event;
 
 namespace ActorBroker.Storage.Disposal;
@@ -12,11 +14,16 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 {
     public const string FolderName = "trash";
 
-    private Func<Guid, TopicFate> _fateOf = _ => TopicFate.Deleted;
+    /// <summary>Null for storage without a node, where every removal counts as decided.</summary>
+    private IDeletionDecisions? _decisions;
     private ILoggingAdapter _log = NoLogger.Instance;
-    private TimeSpan _tailRetention;
+
+    /// <summary>How long a <see cref="SetAsideKind.Tail"/> stays. Zero keeps none.</summary>
+    public TimeSpan TailRetention { get; private set; }
 
     public SetAsideFolder SetAside { get; } = new(files, dataFolder, clock);
+
+    public TrashFolder Trash { get; } = new(files, dataFolder);
 
     /// <summary>Whether something has gone back in time. The decisions in the metadata may then be out of date.</summary>
     public bool IsSuspended => SetAside.Entries.Exists(static entry => entry.Kind == SetAsideKind.Rollback);
@@ -25,8 +32,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     public bool HasAcceptedRollback { get; private set; }
 
     /// <summary>Call it before the node's actors start.</summary>
-    public void Connect(Func<Guid, TopicFate> fateOf, TimeSpan tailRetention, ILoggingAdapter log) =>
-        (_fateOf, _tailRetention, _log) = (fateOf, tailRetention, log);
+    public void Connect(IDeletionDecisions decisions, TimeSpan tailRetention, ILoggingAdapter log) =>
+        (_decisions, TailRetention, _log) = (decisions, tailRetention, log);
 
     /// <summary>Stops retention, compaction and all changes of the object store on this node, until an operator agrees.</summary>
     public void Suspend(string finding)
@@ -40,24 +47,54 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     public void RemoveFolder(string folder, Removal reason, Guid? topicId = null)
     {
         var id = reason == Removal.Unusable || !files.FolderExists(folder) ? null : topicId ?? FolderTopic.Read(files, folder);
-        var doubt = (reason, id is null ? (TopicFate?)null : _fateOf(id.Value)) switch
+        var fate = id is null ? null : _decisions?.FateOf(id.Value);
+        var doubt = (reason, fate) switch
         {
-            (_, TopicFate.Deleted) => null,
+            (_, TopicFate.Deleted or TopicFate.Trashed) => null,
             (Removal.Unknown, _) or (_, TopicFate.Unknown) => "the metadata knows neither of this partition nor of its deletion",
             (_, TopicFate.Exists) when IsSuspended => "metadata that has gone back in time has taken the replica from this node",
             _ => null,
         };
-        if (doubt is null)
+        if (doubt is not null)
+        {
+            Move(folder, Begin(SetAsideKind.Records, folder, $"{Path.GetFileName(folder)} of topic ID {id}, because {doubt}"));
+        }
+        else if (fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
+            && Trash.LogOf(entry, PartitionOf(folder)) is var target && !files.FolderExists(target))
+        {
+            WithRoom(() => Trash.Create(Trash.Root), () => Move(folder, target), instead: () => LogFolders.Delete(files, folder));
+        }
+        else
         {
             LogFolders.Delete(files, folder);
-            return;
         }
-
-        var target = Begin(SetAsideKind.Records, folder, $"the directory {Path.GetFileName(folder)} of topic ID {id}, because {doubt}");
-        files.Rename(folder, target);
-        files.FlushFolder(Path.GetDirectoryName(target)!);
-        files.FlushFolder(Path.GetDirectoryName(folder)!);
     }
+
+    /// <summary>Notes where a log would start if its retention had not been shortened, so that the trash brings nothing else
+    /// back.</summary>
+    public void BeforeStartMoves(Guid topicId, PartitionLog log, TopicSettings topic)
+    {
+        if (RemovedFolderOf(topicId, log.Folder) is { } removed && _decisions!.TrashedConfigsOf(topicId) is { } configs
+            && files.ListFiles(removed).Count == 0)
+        {
+            var before = topic.With(configs.ToImmutableDictionary());
+            var start = log.RetentionStart(before.AgeMax, before.BytesMax, log.Offsets.HighWatermark);
+            var path = Path.Combine(removed, TrashFolder.NameOf(start.Value, TrashFolder.StartSuffix));
+            WithRoom(() => Trash.Create(removed), () => files.Replace(path, []));
+        }
+    }
+
+    /// <summary>Receives each segment that a log's start has passed, and keeps it if the topic's retention was shortened.</summary>
+    public Action<string> SegmentRemoverOf(Guid topicId) => segment =>
+    {
+        if (RemovedFolderOf(topicId, Path.GetDirectoryName(segment)!) is { } removed && files.FileExists(segment))
+        {
+            WithRoom(() => Trash.Create(removed), () => Move(segment, Path.Combine(removed, Path.GetFileName(segment))));
+        }
+    };
+
+    /// <summary>Whether the objects that a topic's manifests have dropped must stay, because the trash may need them.</summary>
+    public bool KeepsObjectsOf(Guid topicId) => _decisions?.TrashIdOf(topicId) is not null;
 
     /// <summary>Removes a follower's records from an offset on.</summary>
     public void Truncate(PartitionLog log, Offset end, Removal reason)
@@ -90,10 +127,40 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         SetAside.Forget(entry);
     }
 
+    private static int PartitionOf(string folder) => PartitionFolder.NumberOf(Path.GetFileName(folder));
+
+    /// <summary>Null unless the partition's segments go to the trash. After an eviction they no longer do.</summary>
+    private string? RemovedFolderOf(Guid topicId, string folder) =>
+        _decisions?.TrashIdOf(topicId) is { } entry && !files.FolderExists(Trash.EvictedOf(entry, PartitionOf(folder)))
+            ? Trash.RemovedOf(entry, PartitionOf(folder))
+            : null;
+
+    /// <summary>Deleting is the remedy for a full disk, so it must not need space itself.</summary>
+    private void WithRoom(Action prepare, Action keep, Action? instead = null)
+    {
+        try
+        {
+            prepare();
+            keep();
+        }
+        catch (LogIOException cause) when (DiskErrors.IsDiskFull(cause))
+        {
+            _log.Warning("The disk is full, so a deletion bypasses the trash: {0}", cause.Message);
+            instead?.Invoke();
+        }
+    }
+
+    private void Move(string from, string to)
+    {
+        files.Rename(from, to);
+        files.FlushFolder(Path.GetDirectoryName(to)!);
+        files.FlushFolder(Path.GetDirectoryName(from)!);
+    }
+
     private void KeepTail(PartitionLog log, Offset from, Removal reason)
     {
         var isAlarm = reason == Removal.CommittedTail || (reason == Removal.RecoveredTail && IsSuspended);
-        var isPrecaution = reason == Removal.RecoveredTail && _tailRetention > TimeSpan.Zero && space.Shortage is null;
+        var isPrecaution = reason == Removal.RecoveredTail && TailRetention > TimeSpan.Zero && space.Shortage is null;
         if (from < log.Offsets.End && (isAlarm || isPrecaution))
         {
             var what = $"offsets {from} to {log.Offsets.End.Value - 1} of {Path.GetFileName(log.Folder)}, because the leader lacks them";
@@ -113,7 +180,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     private void CopyTail(PartitionLog log, Offset from, string target)
     {
         // The copy gets its directory only when it is complete, so a failed attempt is overwritten by the next one.
-        var (name, temporary) = ($"{from.Value:D20}.log", Path.Combine(Path.GetDirectoryName(target)!, "copy" + DiskFiles.TemporarySuffix));
+        var (name, temporary) = (TrashFolder.NameOf(from.Value, TrashFolder.SegmentSuffix), Path.Combine(
+            Path.GetDirectoryName(target)!, "copy" + DiskFiles.TemporarySuffix));
         using (var copy = files.Open(temporary))
         {
             copy.SetLength(0);
@@ -137,8 +205,6 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         }
 
         files.CreateFolder(target);
-        files.Rename(temporary, Path.Combine(target, name));
-        files.FlushFolder(target);
-        files.FlushFolder(Path.GetDirectoryName(target)!);
+        Move(temporary, Path.Combine(target, name));
     }
 }

@@ -6,6 +6,9 @@ internal enum TopicFate
     /// <summary>Nothing. The topic may be newer than the metadata, or belong to another cluster.</summary>
     Unknown,
     Exists,
+
+    /// <summary>It is deleted, and can still be restored.</summary>
+    Trashed,
     Deleted,
 }
 
@@ -35,4 +38,16 @@ internal enum Removal
 
     /// <summary>The leader lacks records that this replica knows to be committed.</summary>
     CommittedTail,
+}
+
+/// <summary>The decisions in the committed metadata. Any thread.</summary>
+internal interface IDeletionDecisions
+{
+    TopicFate FateOf(Guid topicId);
+
+    /// <summary>The ID of the topic's entry in the trash; null if it has none.</summary>
+    string? TrashIdOf(Guid topicId);
+
+    /// <summary>The topic's settings before its retention was shortened; null if it has no entry in the trash.</summary>
+    IReadOnlyDictionary<string, string>? TrashedConfigsOf(Guid topicId);
 }

@@ -54,6 +54,12 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
             return;
         }
 
+        if (body.Trash is { } trash)
+        {
+            new TrashOperation(request, response).Run(trash);
+            return;
+        }
+
         if (body.Rebalance != RebalanceOperation.None)
         {
             new RebalanceOperation(request, response).Run(body.Rebalance);

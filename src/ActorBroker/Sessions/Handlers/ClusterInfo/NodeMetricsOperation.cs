@@ -4,6 +4,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Scrubbing;
+using ActorBroker.Undo;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
@@ -34,6 +35,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
             new BrokenLinkData { BrokerId = link.Node, IsAkkaPort = link.IsAkkaPort, Address = link.Address, RelayId = link.Relay ?? -1 }));
         (_metrics.DamageFound, _metrics.DamageRepaired) = (node.Storage.Damage.Found, node.Storage.Damage.Repaired);
         _metrics.LastScrubMs = node.Scrubs.LastEndedMs;
+        AddNotices(node);
         AddTopics(node);
         AddCommittedOffsets(node);
         SendSubRequest(0, node.Host, new MeasureDisk(Request.SubRequestId(0)));
@@ -55,6 +57,15 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
 
     private bool MayDescribe(ResourceKind resource, string name) =>
         Request.Authentication.Permissions.Allows(AccessOperation.Describe, resource, name);
+
+    private void AddNotices(NodeServices node) => _metrics.Notices =
+    [
+        .. TrashContents.OwnOf(node.Metadata, node.Node, node.Storage)
+            .Where(entry => entry.Kind != TrashNames.Tail && TrashOperation.IsVisible(Request, entry.Topic))
+            .Select(entry => new NoticeData { Kind = entry.Kind, Subject = entry.Topic, Text = entry.Reason }),
+        .. node.Metadata.Current.Agreed.Descriptions
+            .Select(each => new NoticeData { Kind = TrashNames.SettingsDiffer, Subject = each.Key, Text = each.Value }),
+    ];
 
     private void AddTopics(NodeServices node)
     {

@@ -1,4 +1,3 @@
-using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Kafka;

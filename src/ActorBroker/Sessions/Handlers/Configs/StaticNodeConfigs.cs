@@ -51,6 +51,8 @@ internal static class StaticNodeConfigs
     private static IEnumerable<NodeSetting> Coordinators(BrokerSettings settings) =>
     [
         Int("offsets.topic.num.partitions", settings.Groups.OffsetsPartitions, "broker.groups.offsets-partitions"),
+        new(UpgradeNames.AutoFinalize, settings.Cluster.AutoFinalize ? "true" : "false", ConfigSource.StaticNode, TopicSettingType.Boolean,
+            "broker.cluster.auto-finalize"),
         Int("offsets.retention.minutes", settings.Groups.OffsetsRetention.TotalMinutes, "broker.groups.offsets-retention"),
         Int("offset.metadata.max.bytes", settings.Groups.OffsetMetadataBytesMax, "broker.groups.offset-metadata-bytes-max"),
         Int("group.initial.rebalance.delay.ms", settings.Groups.InitialRebalanceDelay, "broker.groups.initial-rebalance-delay"),

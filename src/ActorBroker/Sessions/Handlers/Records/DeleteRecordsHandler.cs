@@ -1,3 +1,5 @@
+using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
@@ -26,6 +28,7 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
     private sealed class Operation(PendingRequest request) : ScatterGatherOperation(request)
     {
         private readonly List<DeleteRecordsResponse.DeleteRecordsPartitionResult> _responses = [];
+        private readonly Dictionary<int, (Guid TopicId, long Offset)> _requested = [];
         private readonly DeleteRecordsResponse _response = new();
 
         protected override IResponse Response => _response;
@@ -69,6 +72,7 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
                         }
 
                         var subRequest = _responses.Count - 1;
+                        _requested[subRequest] = (route.TopicId, partition.Offset);
                         SendSubRequest(
                             subRequest, route.Actor, new DeleteRecords(Request.SubRequestId(subRequest), new Offset(partition.Offset)));
                     }
@@ -85,9 +89,15 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
 
         protected override void ApplyReply(int subRequest, IReply reply)
         {
-            if (reply is RecordsDeleted deleted)
+            subRequest %= _responses.Count;
+            if (reply is ControllerRefused)
+            {
+                ApplyTimeout(subRequest);    // the client repeats the request
+            }
+            else if (reply is RecordsDeleted deleted)
             {
                 _responses[subRequest].LowWatermark = deleted.LogStart.Value;
+                TrimTrash(subRequest);
             }
             else if (reply is FetchRefused refused)
             {
@@ -95,6 +105,19 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
             }
         }
 
-        protected override void ApplyTimeout(int subRequest) => _responses[subRequest].ErrorCode = (short)ErrorCode.RequestTimedOut;
+        protected override void ApplyTimeout(int subRequest) =>
+            _responses[subRequest % _responses.Count].ErrorCode = (short)ErrorCode.RequestTimedOut;
+
+        /// <summary>A deleted record never returns, not even from the trash. These sub-requests are numbered after the others.</summary>
+        private void TrimTrash(int index)
+        {
+            var ((topicId, offset), response, subRequest) = (_requested[index], _responses[index], _responses.Count + index);
+            if (Request.Node.Metadata.Current.Trash.ContainsKey(topicId))
+            {
+                var start = offset < 0 ? response.LowWatermark : Math.Min(offset, response.LowWatermark);
+                var command = new ChangeTrash(Request.SubRequestId(subRequest), Trimmed: new(topicId, response.PartitionIndex, start));
+                SendSubRequest(subRequest, Request.Node.Metadata.Controller, command);
+            }
+        }
     }
 }

@@ -1,0 +1,90 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Wire;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
+
+namespace ActorBroker.Backup.Trash;
+
+/// <summary>An entry of the trash, and a node that knows of it.</summary>
+internal sealed record TrashItem(TrashEntryData Entry, NodeId Node)
+{
+    /// <summary>Whether the metadata records it. Otherwise only <see cref="Node"/> has it.</summary>
+    public bool IsDeliberate => Entry.Kind is TrashNames.Deleted or TrashNames.Retention;
+}
+
+/// <param name="Items">The newest first.</param>
+/// <param name="Absent">The nodes that did not respond, and whose own entries are therefore missing.</param>
+/// <param name="Obstacle">Why deletions do not go to the trash yet; null if they do.</param>
+internal sealed record TrashList(TrashItem[] Items, NodeId[] Absent, string? Obstacle);
+
+/// <summary>The trash for <see cref="BrokerAdmin"/>.</summary>
+internal static class TrashAdmin
+{
+    /// <summary>The entries whose topics the client may describe.</summary>
+    /// <param name="topic">Empty for all.</param>
+    public static async Task<TrashList> ListTrashAsync(this BrokerAdmin admin, string topic, CancellationToken ct)
+    {
+        var responses = await admin.AskAllAsync(new() { Action = TrashNames.List, Topic = topic }, admin.Options.ConnectTimeout, ct);
+        var items = responses.SelectMany(each => each.Response?.Trash?.Entries ?? [], (each, entry) => new TrashItem(entry, each.Node));
+        return new(
+            // A node whose metadata lags may not know yet that a topic with a shortened retention is deleted.
+            [.. items.OrderByDescending(item => (item.Entry.AtMs, item.Entry.ExpiresAtMs)).DistinctBy(item => item.Entry.EntryId)],
+            [.. responses.Where(each => each.Response is null).Select(each => each.Node)],
+            responses.Any(each => each.Response?.Trash is not null)
+                ? responses.Max(each => each.Response?.ErrorMessage)
+                : "no node that responds has a trash: it needs ActorBroker 1.4.0 or later");
+    }
+
+    /// <summary>Destroys an entry's data for good. Requires Delete on its topic, or Alter on the cluster if it has none.</summary>
+    public static Task PurgeTrashAsync(this BrokerAdmin admin, TrashItem item, CancellationToken ct) =>
+        admin.AskAsync(item.Node, CommandFor(item, TrashNames.Purge), timeout: null, ct);
+
+    /// <summary>Deletes a topic without keeping it in the trash. Earlier topics of that name stay there.</summary>
+    public static async Task PurgeTopicAsync(this BrokerAdmin admin, string topic, CancellationToken ct)
+    {
+        var earlier = (await admin.ListTrashAsync(topic, ct)).Items.Where(item => item.Entry.Kind == TrashNames.Deleted);
+        await admin.DeleteTopicAsync(topic, ct: ct);
+        var added = (await admin.ListTrashAsync(topic, ct)).Items.ExceptBy(earlier.Select(it => it.Entry.EntryId), it => it.Entry.EntryId);
+        foreach (var item in added.Where(item => item.IsDeliberate || item.Entry.Kind == TrashNames.Tail))
+        {
+            await admin.PurgeTrashAsync(item, ct);
+        }
+    }
+
+    public static DescribeClusterRequest.TrashCommand CommandFor(TrashItem item, sbyte action) =>
+        new() { Action = action, EntryId = item.Entry.EntryId, Topic = item.Entry.Topic };
+
+    /// <returns>No response for a node that is offline or does not respond in time.</returns>
+    public static async Task<(NodeId Node, DescribeClusterResponse? Response)[]> AskAllAsync(
+        this BrokerAdmin admin, DescribeClusterRequest.TrashCommand command, TimeSpan? timeout, CancellationToken ct)
+    {
+        return await Task.WhenAll((await admin.DescribeClusterAsync(ct: ct)).Nodes.Select(async node => (node.Id, await TryAsync(node))));
+
+        async Task<DescribeClusterResponse?> TryAsync(NodeDescription node)
+        {
+            try
+            {
+                return node.IsFenced ? null : await admin.AskAsync(node.Id, command, timeout, ct);
+            }
+            catch (BrokerException failure) when (failure is BrokerUnavailableException or BrokerTimeoutException)
+            {
+                return null;
+            }
+        }
+    }
+
+    public static Task<DescribeClusterResponse> AskAsync(
+        this BrokerAdmin admin, NodeId node, DescribeClusterRequest.TrashCommand command, TimeSpan? timeout, CancellationToken ct)
+    {
+        var failure = $"Could not use the trash of node {node}";
+        return admin.Brokers.RetryAsync(failure, async end =>
+        {
+            await admin.Brokers.MetadataAsync([], end);
+            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(
+                await admin.Brokers.ConnectToNodeAsync(node, end), new DescribeClusterRequest { Trash = command }, end, mayTakeLong: true);
+            KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
+            return response;
+        }, timeout, ct);
+    }
+}

@@ -1,0 +1,122 @@
+using System.CommandLine;
+using System.Globalization;
+using ActorBroker.Backup.Trash;
+using ActorBroker.Cli.Output;
+
+namespace ActorBroker.Cli.Commands;
+
+/// <summary><c>trash</c></summary>
+internal static class TrashCommand
+{
+    public static Command Create(CliIo io) => new("trash", "List, restore and purge deleted topics, and data that nodes have set aside.")
+    {
+        new Command("list", "Show what the trash holds, the newest first.").WithAction(io, ListAsync),
+        Restore(io),
+        Purge(io),
+    };
+
+    private static Argument<string> Entry() => SharedOptions.Topic("Name of the topic, or the ID of an entry.");
+
+    private static async Task ListAsync(CommandContext context)
+    {
+        var entries = (await ReadAsync(context)).Select(item => item.Entry).ToArray();
+        var table = new TextTable("TOPIC", "KIND", "SINCE", "UNTIL", "ID", "REASON");
+        foreach (var entry in entries)
+        {
+            table.Add(
+                entry.Topic, entry.Kind, TimeOf(entry.AtMs) ?? "", TimeOf(entry.ExpiresAtMs) ?? "purged", entry.EntryId, entry.Reason);
+        }
+
+        context.List(table, entries, entry => new()
+        {
+            ["topic"] = entry.Topic.Length > 0 ? entry.Topic : null,
+            ["kind"] = entry.Kind,
+            ["since"] = TimeOf(entry.AtMs),
+            ["until"] = TimeOf(entry.ExpiresAtMs),
+            ["id"] = entry.EntryId,
+            ["reason"] = entry.Reason.Length > 0 ? entry.Reason : null,
+        });
+    }
+
+    private static Command Restore(CliIo io)
+    {
+        var (entry, name) = (Entry(), OptionFactory.Text("--as", "Name of the new topic; by default its old name.", "NEW"));
+        var acceptLoss = OptionFactory.Flag("--accept-loss", "Restore what is left, even if records or committed offsets are missing.");
+        const string Description = "Make a topic with the same records, offsets and settings. Repeat the command to continue it.";
+        return new Command("restore", Description) { entry, name, acceptLoss }.WithAction(io, async context =>
+        {
+            var (item, progress) = (await FindAsync(context, context.Get(entry)), new Progress(io));
+            var target = context.Get(name) ?? item.Entry.Topic;
+            if (item.Entry.Kind is TrashNames.Rollback or TrashNames.UnknownObjects)
+            {
+                throw new CliException($"an entry of the kind {item.Entry.Kind} cannot be restored: see docs/data-is-missing.md");
+            }
+
+            var restore = new TrashRestore(context.Admin, item, target)
+            {
+                AcceptsLoss = context.Get(acceptLoss),
+                Progress = run => progress.Report(
+                    $"{run.OffsetsCopied} of {run.OffsetsTotal} offsets restored, {MessageFormat.Size(run.BytesCopied)} copied"),
+            };
+            await restore.RunAsync(context.Cancellation);
+            foreach (var loss in restore.Losses) await io.Error.WriteLineAsync($"warning: {TextTable.Printable(loss)}");
+            var aborted = restore.AbortedTransactions > 0
+                ? $"; aborted {MessageFormat.Count(restore.AbortedTransactions, "open transaction")}"
+                : "";
+            context.Report(
+                $"restored topic {target}: {MessageFormat.Count(restore.OffsetsTotal, "offset")}, and the committed offsets of "
+                    + $"{MessageFormat.Count(restore.Groups, "group")}{aborted}",
+                new()
+                {
+                    ["topic"] = target,
+                    ["offsets"] = restore.OffsetsTotal,
+                    ["groups"] = restore.Groups,
+                    ["abortedTransactions"] = restore.AbortedTransactions,
+                    ["losses"] = restore.Losses.ToJson(loss => loss),
+                });
+        });
+    }
+
+    private static Command Purge(CliIo io)
+    {
+        var entry = new Argument<string?>("TOPIC") { Description = Entry().Description, Arity = ArgumentArity.ZeroOrOne };
+        var kind = OptionFactory.Text("--kind", "Purge all entries of this kind instead.", "KIND").AcceptOnlyFromAmong(
+            TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects);
+        return new Command("purge", "Destroy an entry for good, and end its alarm.") { entry, kind }.WithAction(io, async context =>
+        {
+            var items = (context.Get(entry), context.Get(kind)) switch
+            {
+                ({ } name, null) => [await FindAsync(context, name)],
+                (null, { } wanted) => Array.FindAll(await ReadAsync(context), item => item.Entry.Kind == wanted),
+                _ => throw new UsageException("name either a topic or an entry's ID, or give --kind"),
+            };
+            foreach (var item in items) await context.Admin.PurgeTrashAsync(item, context.Cancellation);
+            context.Report(
+                $"purged {items.Length} {(items.Length == 1 ? "entry" : "entries")}",
+                new() { ["purged"] = items.ToJson(item => item.Entry.EntryId) });
+        });
+    }
+
+    /// <summary>A name is never resolved by guessing: a topic that a client has created again may be in the trash too.</summary>
+    private static async Task<TrashItem> FindAsync(CommandContext context, string name) =>
+        Array.FindAll(await ReadAsync(context), item => item.Entry.EntryId == name
+            || (name.Length > 0 && item.Entry.Topic == name && item.Entry.Kind != TrashNames.Tail)) switch
+        {
+            [var item] => item,
+            [] => throw new CliException($"the trash has no topic or entry '{name}': see `{CommandLine.Name} trash list`"),
+            var several =>
+                throw new CliException($"the trash has {several.Length} entries of {name}, so name one by its ID: " + string.Join(
+                ", ", several.Take(10).Select(item => $"{item.Entry.EntryId} ({item.Entry.Kind}, {TimeOf(item.Entry.AtMs)})"))),
+        };
+
+    private static async Task<TrashItem[]> ReadAsync(CommandContext context)
+    {
+        var (items, absent, obstacle) = await context.Admin.ListTrashAsync("", context.Cancellation);
+        if (obstacle is not null) await context.Io.Error.WriteLineAsync($"warning: {obstacle}");
+        if (absent.Length > 0) await context.Io.Error.WriteLineAsync($"warning: no response from {MessageFormat.Nodes(absent)}");
+        return items;
+    }
+
+    private static string? TimeOf(long ms) =>
+        ms > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : null;
+}

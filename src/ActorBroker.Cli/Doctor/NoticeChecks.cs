@@ -1,0 +1,22 @@
+using ActorBroker.Cli.Administration;
+
+namespace ActorBroker.Cli.Doctor;
+
+/// <summary>The findings about data that the nodes have refused to destroy. Pure.</summary>
+internal static class NoticeChecks
+{
+    public static IEnumerable<Finding> Of(ClusterSample sample) => sample.Metrics.Values.SelectMany(node => node.Notices).Distinct()
+        .Select(notice => notice.Kind switch
+        {
+            TrashNames.SettingsDiffer => new Finding(
+                Severity.Warning, notice.Kind, notice.Subject, notice.Text,
+                "give all nodes the same value in their files, restart them, and check again", "doctor"),
+            TrashNames.Rollback => new Finding(
+                Severity.Problem, notice.Kind, "", notice.Text,
+                "retention, compaction and uploads are suspended until you purge this entry; read docs/data-is-missing.md first",
+                "trash", "list"),
+            _ => new Finding(
+                notice.Kind == TrashNames.SetAside ? Severity.Problem : Severity.Warning, notice.Kind, notice.Subject, notice.Text,
+                "no recorded decision has deleted this data, so it stays until you purge it; see docs/data-is-missing.md", "trash", "list"),
+        });
+}

@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Topics;
+using ActorBroker.Versions;
+
+namespace ActorBroker.Controller.Commands;
+
+/// <summary>Command: record those of these events that are not null. Idempotent. Answered by <see cref="MetadataCommitted"/>.</summary>
+internal sealed record ChangeTrash(
+    [property: JsonPropertyName("Id")] RequestId Id,
+    [property: JsonPropertyName("Purged")] TrashPurged? Purged = null,
+    [property: JsonPropertyName("Saved")] TrashOffsetsSaved? Saved = null,
+    [property: JsonPropertyName("Trimmed")] TrashTrimmed? Trimmed = null) : IControllerCommand;
+
+/// <summary>On the metadata leader: gives an entry in the trash to each topic that a change would take records from, and ends the entries
+/// that expire.</summary>
+internal sealed class TrashManager(IMetadataLeader leader)
+{
+    /// <summary>Beyond this many deleted topics, the oldest leave the trash early.</summary>
+    private const int DeletedMax = DeletedTopics.CountMax / 2;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    private TimeSpan _nextCheck;
+
+    /// <summary>The events, preceded by the entries that they need. Every proposal passes here, so it does not matter whether a topic's
+    /// setting, the cluster's default, a node's file or the removal of a node has shortened a retention.</summary>
+    public IReadOnlyList<IMetadataEvent> WithEntries(IReadOnlyList<IMetadataEvent> events)
+    {
+        var before = leader.ProposedState.Image;
+        var changesDefaults = events.Any(change => change is TopicConfigured { Name: "" } or NodeSettingsDeclared or NodeRemoved);
+        TopicImage[] affected = [.. changesDefaults ? before.Topics.Values : events.Select(TopicOf).OfType<TopicImage>()];
+        var retention = before.Agreed.DurationOf(AgreedSettings.TrashRetention, leader.Settings.Cluster.TrashRetention);
+        if (affected.Length == 0 || retention == TimeSpan.Zero || !leader.Committed.Supports(ClusterFeature.Trash))
+        {
+            return events;
+        }
+
+        var after = leader.ProposedState.Apply(events, before.Version).Image;
+        var (oldDefaults, newDefaults) = (DefaultsIn(before), DefaultsIn(after));
+        var nowMs = RetentionTime.Of(leader.Settings.Clock).NowMs;
+        return affected.Where(LosesRecords).Select(topic => topic.Id).Order().ToArray() is [_, ..] ids
+            ? [new TopicsTrashed(ids, nowMs, nowMs + (long)retention.TotalMilliseconds, changesDefaults), .. events]
+            : events;
+
+        TopicImage? TopicOf(IMetadataEvent change) =>
+            change is TopicDeleted deleted ? before.Topic(deleted.TopicId) : change is TopicConfigured set ? before.Topic(set.Name) : null;
+
+        bool LosesRecords(TopicImage topic) => !topic.IsInternal
+            && (after.Topic(topic.Id) is not { } changed || KeepsLess(oldDefaults.With(topic.Configs), newDefaults.With(changed.Configs)));
+    }
+
+    public void Execute(ChangeTrash command, CommandSender sender)
+    {
+        IMetadataEvent?[] events = [command.Purged, command.Saved, command.Trimmed];
+        if (!leader.RefuseWithout(ClusterFeature.Trash, sender, command.Id))
+        {
+            RestoreCommands.Commit(leader, [.. events.OfType<IMetadataEvent>()], command.Id, sender);
+        }
+    }
+
+    public void OnTick()
+    {
+        var image = leader.ProposedState.Image;
+        if (image.Trash.IsEmpty || leader.Now < _nextCheck)
+        {
+            return;
+        }
+
+        _nextCheck = leader.Now + CheckInterval;
+        var nowMs = RetentionTime.Of(leader.Settings.Clock).DeletionMs;
+        var excess = image.Trash.Count <= DeletedMax ? []
+            : image.Trash.Values.Where(entry => image.Topic(entry.TopicId) is null).OrderByDescending(entry => entry.AtMs).Skip(DeletedMax);
+        if (image.Trash.Values.Where(entry => entry.ExpiresAtMs <= nowMs).Union(excess).ToArray() is not [_, ..] expired)
+        {
+            return;
+        }
+
+        // An entry stays while its restore is unfinished.
+        var sources = image.Topics.Values.Select(topic => topic.Configs.GetValueOrDefault(LinkNames.Source)).ToHashSet();
+        if (expired.Where(each => !sources.Contains(TrashNames.TokenOf(each.Id))).Select(each => each.TopicId).ToArray() is [_, ..] ids)
+        {
+            leader.Propose([new TrashPurged([.. ids.Order()])]);
+        }
+    }
+
+    /// <summary>A linked topic has had its source's retention, so its promotion shortens nothing.</summary>
+    private static bool KeepsLess(TopicSettings before, TopicSettings after) => !before.Link.IsLinked
+        && (after.AgeMax < (before.AgeMax ?? TimeSpan.MaxValue) || after.BytesMax < (before.BytesMax ?? long.MaxValue));
+
+    private TopicSettings DefaultsIn(ClusterImage image) => leader.Settings.Defaults.With(image.AllDefaults);
+}

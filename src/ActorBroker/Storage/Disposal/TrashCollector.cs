@@ -1,0 +1,73 @@
+using ActorBroker.Log;
+using ActorBroker.Log.Files;
+using Akka.Event;
+
+namespace ActorBroker.Storage.Disposal;
+
+/// <summary>Empties a node's trash: as the metadata decides, and early if the disk is short of space.</summary>
+/// <remarks>The methods block, and throw <see cref="LogIOException"/> on a disk error.</remarks>
+internal sealed class TrashCollector(NodeStorage storage, ILoggingAdapter log)
+{
+    private ILogFiles Files => storage.Files;
+
+    private RecordDisposal Disposal => storage.Disposal;
+
+    private TrashFolder Trash => Disposal.Trash;
+
+    /// <summary>Destroys what the metadata no longer keeps in the trash, and the tails that have expired.</summary>
+    /// <param name="startOf">The offset before which a partition's records are deleted from the trash too.</param>
+    public void Collect(IDeletionDecisions decisions, Func<Guid, int, long> startOf)
+    {
+        foreach (var (topicId, entry, partition, path) in Disposal.IsSuspended ? [] : Trash.List())
+        {
+            if (decisions.TrashIdOf(topicId) != entry)
+            {
+                Files.DeleteFolder(path);
+            }
+            else if (path == Trash.EvictedOf(entry, partition))
+            {
+                Empty(path);    // a crash may have interrupted the eviction
+            }
+            else if (path == Trash.RemovedOf(entry, partition))
+            {
+                var start = Trash.OffsetsIn(path, TrashFolder.StartSuffix).Append(startOf(topicId, partition)).Max();
+                foreach (var segment in Trash.OffsetsIn(path, TrashFolder.SegmentSuffix).Where(each => each <= start).SkipLast(1))
+                {
+                    Files.DeleteFile(Path.Combine(path, TrashFolder.NameOf(segment, TrashFolder.SegmentSuffix)));
+                }
+            }
+        }
+
+        var expiredMs = RetentionTime.Of(storage.Clock).DeletionMs - (long)Disposal.TailRetention.TotalMilliseconds;
+        Disposal.SetAside.Entries.FindAll(entry => entry.Kind == SetAsideKind.Tail && entry.AtMs < expiredMs && !Disposal.IsSuspended)
+            .ForEach(Disposal.Purge);
+    }
+
+    /// <summary>Frees disk space: destroys what was deleted on purpose, oldest first, and then the tails. Data with an alarm
+    /// stays.</summary>
+    public void Evict(Func<bool> needsSpace)
+    {
+        var copies = Trash.List().Where(each => each.Path != Trash.EvictedOf(each.Entry, each.Partition));
+        foreach (var (_, entry, partition, path) in copies.TakeWhile(_ => needsSpace()))
+        {
+            log.Warning("The disk is short of space, so {0} is purged from the trash early", path);
+
+            // The rename needs no space, and leaves no partial copy that looks complete.
+            var marker = Trash.EvictedOf(entry, partition);
+            Files.DeleteFolder(marker);
+            Files.Rename(path, marker);
+            Empty(marker);
+        }
+
+        foreach (var tail in Disposal.SetAside.Entries.Where(entry => entry.Kind == SetAsideKind.Tail).TakeWhile(_ => needsSpace()))
+        {
+            Disposal.Purge(tail);
+        }
+    }
+
+    private void Empty(string folder)
+    {
+        foreach (var name in Files.ListFiles(folder)) Files.DeleteFile(Path.Combine(folder, name));
+        foreach (var name in Files.ListFolders(folder)) Files.DeleteFolder(Path.Combine(folder, name));
+    }
+}

@@ -1,0 +1,69 @@
+using ActorBroker.Log;
+using ActorBroker.Log.Files;
+using ActorBroker.Storage.Disposal;
+
+namespace ActorBroker.Undo;
+
+/// <summary>Reads batches from the segment files of a directory that is no open log, and needs no index.</summary>
+/// <remarks>Owner: <see cref="TrashActor"/>.</remarks>
+internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
+{
+    public const int WindowBytes = 4 * ByteSizes.MiB;
+
+    private const int CursorsMax = 1000;
+
+    /// <summary>Where the last read of each file has ended, so that a sequential read skips nothing.</summary>
+    private readonly Dictionary<string, (long Offset, long Position)> _cursors = [];
+
+    /// <summary>Whole, verified batches from the first one that ends after the offset. Damage hides the rest of its file.</summary>
+    /// <returns>Empty if there are none.</returns>
+    public ReadOnlyMemory<byte> Read(string folder, long offset)
+    {
+        var segments = trash.OffsetsIn(folder, TrashFolder.SegmentSuffix);
+        return segments.Skip(Array.FindLastIndex(segments, each => each <= offset))
+            .Select(segment => ReadFile(Path.Combine(folder, TrashFolder.NameOf(segment, TrashFolder.SegmentSuffix)), offset))
+            .FirstOrDefault(batches => !batches.IsEmpty);
+    }
+
+    /// <returns>The bytes of the intact batches, how many of them lie before the offset, and the offset after the last batch.</returns>
+    public static (int Intact, int Skipped, long Next) Scan(ReadOnlySpan<byte> bytes, long offset)
+    {
+        var (skipped, next) = (0, offset);
+        var batches = new BatchSequence(bytes, int.MaxValue);
+        while (batches.MoveNext())
+        {
+            next = batches.Current.NextOffset.Value;
+            skipped = next <= offset ? batches.BytesRead : skipped;
+        }
+
+        return (batches.BytesRead, skipped, next);
+    }
+
+    private ReadOnlyMemory<byte> ReadFile(string path, long offset)
+    {
+        using var file = files.OpenExisting(path);
+        for (var position = _cursors.Remove(path, out var cursor) && cursor.Offset == offset ? cursor.Position : 0; ;)
+        {
+            var window = ReadAt(file, position, WindowBytes);
+            if (BatchView.ReadHeader(window, Topics.TopicSetting.BatchBytesMax, out var first) == BatchError.None && !first.IsWhole)
+            {
+                window = ReadAt(file, position, first.SizeInBytes);
+            }
+
+            var (intact, skipped, next) = Scan(window, offset);
+            position += intact;
+            if (intact == 0 || skipped < intact)
+            {
+                if (_cursors.Count == CursorsMax) _cursors.Clear();
+                _cursors[path] = (next, position);
+                return window.AsMemory(skipped..intact);
+            }
+        }
+    }
+
+    private static byte[] ReadAt(ILogFile file, long position, int bytesMax)
+    {
+        var bytes = GC.AllocateUninitializedArray<byte>((int)Math.Clamp(file.Length - position, 0, bytesMax));
+        return file.Read(bytes, position) is var read && read == bytes.Length ? bytes : bytes[..read];
+    }
+}

@@ -1,0 +1,171 @@
+using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Objects;
+using ActorBroker.Partitions.Tiering;
+using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
+using Akka.Actor;
+using Akka.Event;
+using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
+
+namespace ActorBroker.Undo;
+
+/// <summary>Request: one of the actions of <see cref="TrashNames"/>, other than listing. Answered by <see cref="TrashServed"/>.</summary>
+internal sealed record ServeTrash(RequestId Id, sbyte Action, TrashEntryData Entry, int Partition, long Offset);
+
+/// <param name="Data">Null if the request has failed.</param>
+/// <param name="IsTransient">The failure ends by itself.</param>
+internal sealed record TrashServed(RequestId Id, TrashData? Data, string? Failure = null, bool IsTransient = false) : IReply;
+
+/// <summary>Event: the metadata's entries have changed.</summary>
+internal sealed record TrashChanged : IDeadLetterSuppression;
+
+/// <summary>Does the disk work of the trash on the I/O dispatcher: reads for restores, and the destruction of purged entries.</summary>
+internal sealed class TrashActor : ReceiveActor, IWithTimers
+{
+    private const int ReadersMax = 100;
+
+    private static readonly TimeSpan CollectDelay = TimeSpan.FromSeconds(1), CollectInterval = TimeSpan.FromMinutes(1);
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly Dictionary<(string Entry, int Partition), TrashedObjects> _objects = [];
+    private readonly NodeId _self;
+    private readonly NodeStorage _storage;
+    private readonly PublishedImage _image;
+    private readonly SegmentFileReader _reader;
+
+    public TrashActor(NodeId self, NodeStorage storage, PublishedImage image)
+    {
+        (_self, _storage, _image, _reader) = (self, storage, image, new SegmentFileReader(storage.Files, storage.Disposal.Trash));
+        Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
+        Receive<CollectTick>(_ => Collect());
+        Receive<TrashChanged>(_ =>
+        {
+            if (!Timers.IsTimerActive(nameof(TrashChanged))) Timers.StartSingleTimer(nameof(TrashChanged), new CollectTick(), CollectDelay);
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private RecordDisposal Disposal => _storage.Disposal;
+
+    public static Props Props(NodeId self, NodeStorage storage, PublishedImage image) =>
+        Akka.Actor.Props.Create(() => new TrashActor(self, storage, image)).WithDispatcher("broker.io-dispatcher");
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(CollectTick), new CollectTick(), CollectInterval);
+
+    private void Collect()
+    {
+        try
+        {
+            // Before the node has registered, its image has no entries, which is no decision to purge them.
+            if (_image.Current is { Version: > 0 } image)
+            {
+                new TrashCollector(_storage, _log).Collect(
+                    _image, (topicId, partition) => image.Trash.GetValueOrDefault(topicId)?.StartOf(partition) ?? 0);
+            }
+        }
+        catch (LogIOException cause)
+        {
+            _log.Warning("Purged data is still in the trash, will retry: {0}", cause.Message);
+        }
+    }
+
+    /// <summary>Only the object store is awaited, after the last use of the disk and of this actor's state.</summary>
+    private async Task ServeAsync(ServeTrash request, IActorRef client)
+    {
+        try
+        {
+            var (entry, setAside) = (
+                _image.Current.Trash.GetValueOrDefault(request.Entry.TopicId),
+                Disposal.SetAside.Entries.Find(each => TrashContents.IdOf(each, _self) == request.Entry.EntryId));
+            if (request.Action == TrashNames.Purge && setAside is not null)
+            {
+                _log.Warning("An operator has purged from the trash: {0}", setAside.Reason);
+                Disposal.Purge(setAside);
+            }
+
+            client.Tell(request.Action switch
+            {
+                TrashNames.Purge => new TrashServed(request.Id, new TrashData()),
+                _ when entry is not null => await ServeAsync(request, entry),
+                _ when setAside is not null && _storage.Files.ListFolders(Disposal.SetAside.PathOf(setAside)) is [var name] =>
+                    await ServeAsync(request, Path.Combine(Disposal.SetAside.PathOf(setAside), name), PartitionFolder.NumberOf(name)),
+                _ => new TrashServed(request.Id, null, "the entry holds no records that can be restored"),
+            }, ActorRefs.NoSender);
+        }
+        catch (Exception cause)
+        {
+            if (cause is not (LogIOException or ObjectStoreException)) _log.Error(cause, "A request for the trash has failed");
+            var isTransient = cause is ObjectStoreException { Error: ObjectStoreError.Unavailable };
+            client.Tell(new TrashServed(request.Id, null, cause.Message, isTransient), ActorRefs.NoSender);
+        }
+    }
+
+    private async Task<TrashServed> ServeAsync(ServeTrash request, TrashEntry entry)
+    {
+        var (trash, live) = (Disposal.Trash, _image.Current.Topic(entry.TopicId));
+        if (request.Action == TrashNames.Read)
+        {
+            return await ReadAsync(request, PartitionOf(request.Partition), entry.StartOf(request.Partition));
+        }
+
+        var numbers = Enumerable.Range(0, live?.Partitions.Length ?? entry.Replicas.Length);
+        if (live is null
+            && numbers.Any(number => FolderTopic.Read(_storage.Files, _storage.FolderOf(new(entry.Name, number))) == entry.TopicId))
+        {
+            return new(request.Id, null, $"node {_self} is still moving the topic to its trash", IsTransient: true);
+        }
+
+        return new(request.Id, new TrashData { Partitions = [.. await Task.WhenAll(numbers.Select(DescribeAsync).ToArray())] });
+
+        TrashedPartition PartitionOf(int number) => new(
+            _storage, trash.RemovedOf(entry.Id, number), trash.LogOf(entry.Id, number),
+            IsTiered(live is null ? trash.LogOf(entry.Id, number) : _storage.FolderOf(new(entry.Name, number)))
+                ? ObjectsOf(entry.Id, entry.TopicId, number)
+                : null);
+
+        async Task<TrashPartitionData> DescribeAsync(int number)
+        {
+            var wasEvicted = _storage.Files.FolderExists(trash.EvictedOf(entry.Id, number));
+            var copy = await PartitionOf(number).DescribeAsync(wasShortened: live is not null || entry.IsExtended, default);
+            copy.Replicas = [.. entry.Replicas.ElementAtOrDefault(number) ?? live!.Partitions[number].Replicas.Select(node => node.Value)];
+            copy.RemovedFrom = copy.RemovedFrom < 0 ? -1 : Math.Max(copy.RemovedFrom, entry.StartOf(number));
+            copy.Problem ??= wasEvicted ? "it has purged its copy to free disk space" : null;
+            return copy;
+        }
+    }
+
+    /// <summary>Serves one directory that was set aside, as a topic whose lower partitions are empty.</summary>
+    private async Task<TrashServed> ServeAsync(ServeTrash request, string folder, int number)
+    {
+        var objects = IsTiered(folder) && FolderTopic.Read(_storage.Files, folder) is { } topicId
+            ? ObjectsOf(request.Entry.EntryId, topicId, number)
+            : null;
+        var partition = new TrashedPartition(_storage, Removed: null, folder, objects);
+        if (request.Action == TrashNames.Read)
+        {
+            return await ReadAsync(request, partition, startMin: 0);
+        }
+
+        var copy = await partition.DescribeAsync(wasShortened: false, default);
+        copy.Replicas = [_self.Value];
+        return new(request.Id, new TrashData { Partitions = [.. Enumerable.Repeat(new TrashPartitionData(), number), copy] });
+    }
+
+    private async Task<TrashServed> ReadAsync(ServeTrash request, TrashedPartition partition, long startMin) =>
+        new(request.Id, new TrashData { Records = await partition.ReadAsync(_reader, Math.Max(request.Offset, startMin), default) });
+
+    private bool IsTiered(string folder) => _storage.Files.FileExists(Path.Combine(folder, TieredLog.FileName));
+
+    private TrashedObjects ObjectsOf(string entry, Guid topicId, int number)
+    {
+        if (_objects.Count >= ReadersMax) _objects.Clear();
+        _objects.TryAdd((entry, number), new(new RemoteObjects(_storage.Bucket.Store, _storage.Bucket.Cache, topicId, number)));
+        return _objects[(entry, number)];
+    }
+
+    private sealed record CollectTick : IDeadLetterSuppression;
+}

@@ -1,0 +1,62 @@
+using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
+using ActorBroker.Messages;
+using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
+using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
+
+namespace ActorBroker.Undo;
+
+/// <summary>Lists the trash as one node sees it: the metadata's entries, and what the node has set aside. Uses no disk.</summary>
+internal static class TrashContents
+{
+    public static IEnumerable<TrashEntryData> Of(IClusterMetadata metadata, NodeId self, NodeStorage storage)
+    {
+        var image = metadata.Current;
+        return image.Trash.Values.Select(entry => Of(image, entry)).Concat(OwnOf(metadata, self, storage));
+    }
+
+    public static TrashEntryData? Find(IClusterMetadata metadata, NodeId self, NodeStorage storage, string id) =>
+        metadata.Current is var image && Guid.TryParseExact(id.Split('-')[0], "N", out var topicId)
+            ? image.Trash.GetValueOrDefault(topicId) is { } entry && entry.Id == id ? Of(image, entry) : null
+            : OwnOf(metadata, self, storage).FirstOrDefault(each => each.EntryId == id);
+
+    /// <summary>The entries that no operator has asked for.</summary>
+    public static IEnumerable<TrashEntryData> OwnOf(IClusterMetadata metadata, NodeId self, NodeStorage storage) =>
+    [
+        .. storage.Disposal.SetAside.Entries.Select(entry => new TrashEntryData
+        {
+            EntryId = IdOf(entry, self),
+            Kind = entry.Kind switch
+            {
+                SetAsideKind.Records => TrashNames.SetAside,
+                SetAsideKind.Tail => TrashNames.Tail,
+                SetAsideKind.Rollback => TrashNames.Rollback,
+            },
+            Topic = entry.Topic,
+            AtMs = entry.AtMs,
+            ExpiresAtMs = entry.Kind == SetAsideKind.Tail ? entry.AtMs + (long)storage.Disposal.TailRetention.TotalMilliseconds : 0,
+            Reason = entry.Kind == SetAsideKind.Rollback ? entry.Reason : $"node {self} has set aside {entry.Reason}",
+        }),
+        .. storage.Bucket.UnknownTopics.Where(id => metadata.Leader == self && metadata.Current.FateOf(id) == TopicFate.Unknown)
+            .Select(id => new TrashEntryData
+            {
+                EntryId = $"objects-{id:N}",
+                Kind = TrashNames.UnknownObjects,
+                TopicId = id,
+                Reason = $"the object store holds topics/{id:N}, and the metadata knows neither of that topic nor of its deletion",
+            }),
+    ];
+
+    public static string IdOf(SetAside entry, NodeId self) => $"{entry.Id}-{self}";
+
+    private static TrashEntryData Of(ClusterImage image, TrashEntry entry) => new()
+    {
+        EntryId = entry.Id,
+        Kind = image.Topic(entry.TopicId) is null ? TrashNames.Deleted : TrashNames.Retention,
+        Topic = entry.Name,
+        TopicId = entry.TopicId,
+        AtMs = entry.AtMs,
+        ExpiresAtMs = entry.ExpiresAtMs,
+    };
+}

@@ -1,0 +1,20 @@
+namespace ActorBroker;
+
+/// <summary>The protocol values of the trash, which the tagged fields <c>Trash</c> and <c>Notices</c> of DescribeCluster carry.</summary>
+internal static class TrashNames
+{
+    /// <summary>The actions. <c>Open</c> begins a restore: it describes one entry and the node's copies of it, and is audited.</summary>
+    public const sbyte List = 0, Open = 1, Read = 2, Purge = 3;
+
+    /// <summary>The kinds of entries that the metadata records.</summary>
+    public const string Deleted = "deleted", Retention = "retention";
+
+    /// <summary>The kinds of entries that one node has made by itself.</summary>
+    public const string SetAside = "set-aside", Tail = "tail", Rollback = "rollback", UnknownObjects = "unknown-objects";
+
+    /// <summary>The kind of a notice that is no entry.</summary>
+    public const string SettingsDiffer = "settings-differ";
+
+    /// <summary>The <see cref="LinkNames.Source"/> of a topic while an entry is restored into it. Producers retry meanwhile.</summary>
+    public static string TokenOf(string entryId) => $"{InternalNames.Prefix}trash/{entryId}{LinkNames.PromotingSuffix}";
+}

@@ -1,0 +1,166 @@
+using System.IO.Compression;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Cli.Tests.Commands;
+
+public sealed class TrashTests : IAsyncLifetime, IDisposable
+{
+    private const string All = "0=a 1=b 2=c ";
+    private const string Tiered =
+        "--config remote.storage.enable=true --config remote.log.upload.interval.ms=100 --config local.retention.bytes=0";
+
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    private readonly Support.TemporaryFolder _folder = new();
+    private BrokerNode _node = null!;
+
+    private string Data => _folder["data"];
+
+    public async Task InitializeAsync() => _node = await BrokerNode.StartAsync(new BrokerNodeOptions
+    {
+        DataFolder = Data,
+        Set =
+        [
+            "broker.cluster.trash-retention=1h", "broker.storage.retention-check-interval=100ms", "broker.groups.offsets-partitions=2",
+            "broker.groups.offsets-retention-check-interval=100ms", "akka.loglevel=OFF",
+        ],
+    });
+
+    public Task DisposeAsync() => _node.StopAsync();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_deleted_topic_returns_with_its_settings_and_offsets_although_its_name_was_used_again()
+    {
+        using var admin = new BrokerAdmin(_node.Bootstrap);
+        await CreateAsync("--config max.message.bytes=5000");
+        await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(2) });
+        await SucceedAsync("topics delete orders");
+        await SucceedAsync("topics create orders");
+        Assert.Empty(await admin.GroupOffsetsAsync("billing"));
+        await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(0) });
+        Assert.Contains("topic orders exists", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
+
+        await SucceedAsync("topics delete orders --purge");
+        await SucceedAsync("trash restore orders");
+
+        Assert.Equal(All, await ReadAsync("orders"));
+        Assert.Equal(2, await _node.CommittedAsync("billing", "orders"));
+        Assert.Contains(await admin.DescribeConfigsAsync("orders"), config => config is { Name: "max.message.bytes", Value: "5000" });
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(Tiered)]
+    public async Task What_a_shortened_retention_removes_returns_unless_DeleteRecords_names_it(string settings)
+    {
+        using var admin = new BrokerAdmin(_node.Bootstrap);
+        await CreateAsync(settings);
+        await SucceedAsync("topics alter orders --config retention.ms=1");
+        await Eventually.TrueAsync(async () => (await admin.OffsetsAsync([Orders], OffsetSpec.Earliest))[Orders].Offset.Value == 3);
+        await SucceedAsync("topics alter orders --config retention.ms=-1");
+        await WriteAsync("d");
+        await admin.DeleteRecordsAsync(Orders, new Offset(1));
+
+        await SucceedAsync("trash restore orders --as copy");
+
+        Assert.Equal(("1=b 2=c 3=d ", "3=d "), (await ReadAsync("copy"), await ReadAsync("orders")));
+    }
+
+    [Fact]
+    public async Task A_purge_erases_the_files_and_the_objects()
+    {
+        await CreateAsync(Tiered);
+        await SucceedAsync("topics delete orders");
+        Assert.Equal("deleted", (await RunAsync("trash list --json")).Json.Single().GetProperty("kind").GetString());
+        Assert.NotEmpty(FilesIn("trash"));
+
+        await SucceedAsync("trash purge orders");
+
+        await Eventually.TrueAsync(() => FilesIn("trash").Length + FilesIn("objects/topics").Length == 0);
+        Assert.Contains("the trash has no topic", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Damage_in_the_trash_stops_a_restore_until_the_loss_is_accepted()
+    {
+        await CreateAsync("");
+        await WriteAsync("d");
+        await SucceedAsync("topics delete orders");
+        await SucceedAsync("trash restore orders --as intact");
+        var segment = FilesIn("trash").Single(file => file.EndsWith(".log", StringComparison.Ordinal));
+        var bytes = await File.ReadAllBytesAsync(segment);
+        bytes[^1] ^= 1;
+        await File.WriteAllBytesAsync(segment, bytes);
+
+        Assert.Contains("offsets 3 to 3 of partition 0", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
+        await RunAsync("trash restore orders --accept-loss");
+
+        Assert.Equal(All, await ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task Older_metadata_raises_alarms_and_the_topic_that_it_lacks_can_be_restored()
+    {
+        await _node.StopAsync();
+        var older = FilesIn("metadata").ToDictionary(file => file, File.ReadAllBytes);
+        await InitializeAsync();
+        await CreateAsync("");
+        await _node.StopAsync();
+        Array.ForEach(FilesIn("metadata"), File.Delete);
+        foreach (var (file, bytes) in older) await File.WriteAllBytesAsync(file, bytes);
+        await InitializeAsync();
+
+        await Eventually.TrueAsync(async () => await AlarmsAsync() is ["rollback", "set-aside"]);
+        await SucceedAsync("trash restore orders");
+        Assert.Equal(All, await ReadAsync("orders"));
+        await SucceedAsync("trash purge --kind rollback");
+        await SucceedAsync("trash purge orders");
+        Assert.Empty(await AlarmsAsync());
+
+        async Task<string?[]> AlarmsAsync() => [.. (await RunAsync("doctor --json")).Json
+            .Where(each => each.GetProperty("severity").GetString() == "problem").Select(each => each.GetProperty("check").GetString())];
+    }
+
+    [Fact]
+    public async Task The_trash_of_format_7_is_restored()
+    {
+        await _node.StopAsync();
+        Directory.Delete(Data, recursive: true);
+        await ZipFile.ExtractToDirectoryAsync(GetType().Assembly.GetManifestResourceStream("release-1.4.0.zip")!, Data);
+        await InitializeAsync();
+
+        await SucceedAsync("trash restore gone");
+
+        Assert.Equal("0=deleted ", await ReadAsync("gone"));
+    }
+
+    private string[] FilesIn(string folder) => Path.Combine(Data, folder) is var path && Directory.Exists(path)
+        ? Directory.GetFiles(path, "*", SearchOption.AllDirectories)
+        : [];
+
+    private async Task CreateAsync(string settings)
+    {
+        await SucceedAsync($"topics create orders --partitions 1 {settings}");
+        await WriteAsync("a", "b", "c");
+        await Eventually.TrueAsync(() => settings != Tiered || !File.Exists(Path.Combine(Data, "partitions", "orders-0", $"{0:D20}.log")));
+    }
+
+    private async Task WriteAsync(params string[] values)
+    {
+        await File.WriteAllLinesAsync(_folder["lines"], values);
+        (await RunAsync("produce orders --file", _folder["lines"])).Ok();
+    }
+
+    private async Task<string> ReadAsync(string topic) => (await RunAsync($"consume {topic} --format", "%o=%v ")).Ok().Output;
+
+    private async Task SucceedAsync(string command) => (await RunAsync(command)).Ok();
+
+    private Task<CliRun> RunAsync(string command, params string[] more) =>
+        CliRun.OfAsync([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), .. more, "--bootstrap", _node.Bootstrap]);
+}
