@@ -151,6 +151,14 @@ internal static class RouteTable
         new Route("CreateAcls", Post, "acls", "Adds ACLs.", OnCluster(Alter)).WithHandler<Acl[]>(SecurityApi.CreateAclsAsync).AsChange(),
         new Route("DeleteAcls", Post, "acls/delete", "Deletes ACLs.", OnCluster(Alter)).WithHandler<Acl[]>(SecurityApi.DeleteAclsAsync)
             .AsChange(),
+        new Route("ListTrash", Get, "trash", "Deleted topics, and data that was set aside.") { Query = ApiCall.Paging }
+            .Returns(TrashApi.ListAsync),
+        new Route(
+            "RestoreTrash", Post, "trash/{entry}/restore", "Restores an entry as a topic, or continues to. Needs Read on the old topic.")
+            .Returns<TrashRestoreRequest, TrashRestoreProgress>(TrashApi.RestoreAsync).AsChange(),
+        new Route("PurgeTrash", Remove, "trash/{entry}", "Destroys an entry for good. Needs Delete on its topic.")
+            .WithHandler(TrashApi.PurgeAsync).AsChange(),
+
         new Route("DescribeClientQuotas", Get, "quotas", "Client quotas.", OnCluster(DescribeConfigs)) { Query = ApiCall.Paging }
             .Returns(QuotasApi.ListAsync),
         new Route("AlterClientQuotas", Patch, "quotas", "Sets or removes an entity's quotas.", OnCluster(AlterConfigs))

@@ -16,6 +16,7 @@ import { securityPage } from './security.js';
 import { streamPage, streamsPage } from './streams.js';
 import { topicPage } from './topic.js';
 import { topicsPage } from './topics.js';
+import { trashPage } from './trash.js';
 import { whyPage } from './why.js';
 import { button, empty, heading, notice } from './widgets.js';
 
@@ -30,6 +31,7 @@ const sections = [
   { part: 'streams', title: 'Streams', list: streamsPage, one: streamPage },
   { part: 'connectors', title: 'Connectors', list: connectorsPage },
   { part: 'links', title: 'Links', list: linksPage },
+  { part: 'trash', title: 'Trash', list: trashPage },
   { part: 'nodes', title: 'Nodes', list: nodesPage },
   { part: 'security', title: 'Security', list: securityPage, one: securityPage },
   { part: 'why', title: 'History', list: whyPage },

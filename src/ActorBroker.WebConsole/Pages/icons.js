@@ -11,6 +11,7 @@ const strokes = {
   why: 'M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18M12 7v5l3 2',
   schemas: 'M9 4C5 4 8 12 4 12c4 0 1 8 5 8M15 4c4 0 1 8 5 8-4 0-1 8-5 8',
   lineage: 'M2 4h4v4H2zM2 16h4v4H2zM18 10h4v4h-4zM6 6c6 0 3 6 9 6h3M6 18c6 0 3-6 9-6',
+  trash: 'M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13M10 11v5M14 11v5',
   links: 'M3 8h17M16 4l4 4-4 4M21 16H4M8 12l-4 4 4 4',
   security: 'M5 11h14v10H5zM8 11V7a4 4 0 0 1 8 0v4',
   accent: 'M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18M12 11v6M12 7.5h.01',

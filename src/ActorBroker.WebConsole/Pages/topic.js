@@ -97,9 +97,9 @@ const addPartitions = (view, topic) => actionDialog(view, {
 
 const remove = (view, topic) => actionDialog(view, {
   title: `Delete ${topic.name}`,
-  verb: 'Delete permanently',
+  verb: 'Delete topic',
   isDangerous: true,
-  content: [h('p', `All its records${topic.tiering ? ', including those in the object store,' : topic.bytes ? ` (${size(topic.bytes)})` : ''} will be deleted. This cannot be undone.`), field('Type its name', input('name', { required: true }))],
+  content: [h('p', `All its records${topic.tiering ? ', including those in the object store,' : topic.bytes ? ` (${size(topic.bytes)})` : ''} will be deleted. Only the trash can undo this, if the cluster has one.`), field('Type its name', input('name', { required: true }))],
   async act({ name }) {
     if (name !== topic.name) throw new Error(`That is not its name, which is ${topic.name}.`);
     await send('DELETE', path`topics/${name}`);

@@ -71,7 +71,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     private static readonly string[] Lists =
     [
         "session", "overview", "health", "topics", "groups", "dead-letters", "streams", "connectors", "events", "links", "lineage",
-        "schemas",
+        "schemas", "trash",
     ];
 
     [Fact]
@@ -80,7 +80,30 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
         var others = RouteTable.All.Where(route => !RouteCases.Any(step => step.Route == route.Name)).ToLookup(route => route.IsPublic);
 
         Assert.Equal(["OpenApi", "LogIn", "LogOut"], others[true].Select(route => route.Name));
-        Assert.Equal(Lists.Select(path => ("GET", path)), others[false].Select(route => (route.Method, route.Path)));
+        Assert.Equal(
+            [.. Lists.Select(path => ("GET", path)), ("POST", "trash/{entry}/restore"), ("DELETE", "trash/{entry}")],
+            others[false].Select(route => (route.Method, route.Path)));
+    }
+
+    [Fact]
+    public async Task Restoring_needs_Read_on_the_old_topic_and_purging_needs_Delete()
+    {
+        var cluster = await fixture.SecuredAsync();
+        await cluster.CreateAsync("salaries");
+        await cluster.SendAsync(Record("salaries", null, "42"));
+        await cluster.Admin.DeleteTopicAsync("salaries");
+        using var user = await UserAsync(cluster, "restorer", "Describe Topic salaries", "All Topic mine");
+        var entry = $"trash/{(await user.GetAsync("trash"))["items"]![0]!["id"]}";
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await user.TryAsync("POST", $"{entry}/restore", new { topic = "mine" })).Status);
+        await cluster.Admin.AddAccessAsync([Rule("restorer", "Read Topic salaries")]);
+        Assert.Equal(HttpStatusCode.Forbidden, (await user.TryAsync("POST", $"{entry}/restore", new { topic = "theirs" })).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await user.TryAsync("DELETE", entry)).Status);
+        await user.SendAsync("POST", $"{entry}/restore", new { topic = "mine" });
+
+        Assert.Equal(["42"], await cluster.ValuesAsync("mine"));
+        await Eventually.GetAsync(() => AuditOfAsync(cluster, "restorer"), entries => entries.Any(each =>
+            each is ("RestoreTrash", true, _) && each.What.EndsWith("salaries as mine: done", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -140,6 +163,8 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     {
         var cluster = await fixture.SecuredAsync();
         foreach (var topic in new[] { "shown", "hidden", "hidden-members", "hidden-dead-letters" }) await cluster.CreateAsync(topic);
+        await cluster.CreateAsync("hidden-deleted");
+        await cluster.Admin.DeleteTopicAsync("hidden-deleted");
         await cluster.SendAsync(Record("shown", null, "a"), Record("hidden", null, "b"));
         Dictionary<TopicPartition, Offset> offsets = new() { [new("shown", 0)] = Offset.Zero, [new("hidden", 0)] = Offset.Zero };
         await cluster.Admin.AlterGroupOffsetsAsync("shown", offsets);

@@ -138,7 +138,7 @@ public sealed class TopicPagesTests(ConsoleFixture fixture)
 
         await tab.PressAsync("Delete");
         await tab.FillAsync("Type its name", "parcels");
-        await tab.PressAsync("Delete permanently");
+        await tab.PressAsync("Delete topic");
         await tab.SeeAsync("Topic parcels is deleted.");
         Assert.Null(await cluster.Admin.FindTopicAsync("parcels"));
     }

@@ -43,7 +43,8 @@ internal sealed class TestCluster : IAsyncDisposable
     public static async Task<TestCluster> StartAsync(int nodes = 1, bool isSecured = false, Objects.IObjectStore? store = null)
     {
         var cluster = new TestCluster();
-        var config = "akka.loglevel = ERROR\nbroker { events.enabled = on, topics.auto-create = off }\n" + (!isSecured ? "" : $$"""
+        var config = "akka.loglevel = ERROR\nbroker { events.enabled = on, topics.auto-create = off, cluster.trash-retention = 1h }\n"
+            + (!isSecured ? "" : $$"""
             broker.kafka.protocol = sasl_plaintext
             broker.security { authorization = on, audit = on, administrators.{{Administrator}} = "{{Scram.Keep(ScramMechanism.Sha256, Password, [1, 2, 3, 4])}}" }
             {{Authentication}}
