@@ -18,6 +18,8 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
 
     public required UpgradeSteps Upgrades { get; init; }
 
+    public required UndoSteps Undo { get; init; }
+
     public required ClientState State { get; init; }
 
     public required ServedBatchChecker Served { get; init; }
@@ -27,6 +29,7 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
     {
         Faults.HealAll();
         await Upgrades.CheckAsync();
+        await Undo.UndoAsync();
         var deadline = run.World.Now + RecoveryMax;
         await Task.WhenAll(workloads?.StopAndCheckAsync() ?? Task.CompletedTask, CheckModelAsync());
         run.Symptoms.AddRange(StoredCopies.Violations(run));

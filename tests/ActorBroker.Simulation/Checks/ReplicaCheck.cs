@@ -57,16 +57,15 @@ internal sealed class ReplicaCheck(ScriptContext run)
         var partitions = run.Cluster.Partitions;
         var startsByFolder = starts.ToDictionary(each => PartitionFolder.NameOf(each.Key), each => each.Value);
 
-        // When a script recreates a topic, a node that still has the earlier one's directory sets it aside.
         var left =
             from node in Nodes
             let assigned = partitions.Where(each => each.Value.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Key))
             from folder in node.Folders.Except(assigned)
-            where run.Topics.Count == 0 || !folder.EndsWith(".stray", StringComparison.Ordinal)
             select $"node {node.Id} keeps {folder}, which is not assigned to it";
         return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
         [
             .. left,
+            .. Nodes.SelectMany(node => node.Alarms, (node, alarm) => $"node {node.Id} has raised an alarm: {alarm.Reason}"),
             .. run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [],
             .. run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [],
         ]));

@@ -9,7 +9,7 @@ namespace ActorBroker.Simulation.Checks;
 internal sealed class Verdict(ScriptContext run)
 {
     /// <summary>The checks of <c>doctor</c> that tell of lost or wrong data. Add a new alarm to one of these lists.</summary>
-    private static readonly string[] LossAlarms = ["damage", "records-lost", "object-lost"];
+    private static readonly string[] LossAlarms = ["damage", "records-lost", "object-lost", "set-aside", "rollback"];
 
     private static readonly string[] StopAlarms =
     [
@@ -62,7 +62,7 @@ internal sealed class Verdict(ScriptContext run)
         SymptomKind.Stop => StopAlarms.Contains(finding.Check),
         _ => LossAlarms.Contains(finding.Check)
             && (symptom.Subject.Length == 0 || finding.Subject == symptom.Subject
-                || finding.Subject is "__schemas" or "__transaction_state"),
+                || finding.Subject is "" or "__schemas" or "__transaction_state"),
     };
 
     /// <returns>The alarms; null if the command fails, which an operator cannot overlook either.</returns>

@@ -45,6 +45,7 @@ internal sealed class SwarmGenerator
     private readonly HashSet<int> _down = [];
     private readonly int[] _nodes;
     private readonly bool _drains, _upgrades;
+    private readonly string? _mistake;
     private readonly string[] _topics = ["a", "b", "c"];
     private readonly string[] _faults, _endings, _changes, _actions, _settings, _ways, _shapes;
 
@@ -55,6 +56,7 @@ internal sealed class SwarmGenerator
         _faults = [.. LastingFaults.SelectMany(kind => Some(kind, 2 * kind.Length))];
         (_endings, _changes, _actions) = (Some(Endings, 3), Some(OfflineChanges, 7), Some(Actions, 5));
         (_drains, _upgrades) = (_random.OneIn(3), seed % 5 == 0);
+        _mistake = seed % 5 == 1 ? UndoGenerator.Mistakes[seed % UndoGenerator.Mistakes.Length] : null;
         (_ways, _shapes) = (Some(TopicChoices.Ways, 4), Some(TopicChoices.Shapes.Except(["large", "limit", "oversized"]), 4));
 
         // The fault budget goes by the nodes' flush policy.
@@ -85,6 +87,7 @@ internal sealed class SwarmGenerator
         Write();
         _steps.Add($"wait {_random.OneOf(2, 8)}; snapshot *");
         Write();
+        if (_mistake is not null) _steps.Add($"mistake c kind={_mistake}");    // the next check undoes it
         if (_random.OneIn(12)) AddRandomFaults();
         for (var episodes = _random.OneOf(1, 1, 2); episodes > 0; episodes--)
         {

@@ -51,6 +51,8 @@ internal sealed class ClientState(ScriptContext run)
         }
     }
 
+    public void Forget(TopicModel topic) => _stored.Where(each => each.Value.Topic == topic).ToList().ForEach(it => _stored.Remove(it.Key));
+
     public Task CheckAsync() => Task.WhenAll(_stored.Where(each => run.Topics.Contains(each.Value.Topic)).ToList().Select(
         each => run.RequireAsync("", $"a read of {each.Key}", Readers.Timeout, async () =>
         {

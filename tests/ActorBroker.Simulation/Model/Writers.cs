@@ -86,6 +86,9 @@ internal sealed class Writers(ScriptContext run)
             () => new PartitionBatches(topic.Cluster.Admin, topic.Partition).AppendAsync([last.Batch], ScriptContext.StepTimeout))
         : Task.CompletedTask;
 
+    /// <summary>A topic that replaces a deleted one does not recognize a retry from before.</summary>
+    public void ForgetRetry(TopicModel topic) => _retried.Remove(topic);
+
     /// <summary>Commits the open transactions, and ends the interrupted ones as a restarted application does.</summary>
     public async Task EndTransactionsAsync(TopicModel topic)
     {

@@ -83,12 +83,14 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
             Topics = topics,
             State = state,
             Served = served,
+            Undo = new UndoSteps(run, writers, state),
             Upgrades = new UpgradeSteps(run, faults),
         };
         topics.AddTo(verbs);
         writers.AddTo(verbs);
         workloads.AddTo(verbs);
         faults.AddTo(verbs);
+        check.Undo.AddTo(verbs);
         check.Upgrades.AddTo(verbs);
         new FileSteps(run, faults).AddTo(verbs);
         new OperatorSteps(run).AddTo(verbs);

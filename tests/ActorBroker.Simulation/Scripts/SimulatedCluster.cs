@@ -16,7 +16,7 @@ internal sealed class SimulatedCluster
         broker.log { retention-age = 3650d, index-interval-bytes = 1k }
         broker.storage.retention-check-interval = 1s
         broker.object-store.snapshot-interval = 5s
-        broker.cluster.auto-finalize = off
+        broker.cluster { auto-finalize = off, trash-retention = 24h }
         broker.groups.offsets-partitions = 1
         broker.transactions.state-partitions = 1
         broker.groups.share.heartbeat-interval = 1s

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Cluster;
 using ActorBroker.Membership;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.World;

@@ -7,6 +7,7 @@ using ActorBroker.Sessions.Transport;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
 using ActorBroker.Versions;
 using Akka.Actor;
@@ -187,6 +188,10 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public async Task<MetadataScrubbed> ScrubMetadataAsync() =>
         await (await ReadyAsync()).Metadata.Controller.Ask<MetadataScrubbed>(new ScrubMetadata(), Timeout.InfiniteTimeSpan);
 
+    /// <summary>What it has set aside for an operator.</summary>
+    public IEnumerable<SetAside> Alarms =>
+        Machine?.System.GetExtension<NodeStorage>()?.Disposal.SetAside.Entries.Where(entry => entry.Kind != SetAsideKind.Tail) ?? [];
+
     /// <summary>The folders of its replicas.</summary>
     public IReadOnlyList<string> Folders => Disk.ListFolders(PartitionsFolder);
 
@@ -212,7 +217,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public void Replace()
     {
         Kill();
-        (IsKeptDown, IsEmptyReplacement) = (true, true);
+        (IsKeptDown, IsEmptyReplacement, Refusal) = (true, true, null);
         _folders++;
         Disk.DeleteFolder(IdentityFolder);
         Disk.DeleteFolder(DataFolder);
