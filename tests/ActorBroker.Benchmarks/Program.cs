@@ -38,6 +38,7 @@ return args switch
     ["parts", .. var rest] => PartsBenchmark.Run(rest),
     ["slow-disk"] => await SlowDiskBenchmark.RunAsync(),
     ["slow-leader"] => await SlowLeaderBenchmark.RunAsync(),
+    ["trash", .. var rest] => await TrashBenchmark.RunAsync(rest),
     ["repair", .. var rest] => await RepairBenchmark.RunAsync(rest),
     ["migration"] => await MigrationBenchmark.RunAsync(),
     ["mongodb", var address, .. var rest] => await MongoBenchmark.RunAsync(address, rest),
@@ -77,6 +78,7 @@ static int Usage()
           librdkafka [--nodes 1|3] [--runs N]
           transactions
           repair [--megabytes N]
+          trash [--megabytes N | --topics N]
           delays [--waiting N] [--rate N]
           streams [--only copy|count|count-once|count-disk|streamiz]
           nexmark [--events N]
