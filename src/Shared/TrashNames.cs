@@ -12,9 +12,16 @@ internal static class TrashNames
     /// <summary>The kinds of entries that one node has made by itself.</summary>
     public const string SetAside = "set-aside", Tail = "tail", Rollback = "rollback", UnknownObjects = "unknown-objects";
 
-    /// <summary>The kind of a notice that is no entry.</summary>
-    public const string SettingsDiffer = "settings-differ";
+    /// <summary>The kinds of notices that are no entries.</summary>
+    public const string SettingsDiffer = "settings-differ", RestoreUnfinished = "restore-unfinished";
+
+    private const string TokenPrefix = InternalNames.Prefix + "trash/";
 
     /// <summary>The <see cref="LinkNames.Source"/> of a topic while an entry is restored into it. Producers retry meanwhile.</summary>
-    public static string TokenOf(string entryId) => $"{InternalNames.Prefix}trash/{entryId}{LinkNames.PromotingSuffix}";
+    public static string TokenOf(string entryId) => $"{TokenPrefix}{entryId}{LinkNames.PromotingSuffix}";
+
+    /// <summary>The entry that a <see cref="LinkNames.Source"/> names; null if it names none.</summary>
+    public static string? EntryOf(string? token) => token?.StartsWith(TokenPrefix, StringComparison.Ordinal) == true
+        ? token[TokenPrefix.Length..].Replace(LinkNames.PromotingSuffix, "", StringComparison.Ordinal)
+        : null;
 }

@@ -40,16 +40,19 @@ internal static class TrashAdmin
     public static Task PurgeTrashAsync(this BrokerAdmin admin, TrashItem item, CancellationToken ct) =>
         admin.AskAsync(item.Node, CommandFor(item, TrashNames.Purge), timeout: null, ct);
 
-    /// <summary>Deletes a topic without keeping it in the trash. Earlier topics of that name stay there.</summary>
-    public static async Task PurgeTopicAsync(this BrokerAdmin admin, string topic, CancellationToken ct)
+    /// <summary>Deletes a topic without keeping it in the trash.</summary>
+    /// <returns>Whether the trash holds earlier topics of that name, which stay there.</returns>
+    public static async Task<bool> PurgeTopicAsync(this BrokerAdmin admin, string topic, CancellationToken ct)
     {
-        var earlier = (await admin.ListTrashAsync(topic, ct)).Items.Where(item => item.Entry.Kind == TrashNames.Deleted);
+        var earlier = (await admin.ListTrashAsync(topic, ct)).Items.Where(item => item.Entry.Kind == TrashNames.Deleted).ToArray();
         await admin.DeleteTopicAsync(topic, ct: ct);
         var added = (await admin.ListTrashAsync(topic, ct)).Items.ExceptBy(earlier.Select(it => it.Entry.EntryId), it => it.Entry.EntryId);
         foreach (var item in added.Where(item => item.IsDeliberate || item.Entry.Kind == TrashNames.Tail))
         {
             await admin.PurgeTrashAsync(item, ct);
         }
+
+        return earlier.Length > 0;
     }
 
     public static DescribeClusterRequest.TrashCommand CommandFor(TrashItem item, sbyte action) =>

@@ -46,7 +46,7 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         var isResumed = await admin.FindTopicAsync(target, ct: ct) is not null;
         if (isResumed && !(await admin.DescribeConfigsAsync(target, ct: ct)).Any(it => (it.Name, it.Value) == (LinkNames.Source, Token)))
         {
-            throw new BackupException($"topic {target} exists: restore under another name (--as), or delete that topic first");
+            throw new BackupException($"topic {target} exists: unless it is restored already, choose another name (--as)");
         }
 
         var nodes = await OpenAsync(ct);

@@ -24,7 +24,7 @@ internal static class TrashCommand
         foreach (var entry in entries)
         {
             table.Add(
-                entry.Topic, entry.Kind, TimeOf(entry.AtMs) ?? "", TimeOf(entry.ExpiresAtMs) ?? "purged", entry.EntryId, entry.Reason);
+                entry.Topic, entry.Kind, TimeOf(entry.AtMs) ?? "", TimeOf(entry.ExpiresAtMs) ?? "no limit", entry.EntryId, entry.Reason);
         }
 
         context.List(table, entries, entry => new()
@@ -65,7 +65,7 @@ internal static class TrashCommand
                 : "";
             context.Report(
                 $"restored topic {target}: {MessageFormat.Count(restore.OffsetsTotal, "offset")}, and the committed offsets of "
-                    + $"{MessageFormat.Count(restore.Groups, "group")}{aborted}",
+                    + $"{MessageFormat.Count(restore.Groups, "group")}{aborted}. The entry stays in the trash",
                 new()
                 {
                     ["topic"] = target,
@@ -80,7 +80,7 @@ internal static class TrashCommand
     private static Command Purge(CliIo io)
     {
         var entry = new Argument<string?>("TOPIC") { Description = Entry().Description, Arity = ArgumentArity.ZeroOrOne };
-        var kind = OptionFactory.Text("--kind", "Purge all entries of this kind instead.", "KIND").AcceptOnlyFromAmong(
+        var kind = OptionFactory.Text("--kind", "Purge all entries of a kind that `trash list` shows.", "KIND").AcceptOnlyFromAmong(
             TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects);
         return new Command("purge", "Destroy an entry for good, and end its alarm.") { entry, kind }.WithAction(io, async context =>
         {
@@ -104,9 +104,8 @@ internal static class TrashCommand
         {
             [var item] => item,
             [] => throw new CliException($"the trash has no topic or entry '{name}': see `{CommandLine.Name} trash list`"),
-            var several =>
-                throw new CliException($"the trash has {several.Length} entries of {name}, so name one by its ID: " + string.Join(
-                ", ", several.Take(10).Select(item => $"{item.Entry.EntryId} ({item.Entry.Kind}, {TimeOf(item.Entry.AtMs)})"))),
+            var several => throw new CliException($"the trash has {several.Length} entries of {name}, so name one by its ID: "
+                + string.Join(", ", several.Take(10).Select(it => $"{it.Entry.EntryId} ({it.Entry.Kind}, {TimeOf(it.Entry.AtMs)})"))),
         };
 
     private static async Task<TrashItem[]> ReadAsync(CommandContext context)

@@ -11,6 +11,9 @@ internal static class NoticeChecks
             TrashNames.SettingsDiffer => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,
                 "give all nodes the same value in their files, restart them, and check again", "doctor"),
+            TrashNames.RestoreUnfinished => new Finding(
+                Severity.Warning, notice.Kind, notice.Subject, $"topic {notice.Subject} is only partly restored, and read-only",
+                "unless its restore is still running, continue it", "trash", "restore", notice.Text, "--as", notice.Subject),
             TrashNames.Rollback => new Finding(
                 Severity.Problem, notice.Kind, "", notice.Text,
                 "retention, compaction and uploads are suspended until you purge this entry; read docs/data-is-missing.md first",

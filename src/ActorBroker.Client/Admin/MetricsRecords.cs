@@ -21,6 +21,7 @@ public sealed record NodeFigures(
     public string? SlowDisk { get; init; }
 
     /// <summary>What the node has refused to delete: data that it has set aside, rollbacks, and settings in which nodes differ.
+    /// Also unfinished restores, whose text is the ID of their entry.
     /// <c>Kind</c> is the name of the check in <c>actorbroker doctor</c>.</summary>
     public IReadOnlyList<(string Kind, string Subject, string Text)> Notices { get; init; } = [];
 

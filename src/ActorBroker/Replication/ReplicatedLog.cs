@@ -474,9 +474,8 @@ internal sealed class ReplicatedLog
 
     private void Truncate(Offset end)
     {
-        _host.Truncate(
-            _log, end, end < _forgottenCommit
-                ? Removal.CommittedTail : end < _recoveredEnd ? Removal.RecoveredTail : Removal.UncommittedTail);
+        var reason = end < _forgottenCommit ? Removal.CommittedTail : end < _recoveredEnd ? Removal.RecoveredTail : Removal.UncommittedTail;
+        _host.Truncate(_log, end, reason);
         (_forgottenCommit, _recoveredEnd) = (Offset.Min(_forgottenCommit, end), Offset.Min(_recoveredEnd, end));
     }
 

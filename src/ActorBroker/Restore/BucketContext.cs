@@ -23,7 +23,8 @@ internal sealed record BucketContext(
     CommittedOffsetCache Offsets,
     TopicSettings Defaults,
     string? AuditTopic,
-    TimeProvider Clock, RecordDisposal Disposal,
+    TimeProvider Clock,
+    RecordDisposal Disposal,
     PublishedImage Published)
 {
     /// <summary>The <see cref="BucketActor"/>.</summary>

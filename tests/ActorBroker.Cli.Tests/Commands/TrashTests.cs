@@ -46,7 +46,7 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
         await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(0) });
         Assert.Contains("topic orders exists", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
 
-        await SucceedAsync("topics delete orders --purge");
+        Assert.Contains("still holds an earlier", (await RunAsync("topics delete orders --purge")).Error, StringComparison.Ordinal);
         await SucceedAsync("trash restore orders");
 
         Assert.Equal(All, await ReadAsync("orders"));
@@ -99,6 +99,7 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
         await File.WriteAllBytesAsync(segment, bytes);
 
         Assert.Contains("offsets 3 to 3 of partition 0", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
+        Assert.Contains("restore-unfinished", (await RunAsync("doctor --json")).Output, StringComparison.Ordinal);
         await RunAsync("trash restore orders --accept-loss");
 
         Assert.Equal(All, await ReadAsync("orders"));
@@ -125,6 +126,26 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
 
         async Task<string?[]> AlarmsAsync() => [.. (await RunAsync("doctor --json")).Json
             .Where(each => each.GetProperty("severity").GetString() == "problem").Select(each => each.GetProperty("check").GetString())];
+    }
+
+    [Fact]
+    public async Task A_node_behind_its_object_store_serves_the_uploaded_records_that_it_knows()
+    {
+        await CreateAsync(Tiered);
+        await _node.StopAsync();
+        var older = FilesIn("metadata").Concat(FilesIn("partitions")).ToDictionary(file => file, File.ReadAllBytes);
+        var manifests = Manifests();
+        await InitializeAsync();
+        await WriteAsync("d");
+        await Eventually.TrueAsync(() => Manifests().Except(manifests).Any());
+        await _node.StopAsync();
+        Array.ForEach([.. manifests, .. FilesIn("metadata"), .. FilesIn("partitions")], File.Delete);
+        foreach (var (file, bytes) in older) await File.WriteAllBytesAsync(file, bytes);
+        await InitializeAsync();
+
+        Assert.Equal(All, await ReadAsync("orders"));
+
+        string[] Manifests() => [.. FilesIn("objects").Where(file => Path.GetFileName(Path.GetDirectoryName(file)) == "manifests")];
     }
 
     [Fact]

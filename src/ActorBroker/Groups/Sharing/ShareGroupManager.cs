@@ -108,8 +108,8 @@ internal sealed class ShareGroupManager(
         foreach (var group in table.Shares.Groups)
         {
             var gone = group.Offsets.Where(each => image.Topic(each.Key.TopicId) is null && each.Value.MetadataVersion <= image.Version);
-            if (Forget(group, gone.Select(each => each.Key)
-                .Where(each => !keptTopics.Contains(each.TopicId))) is { Length: > 0 } tombstones)
+            var forgotten = gone.Select(each => each.Key).Where(each => !keptTopics.Contains(each.TopicId));
+            if (Forget(group, forgotten) is { Length: > 0 } tombstones)
             {
                 log.Write(tombstones, _ => { });
             }

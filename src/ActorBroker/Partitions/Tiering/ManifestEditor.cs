@@ -52,22 +52,9 @@ internal sealed class ManifestEditor(
 
     public async Task LoadAsync()
     {
-        RemoteManifest manifest;
-        try
+        var (name, manifest) = await objects.ManifestOrLaterAsync(root.Manifest, cancel);
+        if (name != root.Manifest)
         {
-            manifest = await objects.ManifestAsync(root.Manifest, cancel);
-        }
-        catch (ObjectStoreException cause) when (cause.Error == ObjectStoreError.NotFound)
-        {
-            // After an unclean election the root can be so old that its manifest has been garbage-collected. A later one has the
-            // same records.
-            if (await RemoteObjects.NewestAsync(objects.Store, objects.Folder, cancel) is not { } newest
-                || !root.Manifest.Id.IsBefore(newest.Name.Id))
-            {
-                throw;
-            }
-
-            manifest = newest.Manifest;
             Summary = Summary with { Start = Math.Clamp(manifest.Summary.Start, Summary.Start, Summary.End) };
         }
 

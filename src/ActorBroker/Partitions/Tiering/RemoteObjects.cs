@@ -29,8 +29,8 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
         IObjectStore store, string folder, CancellationToken cancel, ObjectId after = default)
     {
         var names = store.ListAsync($"{folder}/manifests", cancel);
-        if (await names.LastOrDefaultAsync(each =>
-            ObjectId.Parse(each.Name) is { } id && after.IsBefore(id), cancel) is not { Name: var name })
+        if (await names.LastOrDefaultAsync(each => ObjectId.Parse(each.Name) is { } id && after.IsBefore(id), cancel)
+            is not { Name: var name })
         {
             return null;
         }
@@ -84,6 +84,21 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
         }
 
         return known.Item2;
+    }
+
+    /// <summary>After an unclean election or a restore from a copy, a root can be so old that its manifest has been garbage-collected.
+    /// A later one has the same records.</summary>
+    public async Task<(ManifestRef Name, RemoteManifest Manifest)> ManifestOrLaterAsync(ManifestRef name, CancellationToken cancel)
+    {
+        try
+        {
+            return (name, await ManifestAsync(name, cancel));
+        }
+        catch (ObjectStoreException cause) when (cause.Error == ObjectStoreError.NotFound)
+        {
+            if (await NewestAsync(store, Folder, cancel, after: name.Id) is { } later) return later;
+            throw;
+        }
     }
 
     public async Task<RemoteExtent[]> PageAsync(RemoteExtent page, CancellationToken cancel)

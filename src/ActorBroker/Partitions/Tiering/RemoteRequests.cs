@@ -174,7 +174,10 @@ internal sealed class RemoteRequests(
 
                 try
                 {
-                    var manifest = await objects.ManifestAsync(root.Manifest, cancel.Token);
+                    // A suspended leader cannot write the manifest that would bring its root up to date.
+                    var manifest = context.Storage.Disposal.IsSuspended
+                        ? (await objects.ManifestOrLaterAsync(root.Manifest, cancel.Token)).Manifest
+                        : await objects.ManifestAsync(root.Manifest, cancel.Token);
                     return await read(new RemoteReader(objects, manifest, root.Start, end.Value, cancel.Token));
                 }
                 catch (ObjectStoreException cause) when (RemoteObjects.IsLoss(cause) && tier.Root!.Manifest != root.Manifest)

@@ -65,6 +65,10 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
             .Select(entry => new NoticeData { Kind = entry.Kind, Subject = entry.Topic, Text = entry.Reason }),
         .. node.Metadata.Current.Agreed.Descriptions
             .Select(each => new NoticeData { Kind = TrashNames.SettingsDiffer, Subject = each.Key, Text = each.Value }),
+        .. from topic in node.Metadata.Current.Topics.Values
+           let entry = TrashNames.EntryOf(topic.Configs.GetValueOrDefault(LinkNames.Source))
+           where entry is not null && MayDescribe(ResourceKind.Topic, topic.Name)
+           select new NoticeData { Kind = TrashNames.RestoreUnfinished, Subject = topic.Name, Text = entry },
     ];
 
     private void AddTopics(NodeServices node)
