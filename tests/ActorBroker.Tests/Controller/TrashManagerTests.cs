@@ -43,6 +43,19 @@ public sealed class TrashManagerTests
     }
 
     [Fact]
+    public void The_old_retention_is_known_even_before_any_node_has_declared_its_settings()
+    {
+        var leader = new FakeMetadataLeader { Settings = _leader.Settings with { Declared = Retention(5000) } };
+        var (topic, published) = (leader.GivenTopic("orders", 1), new PublishedImage());
+        leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
+
+        leader.Given([.. new TrashManager(leader).WithEntries([new TopicConfigured("orders", Retention(1))])]);
+
+        published.Publish(leader.Committed);
+        Assert.Equal("5000", published.TrashedConfigsOf(topic)!["retention.ms"]);
+    }
+
+    [Fact]
     public void Nothing_goes_to_the_trash_before_the_upgrade_is_finalized()
     {
         Change(new TopicDeleted(_orders, "orders"));

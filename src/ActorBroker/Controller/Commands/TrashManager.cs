@@ -43,8 +43,12 @@ internal sealed class TrashManager(IMetadataLeader leader)
         var after = leader.ProposedState.Apply(events, before.Version).Image;
         var (oldDefaults, newDefaults) = (DefaultsIn(before), DefaultsIn(after));
         var nowMs = RetentionTime.Of(leader.Settings.Clock).NowMs;
+
+        // An entry needs the earlier defaults, and in the first moments of a cluster or a finalization no node has declared them.
+        IMetadataEvent[] own =
+            before.Agreed.Nodes.IsEmpty ? [new NodeSettingsDeclared(leader.Settings.Node.Id.Value, leader.Settings.Declared)] : [];
         return affected.Where(LosesRecords).Select(topic => topic.Id).Order().ToArray() is [_, ..] ids
-            ? [new TopicsTrashed(ids, nowMs, nowMs + (long)retention.TotalMilliseconds, changesDefaults), .. events]
+            ? [.. own, new TopicsTrashed(ids, nowMs, nowMs + (long)retention.TotalMilliseconds, changesDefaults), .. events]
             : events;
 
         TopicImage? TopicOf(IMetadataEvent change) =>
