@@ -450,7 +450,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             return;    // images that were published in a burst are scanned once
         }
 
-        if (image.Trash != _lastImage?.Trash)
+        // A new entry leaves nothing to erase, and listing a large trash after each deletion is costly.
+        if (image.Trash != _lastImage?.Trash && !(image.Trash.Count > _lastImage?.Trash.Count))
         {
             _services.Trash.Tell(new TrashChanged());
         }
