@@ -71,8 +71,12 @@ internal sealed record TrashEntry(
         int[][] replicas = [.. topic.Partitions.Select(partition => partition.Replicas.Select(node => node.Value).ToArray())];
         if (image.Trash.TryGetValue(topic.Id, out var earlier))
         {
-            return earlier with { IsExtended = true, Replicas = replicas,
-                ExpiresAtMs = Math.Max(earlier.ExpiresAtMs, trashed.ExpiresAtMs) };
+            return earlier with
+            {
+                IsExtended = true,
+                Replicas = replicas,
+                ExpiresAtMs = Math.Max(earlier.ExpiresAtMs, trashed.ExpiresAtMs)
+            };
         }
 
         var defaults = image.AllDefaults.Where(each => trashed.KeepsDefaults && RetentionSettings.Contains(each.Key));
