@@ -1,4 +1,3 @@
-using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Kafka;
@@ -67,7 +66,6 @@ internal sealed class BenchTopic : IAsyncDisposable
             await _admin.DeleteTopicAsync(Name, ct: CancellationToken.None);
             var backoff = new Backoff(_admin.Options.Clock, DeletionTimeout);
             while (!await IsGoneAsync() && await backoff.WaitAsync(CancellationToken.None)) { }
-            await PurgeAsync();
         }
         catch (UnknownTopicOrPartitionException)
         {
@@ -76,21 +74,6 @@ internal sealed class BenchTopic : IAsyncDisposable
         catch (BrokerException failure)
         {
             await _warnings.WriteLineAsync($"warning: {ErrorText.Of(failure)}: delete it with `actorbroker topics delete {Name}`");
-        }
-    }
-
-    private async Task PurgeAsync()
-    {
-        try
-        {
-            foreach (var item in (await _admin.ListTrashAsync(Name, CancellationToken.None)).Items.Where(item => item.IsDeliberate).Take(1))
-            {
-                await _admin.PurgeTrashAsync(item, CancellationToken.None);
-            }
-        }
-        catch (BrokerException)
-        {
-            // Other brokers have no trash, and ours empties it by itself.
         }
     }
 

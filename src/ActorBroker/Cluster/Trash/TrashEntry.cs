@@ -75,7 +75,7 @@ internal sealed record TrashEntry(
             {
                 IsExtended = true,
                 Replicas = replicas,
-                ExpiresAtMs = Math.Max(earlier.ExpiresAtMs, trashed.ExpiresAtMs)
+                ExpiresAtMs = Math.Max(earlier.ExpiresAtMs, trashed.ExpiresAtMs),
             };
         }
 
