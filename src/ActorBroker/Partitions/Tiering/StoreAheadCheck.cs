@@ -20,7 +20,7 @@ internal sealed class StoreAheadCheck(PartitionContext context, Replica replica,
     {
         var disposal = context.Storage.Disposal;
         if (!_hasPassed && !disposal.HasAcceptedRollback
-            && await RemoteObjects.NewestAsync(_objects.Store, _objects.Folder, cancel, after: root.Manifest.Id) is var (name, manifest)
+            && await FindLaterAsync(root, cancel) is var (name, manifest)
             && manifest.Summary.End > Math.Max(_logEnd, root.End.Value))
         {
             var finding = $"the object store is ahead of {context.Name}: it has the records up to offset {manifest.Summary.End}, and the "
@@ -34,5 +34,17 @@ internal sealed class StoreAheadCheck(PartitionContext context, Replica replica,
         }
 
         _hasPassed = true;
+    }
+
+    private async Task<(ManifestRef Name, RemoteManifest Manifest)?> FindLaterAsync(RemoteRoot root, CancellationToken cancel)
+    {
+        try
+        {
+            return await RemoteObjects.NewestAsync(_objects.Store, _objects.Folder, cancel, after: root.Manifest.Id);
+        }
+        catch (ObjectStoreException cause) when (cause.Error == ObjectStoreError.Damaged)
+        {
+            return null;    // it is no evidence, and blocks any restore until a new manifest replaces it
+        }
     }
 }

@@ -144,7 +144,11 @@ public sealed class TieredReplicaTests
         await trio.RestartAsync(1);
         await trio.LeaderAsync(above: 1, 1);
 
-        await trio.OffloadAsync("a");
+        var (offloading, disposal) = (trio.OffloadAsync("a"), trio[1].Storage.Disposal);
+        await Eventually.TrueAsync(() => disposal.IsSuspended);
+        await trio.UploadFailedAsync();
+        disposal.SetAside.Entries.ForEach(disposal.Purge);    // an operator lets the uploads resume
+        await offloading;
 
         await Eventually.TrueAsync(() => trio.RootOf(1) is { HasGarbage: false });
         Assert.True(trio.BucketHas("history"));
