@@ -88,7 +88,11 @@ internal sealed class SwarmGenerator
         _steps.Add($"wait {_random.OneOf(2, 8)}; snapshot *");
         Write();
         if (_mistake is not null) _steps.Add($"mistake c kind={_mistake}");    // the next check undoes it
-        if (_random.OneIn(12)) AddRandomFaults();
+        var hasRandomFaults = _random.OneIn(12);
+
+        // A full disk empties the trash, as it must, so the operator is quicker than the faults that fill disks.
+        if (_mistake is not null && (hasRandomFaults || _faults.Contains("fill-disk $N"))) _steps.Add("undo");
+        if (hasRandomFaults) AddRandomFaults();
         for (var episodes = _random.OneOf(1, 1, 2); episodes > 0; episodes--)
         {
             if (_drains) Add("drain $N", _random.OneOf(_nodes));
