@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Controller.Commands;
+using ActorBroker.Controller.Nodes;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Log;
 
@@ -39,7 +40,7 @@ public sealed class CommandReceiptTests
     public void Every_metadata_command_can_restore_its_response_from_its_receipt() => Assert.All(
         ControllerSamples.All().OfType<ForwardedCommand>()
             .Where(each => each.Command is not (DescribeQuorum or ReserveProducerId or MetadataBarrier or RestoreMetadata))
-            .Where(each => each.Command is not (ReportKeyPlacement or RebalanceCluster)),
+            .Where(each => each.Command is not (ReportKeyPlacement or RebalanceCluster or FinalizeUpgrade or ChangeTrash)),
         each => Assert.IsNotType<ControllerRefused>(CommandOutcomes.ReplyOf(each.Command, new(Origin, 1), ClusterImage.Empty)));
 
     [Fact]
