@@ -28,6 +28,7 @@ public sealed class TopicTests
             new BrokerNodeOptions { Set = [$"broker.partition.idle-timeout={idleTimeout}"] });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("first");
+        await Eventually.TrueAsync(() => !node.Metadata.Current.Agreed.Nodes.IsEmpty);    // the last record of the startup
         var before = node.Metadata.Current.Version;
         for (var i = 0; i < Topics; i++)
         {
