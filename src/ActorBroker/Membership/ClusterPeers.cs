@@ -19,6 +19,9 @@ internal sealed class ClusterPeers(Address self)
     /// <summary>A seed may be running that is not a member yet.</summary>
     public bool AwaitsSeeds { get; private set; }
 
+    /// <summary>This node is a member, with any status.</summary>
+    public bool HasJoined => At(Self) is not null;
+
     /// <summary>This node's member status is Up or WeaklyUp.</summary>
     public bool IsUp => _members.Any(member => member.Address.Equals(Self) && member.IsUp);
 

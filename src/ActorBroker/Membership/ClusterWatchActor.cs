@@ -21,6 +21,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly HashSet<Address> _members = [];
+    private readonly HashSet<Address> _unmetSeeds;
     private readonly HashSet<Address> _discovered = [];
     private readonly Dictionary<Address, Member> _unreachable = [];
     private readonly Action<MajorityReachabilityChanged> _report;
@@ -33,7 +34,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     /// <param name="report">Called when this node loses or regains contact with a majority.</param>
     public ClusterWatchActor(bool hadOthers, Action<MajorityReachabilityChanged> report)
     {
-        (_hadOthers, _report) = (hadOthers, report);
+        (_hadOthers, _report, _unmetSeeds) = (hadOthers, report, [.. _cluster.Settings.SeedNodes]);
         _seeds = string.Join(", ", _cluster.Settings.SeedNodes.Where(seed => !seed.Equals(_cluster.SelfAddress)).Select(HostAndPort));
         Receive<ClusterEvent.UnreachableMember>(
             OnUnreachable, lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
@@ -119,6 +120,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 
     private void OnMember(ClusterEvent.IMemberEvent change)
     {
+        _unmetSeeds.Remove(change.Member.Address);
         if (_members.Add(change.Member.Address))
         {
             CheckMajority();
@@ -143,10 +145,10 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Another node has quarantined this process and ignores it from now on, so this node restarts without waiting for its own
-    /// failure detector.</summary>
+    /// failure detector. That node may be a seed which accepted a join that this node had given up.</summary>
     private void OnQuarantined(ThisActorSystemQuarantinedEvent refused)
     {
-        if (_isExpelled || !_members.Contains(refused.RemoteAddress))
+        if (_isExpelled || !(_members.Contains(refused.RemoteAddress) || _unmetSeeds.Contains(refused.RemoteAddress)))
         {
             return;
         }
@@ -155,7 +157,14 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         _log.Warning(
             "The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin",
             HostAndPort(refused.RemoteAddress));
-        _cluster.Down(_cluster.SelfAddress);
+        if (_members.Count > 0)
+        {
+            _cluster.Down(_cluster.SelfAddress);
+        }
+        else
+        {
+            _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
     }
 
     /// <summary>The seeds can lack a node, because a crash may come before the <see cref="PeersFile"/> is written.</summary>

@@ -76,9 +76,15 @@ internal sealed record NodeRejected(
     [property: JsonPropertyName("FolderId")] Guid? FolderId = null,
     [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage;
 
-/// <summary>Reply of a node that does not lead.</summary>
+/// <summary>Reply of a node that does not lead, or whose Akka cluster lacks the sender.</summary>
 /// <param name="HasMetadata">Whether it belongs to a bootstrapped cluster.</param>
-internal sealed record RegistrationRedirected([property: JsonPropertyName("HasMetadata")] bool HasMetadata) : IPeerMessage;
+internal sealed record RegistrationRedirected([property: JsonPropertyName("HasMetadata")] bool HasMetadata) : IPeerMessage
+{
+    /// <summary>The responder is in an Akka cluster that does not list the sender. Never set up to release 1.3.0.</summary>
+    [JsonPropertyName("IsNotMember")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsNotMember { get; init; }
+}
 
 /// <summary>Command: a node requests a controlled shutdown. Repeated until <see cref="LeaveProgress"/> allows it.</summary>
 /// <param name="IsGone">It is stopping now.</param>

@@ -16,10 +16,14 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
     /// <summary>Longer than an election, even after a node was downed.</summary>
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(30);
 
+    /// <summary>About five seconds of requests, which is ample for the gossip of a join. A pause of this node does not count.</summary>
+    private const int DenialsMax = 15;
+
+    private readonly Dictionary<Address, (int Count, TimeSpan Round)> _denials = [];
     private readonly Dictionary<Address, (bool HasMetadata, (NodeId, Guid)? From)> _responses = [];
     private TimeSpan _nextRequest;
     private TimeSpan? _upSince;
-    private TimeSpan? _reminded;
+    private TimeSpan? _nextReminder;
 
     /// <summary>The metadata leader has registered this node.</summary>
     public bool IsAccepted { get; private set; }
@@ -52,16 +56,31 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
         return true;
     }
 
-    /// <summary>Whether to log again that this node still waits to be accepted.</summary>
+    /// <summary>Whether to log that this node still waits. Before it has joined, <see cref="ClusterWatchActor"/> does.</summary>
     public bool IsReminderDue()
     {
-        var isDue = !IsAccepted && now() - (_reminded ?? _upSince) >= WarningInterval;
+        var isDue = peers.HasJoined && now() >= (_nextReminder ??= now() + WarningInterval);
         if (isDue)
         {
-            _reminded = now();
+            _nextReminder = now() + WarningInterval;
         }
 
         return isDue;
+    }
+
+    /// <summary>Counts the consecutive rounds of requests in which a member has denied that this node is a member too.</summary>
+    /// <returns>True if the two are in different Akka clusters. A node that forms one while its join is in flight stays listed in the
+    /// other, where it answers heartbeats and ignores gossip.</returns>
+    public bool ConfirmsSplit(Address from, bool isDenied)
+    {
+        _denials.Remove(from, out var before);
+        if (!isDenied || peers.At(from) is not { IsLive: true })
+        {
+            return false;
+        }
+
+        _denials[from] = (before.Count + (before.Round == _nextRequest ? 0 : 1), _nextRequest);
+        return _denials[from].Count >= DenialsMax;
     }
 
     public void Responded(Address from, bool hasMetadata) => _responses[from] = (hasMetadata, IdentityAt(from));

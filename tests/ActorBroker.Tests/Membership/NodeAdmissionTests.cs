@@ -96,13 +96,29 @@ public sealed class NodeAdmissionTests
     }
 
     [Fact]
-    public void Unaccepted_member_logs_twice_a_minute()
+    public void Waiting_member_logs_twice_a_minute()
     {
         Assert.Empty(RemindersWithin(seconds: 100));    // a node that waits for seeds logs that instead
         Join(2, joined: 1);
         Assert.Equal([30, 60, 90], RemindersWithin(seconds: 100));
         _admission.Accepted(AddressOf(1), 17);
-        Assert.Empty(RemindersWithin(seconds: 100));
+        Assert.Equal([20, 50, 80], RemindersWithin(seconds: 100));    // it has yet to catch up
+    }
+
+    [Fact]
+    public void Only_a_lasting_denial_of_membership_confirms_a_split()
+    {
+        Join(2, joined: 1);
+        Join(1, joined: 2);
+        Assert.DoesNotContain(true, Enumerable.Range(0, 100).Select(_ => _admission.ConfirmsSplit(AddressOf(1), isDenied: true)));
+        Assert.DoesNotContain(true, Enumerable.Range(1, 100).Select(round => Round(isDenied: round % 10 != 0)));
+        Assert.Contains(true, Enumerable.Range(0, 15).Select(_ => Round(isDenied: true)));
+
+        bool Round(bool isDenied)
+        {
+            _now += TimeSpan.FromSeconds(1);
+            return _admission.IsDue() && _admission.ConfirmsSplit(AddressOf(1), isDenied);
+        }
     }
 
     private List<int> RemindersWithin(int seconds)

@@ -36,9 +36,7 @@ internal sealed class NodeRegistration(
 
         if (_admission.IsReminderDue())
         {
-            context.Log.Warning(
-                "No metadata leader has responded yet. A majority of the voters must be running, with their data: start them. "
-                + "If they or their data are lost for good, see `actorbroker-node force-new-quorum --help`");
+            context.Log.Warning("Node {0} is not ready: {1}", context.Id, WhyWaiting());
         }
 
         if (replica.Log is null && _admission.MayBootstrap)
@@ -98,7 +96,9 @@ internal sealed class NodeRegistration(
 
     public void OnRequest(RegisterNode request, IActorRef sender)
     {
-        if (leader.Local is { } local)
+        // The leader has no link to a node that is not a member, and would mark it offline at its next tick.
+        var isNotMember = context.Peers.HasJoined && !sender.Equals(context.Self) && context.Peers.At(sender.Path.Address) is null;
+        if (leader.Local is { } local && (request.IsRunning || !isNotMember))
         {
             local.Register(request, sender);
         }
@@ -113,11 +113,19 @@ internal sealed class NodeRegistration(
         }
         else
         {
-            sender.Tell(new RegistrationRedirected(replica.HasCluster), context.Self);
+            sender.Tell(new RegistrationRedirected(replica.HasCluster) { IsNotMember = isNotMember }, context.Self);
         }
     }
 
-    public void OnNotLeader(RegistrationRedirected response, Address from) => _admission.Responded(from, response.HasMetadata);
+    public void OnRedirected(RegistrationRedirected response, Address from, ActorSystem system)
+    {
+        _admission.Responded(from, response.HasMetadata);
+        if (!IsComplete && _admission.ConfirmsSplit(from, response.IsNotMember))
+        {
+            context.Log.Warning("Node {0} and the node at {1} have formed separate Akka clusters; restarting to rejoin", context.Id, from);
+            _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
+    }
 
     public void OnAccepted(NodeAccepted accepted, Address from)
     {
@@ -194,6 +202,19 @@ internal sealed class NodeRegistration(
 
         _refusedBy.Add(member.Node);
         return 2 * _refusedBy.Count < nodes.Count;
+    }
+
+    private string WhyWaiting()
+    {
+        var peers = context.Peers;
+        var reached = string.Join(", ", peers.OtherMembers.Append(peers.Self).Select(peers.At).OfType<ClusterMember>()
+            .Where(member => member.IsLive).Select(member => member.Node.Value).Order());
+        var voters = replica.Log is { } log ? $" ({string.Join(", ", log.Replica.Membership.Voters.Select(voter => voter.Node))})" : "";
+        return !peers.IsUp ? $"the Akka cluster has yet to admit it. Reachable nodes: {reached}"
+            : _admission.IsAccepted ? $"it has metadata up to offset {replica.Image.Version} of {_admission.Version}. "
+                + "Check that the nodes reach each other's Kafka ports"
+            : $"no metadata leader has responded yet. Reachable nodes: {reached}. A majority of the voters{voters} must be running, with "
+                + "their data: start them. If they or their data are lost for good, see `actorbroker-node force-new-quorum --help`";
     }
 
     private void Fail(string reason) => context.Node.Broker.Tell(new NodeRejected(reason));
