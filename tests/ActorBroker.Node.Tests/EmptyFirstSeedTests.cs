@@ -32,7 +32,7 @@ public sealed class EmptyFirstSeedTests : IDisposable
     }
 
     [Fact]
-    public async Task It_searches_again_while_a_running_seed_does_not_join_and_starts_alone_when_none_responds()
+    public async Task It_searches_again_while_a_running_seed_does_not_join_and_forms_a_cluster_only_with_a_second_node()
     {
         var waitingElsewhere = Start(2, seeds: [_ports[2]]);
         using var one = Start(1);
@@ -42,7 +42,11 @@ public sealed class EmptyFirstSeedTests : IDisposable
             Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));
         }
 
-        await one.ReadyAsync();
+        await one.AwaitLineAsync("does not form a new cluster alone");
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));
+        using var three = Start(3);
+        await Task.WhenAll(one.ReadyAsync(), three.ReadyAsync());
     }
 
     private string DataOf(int id) => Path.Combine(_folder.FullName, $"node-{id}");
