@@ -121,6 +121,18 @@ public sealed class QuorumManagerTests
     }
 
     [Fact]
+    public void Quorum_shrinks_only_after_the_minority_has_had_time_to_stop_too()
+    {
+        RunUntilStable();
+        _leadership.Given(
+            [.. Enumerable.Range(1, 7).Except([Leader.Id.Node]).Select(node => new NodeStatusChanged(node, true, false, true))]);
+        Assert.Null(_voters.Next(Leader.Log.Replica));
+
+        _leadership.Now += TimeSpan.FromSeconds(2);
+        Assert.Equal(ChangeKind.Demote, _voters.Next(Leader.Log.Replica)?.Kind);
+    }
+
+    [Fact]
     public void No_voter_is_removed_when_all_nodes_leave()
     {
         RunUntilStable();

@@ -13,7 +13,11 @@ internal sealed class QuorumManager(IMetadataLeader leadership)
     /// <summary>A voter that is offline for this long is replaced, if a learner has caught up.</summary>
     private static readonly TimeSpan ReplacedAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>When a majority is stopping, the other voters have this long to begin their shutdown too.</summary>
+    private static readonly TimeSpan ShrinksAfter = TimeSpan.FromSeconds(2);
+
     private readonly Dictionary<int, TimeSpan> _missingSince = [];
+    private TimeSpan? _majorityLeavingSince;
 
     /// <summary>The next change. In order of priority: removals, new learners, promotions, replacements, the spread over racks.</summary>
     public MembershipChange? Next(ReplicatedLog replica)
@@ -81,8 +85,8 @@ internal sealed class QuorumManager(IMetadataLeader leadership)
     }
 
     /// <summary>When a voter shuts down, the quorum may have to shrink by one. An offline voter is demoted before the stopping
-    /// one.</summary>
-    private static MembershipChange? Leaving(ReplicatedLog replica, Raft.Membership membership, ClusterImage image)
+    /// one. A cluster that stops as a whole keeps its voters, so that any majority can restart it.</summary>
+    private MembershipChange? Leaving(ReplicatedLog replica, Raft.Membership membership, ClusterImage image)
     {
         ReplicaId? offline = null;
         ReplicaId? leaving = null;
@@ -97,7 +101,10 @@ internal sealed class QuorumManager(IMetadataLeader leadership)
             leaving ??= node is { IsOnline: true, IsLeaving: true } ? voter : null;
         }
 
-        return leaving is { } last && ShouldRemoveVoter(membership, image)
+        var isMajority = leaving is not null && 2 * membership.Voters.Count(voter => IsAvailable(image, voter)) < membership.Voters.Length;
+        _majorityLeavingSince = isMajority ? _majorityLeavingSince ?? leadership.Now : null;
+        var mayAllStop = leadership.Now - _majorityLeavingSince < ShrinksAfter;
+        return leaving is { } last && !mayAllStop && ShouldRemoveVoter(membership, image)
             ? new MembershipChange(ChangeKind.Demote, offline ?? last)
             : null;
     }
