@@ -37,17 +37,24 @@ public sealed class ColdStartTests(ITestOutputHelper output) : IDisposable
         await three.AwaitLineAsync("Waiting for a node");
 
         // The handshake advances by one message a turn, so node 1 receives the join only after node 3 has given it up.
-        foreach (var (running, paused) in new[] { (one, three), (three, one), (one, three), (three, one) })
+        foreach (var seconds in (double[])[1.5, 7.5])
+        {
+            await RunAloneAsync(one, three, 1.5);
+            await RunAloneAsync(three, one, seconds);
+        }
+
+        await RunAloneAsync(one, three, 1.5);
+        three.Signal("CONT");
+        await one.ReadyAsync();
+        Start(2);
+        await ReadyAsync();
+
+        static Task RunAloneAsync(NodeProcess running, NodeProcess paused, double seconds)
         {
             paused.Signal("STOP");
             running.Signal("CONT");
-            await Task.Delay(TimeSpan.FromSeconds(1.5));
+            return Task.Delay(TimeSpan.FromSeconds(seconds));
         }
-
-        await Task.Delay(TimeSpan.FromSeconds(6));
-        one.Signal("CONT");
-        Start(2);
-        await ReadyAsync();
     }
 
     [Fact]
