@@ -206,7 +206,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<RegisterNode>(request => _registration.OnRequest(request, Sender));
         Command<NodeAccepted>(accepted => _registration.OnAccepted(accepted, Sender.Path.Address));
         Command<NodeRejected>(rejected => _registration.OnRejected(rejected, Sender.Path.Address, Context.System));
-        Command<RegistrationRedirected>(response => _registration.OnRedirected(response, Sender.Path.Address, Context.System));
+        Command<RegistrationRedirected>(response => _registration.OnRedirected(response, Sender.Path.Address, Context.System.EventStream));
         Command<FindCluster>(probe => _isolation.OnProbe(probe, Sender, Context.System.EventStream));
         Command<ClusterFound>(found => _isolation.OnFound(found, Sender.Path.Address, Context.System));
         Command<LeaveCluster>(_ => (_shutdown ??= new ControlledShutdown(_context, _leader, _registration, Sender)).Advance());

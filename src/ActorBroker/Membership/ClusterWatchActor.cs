@@ -46,6 +46,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
                 "Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", HostAndPort(lost.Address)),
                     lost => _members.Contains(lost.Address));
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
+        Receive<ClusterSplit>(split => Rejoin(split.Member, "has formed a separate Akka cluster"));
         Receive<PeerDiscovered>(OnDiscovered);
         Receive<SeedsTick>(OnSeedsTick);
         Receive<BeginTick>(_ => Begin());
@@ -61,6 +62,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
             typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(PeerDiscovered));
+        Context.System.EventStream.Subscribe(Self, typeof(ClusterSplit));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         if (_seeds.Length > 0)
         {
@@ -148,15 +150,22 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     /// failure detector. That node may be a seed which accepted a join that this node had given up.</summary>
     private void OnQuarantined(ThisActorSystemQuarantinedEvent refused)
     {
-        if (_isExpelled || !(_members.Contains(refused.RemoteAddress) || _unmetSeeds.Contains(refused.RemoteAddress)))
+        if (_members.Contains(refused.RemoteAddress) || _unmetSeeds.Contains(refused.RemoteAddress))
+        {
+            Rejoin(refused.RemoteAddress, "excluded this node, which was unreachable for too long");
+        }
+    }
+
+    /// <summary>A member downs itself, because leaving would wait for the other node to agree.</summary>
+    private void Rejoin(Address other, string reason)
+    {
+        if (_isExpelled)
         {
             return;
         }
 
         _isExpelled = true;
-        _log.Warning(
-            "The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin",
-            HostAndPort(refused.RemoteAddress));
+        _log.Warning("The node at {0} {1}; restarting to rejoin", HostAndPort(other), reason);
         if (_members.Count > 0)
         {
             _cluster.Down(_cluster.SelfAddress);

@@ -105,6 +105,9 @@ internal sealed record FindCluster([property: JsonPropertyName("ClusterId")] Gui
 /// <summary>Event: a node of this cluster has probed this one, which has not joined an Akka cluster yet.</summary>
 internal sealed record PeerDiscovered(Address Address);
 
+/// <summary>Event: this member is in another Akka cluster, which does not list this node.</summary>
+internal sealed record ClusterSplit(Address Member);
+
 /// <summary>Reply to <c>FindCluster</c>: the sender of the probe should join the responder's Akka cluster. The responder knows a metadata
 /// leader, or is isolated too and has the lower address.</summary>
 internal sealed record ClusterFound([property: JsonPropertyName("ClusterId")] Guid ClusterId) : IPeerMessage;

@@ -117,13 +117,12 @@ internal sealed class NodeRegistration(
         }
     }
 
-    public void OnRedirected(RegistrationRedirected response, Address from, ActorSystem system)
+    public void OnRedirected(RegistrationRedirected response, Address from, EventStream events)
     {
         _admission.Responded(from, response.HasMetadata);
         if (!IsComplete && _admission.ConfirmsSplit(from, response.IsNotMember))
         {
-            context.Log.Warning("Node {0} and the node at {1} have formed separate Akka clusters; restarting to rejoin", context.Id, from);
-            _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+            events.Publish(new ClusterSplit(from));
         }
     }
 
