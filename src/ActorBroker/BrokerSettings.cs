@@ -120,7 +120,14 @@ public sealed record BrokerSettings(
                     + "a public CA could join as a node.");
         }
 
-        return settings with { Kafka = settings.Kafka with { Described = [.. StaticNodeConfigs.Of(settings)], Groups = settings.Groups } };
+        var kafka = settings.Kafka with
+        {
+            Described = [.. StaticNodeConfigs.Of(settings)],
+            Groups = settings.Groups,
+            DescriptorsMax = OpenFileLimit.LeftForConnections(
+                settings.OpenFilesMax + settings.HttpConnectionsMax, OpenFileLimit.Allowed ?? int.MaxValue),
+        };
+        return settings with { Kafka = kafka };
     }
 
     /// <summary>Rejects an incomplete security configuration, which would only look secure.</summary>

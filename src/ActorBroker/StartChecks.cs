@@ -26,6 +26,12 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
             warnings.Add(tooFew);
         }
 
+        if (settings.Kafka.DescriptorsMax < settings.Kafka.ConnectionsMax / 2)
+        {
+            warnings.Add($"This process's limit on open files has room for {settings.Kafka.DescriptorsMax} connections, not for "
+                + $"{settings.Kafka.ConnectionsMax} (broker.kafka.connections-max): raise `ulimit -n`, or lower the setting");
+        }
+
         if (settings.ObjectStore.IsConfigured
             && await ObjectStoreCheck.RunAsync(settings.ObjectStore, settings.NodeId, cancellationToken).ConfigureAwait(
                 false) is { } storeWarning)

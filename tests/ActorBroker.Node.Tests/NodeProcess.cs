@@ -50,20 +50,17 @@ internal sealed class NodeProcess : IDisposable
 
     public static NodeProcess StartIn(string folder, params string[] arguments) => StartIn(folder, [], arguments);
 
-    public static NodeProcess StartIn(string folder, (string Name, string Value)[] environment, string[] arguments)
+    /// <param name="launcher">A command that runs the rest of its command line.</param>
+    public static NodeProcess StartIn(
+        string folder, (string Name, string Value)[] environment, string[] arguments, string[]? launcher = null)
     {
-        var start = new ProcessStartInfo(IsInterruptIgnored() ? "env" : "dotnet")
+        string[] command = [.. launcher ?? (IsInterruptIgnored() ? ["env", "--default-signal=INT"] : []), "dotnet"];
+        var start = new ProcessStartInfo(command[0], command[1..])
         {
             WorkingDirectory = folder,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        if (IsInterruptIgnored())
-        {
-            start.ArgumentList.Add("--default-signal=INT");
-            start.ArgumentList.Add("dotnet");
-        }
-
         start.ArgumentList.Add(Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll"));
         foreach (var argument in arguments)
         {

@@ -117,6 +117,9 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
     private string? WhyRefused(IClientConnection connection) =>
         _sessions.Count >= _node.Settings.ConnectionsMax
             ? $"{_sessions.Count} connections are open, the limit (broker.kafka.connections-max)"
+        : _sessions.Count >= _node.Settings.DescriptorsMax
+            ? $"{_sessions.Count} connections are open, all that the process's limit on open files has room for: raise `ulimit -n`, "
+                + "or lower broker.storage.open-files-max"
         : _node.Settings.ConnectionsPerAddressMax is { } max && _byAddress.GetValueOrDefault(connection.Address) >= max
             ? $"{max} connections from {connection.Address} are open, the limit (broker.kafka.connections-per-address-max)"
         : null;

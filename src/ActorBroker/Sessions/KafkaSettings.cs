@@ -32,6 +32,9 @@ public sealed record KafkaSettings(
     /// <summary>The defaults and bounds of per-group settings, or null if this node does not support per-group settings.</summary>
     internal Groups.GroupSettings? Groups { get; init; }
 
+    /// <summary>The connections that the process's limit on open files has room for.</summary>
+    internal int DescriptorsMax { get; init; } = int.MaxValue;
+
     public static KafkaSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActorBroker.Storage;
 
-/// <summary>The default limit on a node's open files.</summary>
+/// <summary>Divides the process's descriptors between a node's files and its connections.</summary>
 internal static class OpenFileLimit
 {
     /// <summary>The minimum. With fewer, files would be reopened constantly.</summary>
@@ -21,6 +21,10 @@ internal static class OpenFileLimit
 
     /// <summary>Half of what this process may open: the rest is for connections.</summary>
     public static int Recommended => Math.Max(Minimum, (Allowed / 2) ?? Fallback);
+
+    /// <summary>The descriptors for Kafka connections. A node whose files may take them all still serves some clients.</summary>
+    /// <param name="taken">The limits of partition files and of HTTP connections.</param>
+    public static int LeftForConnections(int taken, int allowed) => Math.Max(allowed / 16, allowed - taken - Reserved);
 
     /// <returns>Null if the process limit leaves room for that many partition files.</returns>
     public static string? WarningFor(int filesMax, int allowed) => allowed - filesMax >= Reserved ? null
