@@ -28,6 +28,8 @@ tests:
         values: "0x20 1x39"
       - series: 'actorbroker_peer_broken_links{job="actorbroker", instance="one", port="akka"}'
         values: "0x60"
+      - series: 'actorbroker_certificate_remaining_seconds{job="actorbroker", instance="one"}'
+        values: "1815000-60x60"
       - series: 'actorbroker_clock_suspect{job="actorbroker", instance="one"}'
         values: "0x20 1x39"
       - series: 'actorbroker_clock_suspect{job="actorbroker", instance="two"}'
@@ -74,6 +76,8 @@ tests:
           - labels: '{alertname="BrokerDiskNearlyFull", instance="one"}'
             value: 1
           - labels: '{alertname="BrokerUploadsLag", instance="one"}'
+            value: 1
+          - labels: '{alertname="BrokerCertificateExpiring", instance="one"}'
             value: 1
           - labels: '{alertname="BrokerLinkBroken", instance="one"}'
             value: 1

@@ -125,6 +125,14 @@ groups:
           summary: "{{ $labels.instance }} cannot reach the {{ $labels.port }} port of a running node"
           description: "`actorbroker doctor` names the link. Check the network and the firewalls between the two nodes."
 
+      - alert: BrokerCertificateExpiring
+        expr: actorbroker_certificate_remaining_seconds < 21 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The TLS certificate of {{ $labels.instance }} expires within three weeks, or has expired"
+          description: "Renew the file in broker.security.certificate; the running node reloads it. `actorbroker doctor` shows the date."
+
       - alert: BrokerClockSuspect
         expr: actorbroker_clock_suspect > 0
         for: 1m

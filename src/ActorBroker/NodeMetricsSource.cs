@@ -142,6 +142,8 @@ internal sealed class NodeMetricsSource(
 
     public ClockReadings Clock => Storage.ClusterClock.ReadingsOf(node.Clock);
 
+    public TimeSpan? CertificateLeft => node.Security.ReadExpiry?.Invoke().Left;
+
     public DamageReadings Damage => new(
         node.Storage.Damage.Found, node.Storage.Damage.Repaired, node.Storage.Damage.Open.Count, node.Scrubs.Bytes,
         TimeSpan.FromMilliseconds(Math.Max(0, Log.RetentionTime.Of(node.Clock).NowMs - node.Scrubs.DueMs)));

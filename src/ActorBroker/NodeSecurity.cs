@@ -96,6 +96,7 @@ internal sealed class NodeSecurity
 
         return new ClientSecurity(_access, _settings.CertificateUser, _mechanisms)
         {
+            ReadExpiry = Certificates is null ? null : Certificates.ReadExpiry,
             CertificateRules = _settings.CertificateRules,
             DisconnectsOnPasswordChange = _settings.DisconnectsOnPasswordChange,
             Warn = Warn,

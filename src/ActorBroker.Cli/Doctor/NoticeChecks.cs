@@ -2,12 +2,15 @@ using ActorBroker.Cli.Administration;
 
 namespace ActorBroker.Cli.Doctor;
 
-/// <summary>The findings about data that the nodes have refused to destroy. Pure.</summary>
+/// <summary>The findings that the nodes report as notices. Pure.</summary>
 internal static class NoticeChecks
 {
     public static IEnumerable<Finding> Of(ClusterSample sample) => sample.Metrics.Values.SelectMany(node => node.Notices).Distinct()
         .Select(notice => notice.Kind switch
         {
+            CertificateNotices.Expiring or CertificateNotices.Expired => new Finding(
+                notice.Kind == CertificateNotices.Expired ? Severity.Problem : Severity.Warning, notice.Kind, notice.Subject, notice.Text,
+                "renew the file in broker.security.certificate, which the running node reloads, and check again", "doctor"),
             TrashNames.SettingsDiffer => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,
                 "give all nodes the same value in their files, restart them, and check again", "doctor"),

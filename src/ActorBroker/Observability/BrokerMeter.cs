@@ -160,6 +160,9 @@ internal sealed class BrokerMeter : IDisposable
         Gauge(
             "actorbroker.connection.count", "{connection}", "Open connections of Kafka clients and of other nodes.",
             () => Single(node.Connections));
+        Gauge(
+            "actorbroker.certificate.remaining", "s", "Time until the node's TLS certificate or one of its intermediates expires.",
+            () => node.CertificateLeft is { } left ? Single((long)left.TotalSeconds) : []);
         _meter.CreateObservableCounter(
             "actorbroker.connection.throttled", () => node.Paused.TotalSeconds, "s",
             "Total time for which quotas have throttled client connections.");

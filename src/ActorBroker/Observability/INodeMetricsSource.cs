@@ -60,6 +60,9 @@ internal interface INodeMetricsSource : IShareReadings
     /// <summary>The running nodes that this one cannot reach, by port.</summary>
     (int Akka, int Kafka) BrokenLinks { get; }
 
+    /// <summary>The time until the TLS certificate expires; null without one.</summary>
+    TimeSpan? CertificateLeft { get; }
+
     /// <summary>The disk is so much slower than those of the other nodes that this node does not lead.</summary>
     bool HasSlowDisk { get; }
 

@@ -21,6 +21,9 @@ internal sealed record ClientSecurity(AccessSettings Access, CertificateUser Cer
     /// <summary>Logs a warning about what a client configures, at a limited rate.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
+    /// <summary>Null without TLS.</summary>
+    public Func<CertificateExpiry>? ReadExpiry { get; init; }
+
     /// <summary>Null if auditing is off.</summary>
     public AuditTrail? Audit { get; init; }
 }

@@ -27,6 +27,22 @@ public sealed class NodeCertificateTests : IDisposable
         Assert.Matches(expected, string.Join('\n', warnings));
     }
 
+    [Theory]
+    [InlineData(100, null)]
+    [InlineData(5, "certificate-expiring")]
+    [InlineData(-1, "certificate-expired")]
+    public async Task Expiry_shows_in_the_metric_and_in_the_notices(int daysLeft, string? notice)
+    {
+        var file = Write("node", daysLeft).Replace('\\', '/');
+        var config = $$"""broker.security { certificate = "{{file}}", certificate-key = "{{file}}" }""";
+        using var meter = new MeterReading(node: 681);
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 681, Config = config, Clock = _clock });
+        using var admin = new ActorBroker.Client.BrokerAdmin(node.BootstrapServers);
+
+        Assert.Equal(daysLeft * 86_400, meter.Read()["certificate.remaining"]);
+        Assert.Equal(notice, (await admin.DescribeMetricsAsync(new(681)))!.Notices.SingleOrDefault().Kind);
+    }
+
     [Fact]
     public async Task Expired_certificate_for_the_Akka_port_fails_the_start_with_its_file_and_date()
     {

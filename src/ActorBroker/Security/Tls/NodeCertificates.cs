@@ -13,8 +13,6 @@ internal sealed class NodeCertificates
 {
     private static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long before expiry the daily warning starts.</summary>
-    private static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(21);
     private static readonly TimeSpan ExpiryWarningInterval = TimeSpan.FromDays(1);
 
     /// <summary>id-kp-serverAuth (RFC 5280, 4.2.1.12).</summary>
@@ -61,6 +59,8 @@ internal sealed class NodeCertificates
 
         return files.Certificate;
     }
+
+    public CertificateExpiry ReadExpiry() => ExpiryOf(Latest());
 
     public SslServerAuthenticationOptions ForClients(ClientCertificates wanted)
     {
@@ -236,16 +236,22 @@ internal sealed class NodeCertificates
     private bool IsInDate(X509Certificate2 certificate) =>
         _clock.GetUtcNow() is var now && certificate.NotBefore <= now && now < certificate.NotAfter;
 
+    private CertificateExpiry ExpiryOf(CertificateFiles files)
+    {
+        var first = files.Context.IntermediateCertificates.Prepend(files.Certificate).MinBy(each => each.NotAfter)!;
+        var subject = ReferenceEquals(first, files.Certificate) ? "certificate" : $"intermediate CA {first.Subject}";
+        var left = first.NotAfter - _clock.GetUtcNow();
+        return new(left, $"{subject} {(left > TimeSpan.Zero ? "expires" : "expired")} at {Utc(first.NotAfter)}");
+    }
+
     private void WarnIfExpiring(CertificateFiles files)
     {
-        var now = _clock.GetUtcNow();
-        var first = files.Context.IntermediateCertificates.Prepend(files.Certificate).MinBy(each => each.NotAfter)!;
-        if ((first.NotAfter < now + ExpiryWarningPeriod || now < files.Certificate.NotBefore) && now - _warnedAt > ExpiryWarningInterval)
+        var (now, expiry) = (_clock.GetUtcNow(), ExpiryOf(files));
+        if ((expiry.IsNear || now < files.Certificate.NotBefore) && now - _warnedAt > ExpiryWarningInterval)
         {
             _warnedAt = now;
-            var subject = ReferenceEquals(first, files.Certificate) ? "certificate" : $"intermediate CA {first.Subject}";
-            _warn(WhyOutOfDate() ?? $"the node's {subject} expires at {Utc(first.NotAfter)}: "
-                + $"put a new one into {_settings.Certificate}, which is reloaded while the node runs");
+            _warn(WhyOutOfDate()
+                ?? $"the node's {expiry.Text}: put a new one into {_settings.Certificate}, which is reloaded while the node runs");
         }
     }
 

@@ -36,6 +36,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
         (_metrics.DamageFound, _metrics.DamageRepaired) = (node.Storage.Damage.Found, node.Storage.Damage.Repaired);
         _metrics.LastScrubMs = node.Scrubs.LastEndedMs;
         AddNotices(node);
+        AddCertificateNotice(node);
         AddTopics(node);
         AddCommittedOffsets(node);
         SendSubRequest(0, node.Host, new MeasureDisk(Request.SubRequestId(0)));
@@ -70,6 +71,15 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
            where entry is not null && MayDescribe(ResourceKind.Topic, topic.Name)
            select new NoticeData { Kind = TrashNames.RestoreUnfinished, Subject = topic.Name, Text = entry },
     ];
+
+    private void AddCertificateNotice(NodeServices node)
+    {
+        if (node.Security.ReadExpiry?.Invoke() is { IsNear: true } expiry)
+        {
+            var kind = expiry.Left > TimeSpan.Zero ? CertificateNotices.Expiring : CertificateNotices.Expired;
+            _metrics.Notices.Add(new() { Kind = kind, Subject = node.Node.ToString(), Text = $"node {node.Node}'s {expiry.Text}" });
+        }
+    }
 
     private void AddTopics(NodeServices node)
     {
