@@ -45,6 +45,9 @@ public ref struct RecordReader
     /// <summary>The record that the last <see cref="MoveNext"/> found.</summary>
     public readonly Record Current => new(_payload, _record, OffsetOf(_record), TimestampOf(_record));
 
+    /// <summary>The size of all records after decompression.</summary>
+    public readonly int PayloadBytes => _payload.Length;
+
     /// <summary>Why reading ended early; <see cref="BatchError.None"/> after the last record of a good batch.</summary>
     public BatchError Error { get; private set; }
 

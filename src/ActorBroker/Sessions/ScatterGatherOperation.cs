@@ -47,7 +47,7 @@ internal abstract class ScatterGatherOperation(PendingRequest request) : IReplyT
         Finish();
     }
 
-    public void OnAbandoned()
+    public virtual void OnAbandoned()
     {
     }
 

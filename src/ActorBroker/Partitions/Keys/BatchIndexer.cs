@@ -8,13 +8,15 @@ internal static class BatchIndexer
 {
     /// <summary>Indexes the part of a batch from the index's end on. Compaction may have extended a batch that is already
     /// indexed.</summary>
+    /// <returns>The size of the batch after decompression.</returns>
     /// <exception cref="InvalidDataException">A record cannot be decoded. The index has taken those before it.</exception>
-    public static void Apply(IKeyIndex index, BatchView batch)
+    public static int Apply(IKeyIndex index, BatchView batch)
     {
-        var state = index.State;
+        var (state, bytes) = (index.State, batch.SizeInBytes);
         if (!batch.IsControl)
         {
             using var records = new RecordReader(batch);
+            bytes = BatchView.HeaderBytes + records.PayloadBytes;
             foreach (var record in records)
             {
                 if (!record.Key.IsNull && record.Offset.Value >= state.End)
@@ -30,6 +32,7 @@ internal static class BatchIndexer
         }
 
         state.End = Math.Max(state.End, batch.NextOffset.Value);
+        return bytes;
     }
 
     public static void Add(IKeyIndex index, BatchView batch, KeyHash key, long offset, long version, KeyEntryKind kind)

@@ -14,6 +14,7 @@ namespace ActorBroker.Partitions.Keys;
 internal sealed class KeyLeader(PartitionActor actor, LeaderState leader, KeyedLog keys)
 {
     private readonly Queue<Unconfirmed> _unconfirmed = new();
+    private readonly TurnBudget _reads = new(8 * ByteSizes.MiB);
     private readonly LeaderChecks _checks = new(leader.Replica.Raft, actor.PartitionContext);
     private readonly VersionStamper _stamper = new(keys);
     private readonly VersionCarrier _carrier = new(actor, leader, keys);
@@ -127,6 +128,7 @@ internal sealed class KeyLeader(PartitionActor actor, LeaderState leader, KeyedL
 
     public void AfterMessage(object message)
     {
+        _reads.BeginTurn(message);
         _carrier.AfterMessage(message);
         _placement.AfterMessage(message);
         if (message is LeaderConfirmed confirmed)
@@ -152,7 +154,11 @@ internal sealed class KeyLeader(PartitionActor actor, LeaderState leader, KeyedL
             if (next.Reply is KeyRead read)
             {
                 leader.WriteStagedBatches();
-                read.Complete(next.Client, _self);
+                if (!read.TryComplete(next.Client, _self, _reads))
+                {
+                    keys.Wake();
+                    return;
+                }
             }
             else
             {

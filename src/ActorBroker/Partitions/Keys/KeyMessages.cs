@@ -12,7 +12,7 @@ internal readonly record struct KeyLookup(byte[] Key, long FromVersion, int Reco
 
 /// <summary>Command: read keys. Answered by <see cref="KeysRead"/> or <see cref="FetchRefused"/>.</summary>
 /// <param name="BytesMax">A soft limit for each key: its first record is returned whole.</param>
-internal sealed record ReadKeys(RequestId Id, IReadOnlyList<KeyLookup> Lookups, int BytesMax) : IPartitionMessage;
+internal sealed record ReadKeys(RequestId Id, IReadOnlyList<KeyLookup> Lookups, int BytesMax, KeyReplyMemory Memory) : IPartitionMessage;
 
 /// <summary>Reply: one result for each lookup. A result with a reason has failed, and may be retried. The receiver owns them.</summary>
 internal sealed record KeysRead(RequestId Id, IReadOnlyList<ListOffsetsResponse.KeyResultData> Results) : IPartitionMessage, IReply
@@ -47,7 +47,8 @@ internal sealed record RunDamaged(RunDamagedException Damage) : IKeySignal;
 
 /// <summary>The result of a read from the object store for the index.</summary>
 /// <param name="Batches">Null if the read has failed.</param>
-internal sealed record RemoteBatchesRead(KeyedLog Log, long From, BatchLease? Batches) : IKeySignal, IReply
+/// <param name="Position">The bytes that earlier turns have indexed.</param>
+internal sealed record RemoteBatchesRead(KeyedLog Log, long From, BatchLease? Batches, int Position = 0) : IKeySignal, IReply
 {
     public RequestId Id => default;
 }

@@ -18,14 +18,13 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
     private const int RecordsMax = 4096, SkippedMax = 64 * 1024;
 
     private readonly List<Lookup> _lookups = new(command.Lookups.Count);
-    private long _bytes;
+    private readonly List<Lookup> _remote = [];
+    private int _next;
     private bool _isDamaged;
 
     public RequestId Id => command.Id;
 
     private IKeyIndex Index => keys.Index;
-
-    private long BytesLeft => ((long)command.BytesMax * _lookups.Count) - _bytes;
 
     /// <summary>The client retries, and then learns from the index what it waits for.</summary>
     private FetchRefused Undecodable => new(Id, FetchError.Overloaded, Offset.None, Offset.None);
@@ -34,7 +33,7 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
     {
         foreach (var asked in command.Lookups)
         {
-            var lookup = new Lookup(asked, command.BytesMax);
+            var lookup = new Lookup(asked, command.BytesMax, command.Memory);
             _lookups.Add(lookup);
             if (!keys.IsComplete)
             {
@@ -56,51 +55,62 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
         }
     }
 
-    public void Complete(IActorRef client, IActorRef self)
+    /// <returns>False if it needs another turn.</returns>
+    public bool TryComplete(IActorRef client, IActorRef self, TurnBudget turn)
     {
-        List<Lookup> remote = [];
         try
         {
-            foreach (var lookup in _lookups)
+            for (; _next < _lookups.Count; _next++)
             {
+                if (turn.IsSpent) return false;
+                var lookup = _lookups[_next];
                 lookup.SkipBefore(replica.Tier.Start.Value);
                 if (lookup.Next is { } first && replica.Tier.IsRemote(first))
                 {
-                    remote.Add(lookup);
-                    lookup.IsSuperseded = keys.MayBeCompacted && IsSuperseded(lookup);
+                    _remote.Add(lookup);
                 }
-                else if (TryReadLocal(lookup.Within(BytesLeft)))
-                {
-                    _bytes += lookup.Bytes;
-                }
-                else
+                else if (!TryReadLocal(lookup))
                 {
                     client.Tell(Undecodable, self);
-                    return;
+                    return true;
                 }
+
+                turn.Spend(lookup.ReadBytes);
+            }
+
+            foreach (var lookup in _remote)
+            {
+                lookup.IsSuperseded = keys.MayBeCompacted && IsSuperseded(lookup);
             }
         }
         catch (LogCorruptException cause) when (cause.Range is { } range)
         {
             client.Tell(new FetchRefused(Id, DamagedReads.ErrorFor(context, range), Offset.None, Offset.None), self);
-            return;
+            return true;
         }
 
-        if (remote.Count == 0)
+        if (_remote.Count == 0)
         {
             client.Tell(Reply(), self);
-            return;
+        }
+        else
+        {
+            CompleteRemote(client, self);
         }
 
-        var (from, end, manifest) = (remote.Min(lookup => lookup.Next!.Value), replica.Tier.LocalStart, replica.Tier.Root?.Manifest);
+        return true;
+    }
+
+    private void CompleteRemote(IActorRef client, IActorRef self)
+    {
+        var (from, end, manifest) = (_remote.Min(lookup => lookup.Next!.Value), replica.Tier.LocalStart, replica.Tier.Root?.Manifest);
         var mayBeCompacted = keys.MayBeCompacted;
         _ = replica.Tier.Requests.ReadAsync(Id, from, isLeader: true, ReadRemoteAsync).PipeTo(client, self);
 
         async Task<IReply> ReadRemoteAsync(RemoteReader reader)
         {
-            foreach (var lookup in remote)
+            foreach (var lookup in _remote)
             {
-                lookup.Within(BytesLeft);
                 while (lookup.Next is { } next && next < end && !lookup.IsFull)
                 {
                     using var batch = (await reader.ReadAsync(next.Value, bytesMax: 1, minOneBatch: true)).Read.Batches;
@@ -113,7 +123,6 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
 
                 lookup.IsSuperseded |= mayBeCompacted && replica.Tier.Root?.Manifest != manifest;
                 lookup.RetryIfMissing();
-                _bytes += lookup.Bytes;
             }
 
             return Reply();
@@ -208,14 +217,14 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
     }
 
     /// <summary>The records of one key, as they are collected.</summary>
-    private sealed class Lookup(KeyLookup asked, int bytesMax)
+    private sealed class Lookup(KeyLookup asked, int bytesMax, KeyReplyMemory memory)
     {
         /// <summary>A key's records may each be in a large batch of their own.</summary>
         private const int ReadBytesPerByte = 16;
 
         private int _taken;
         private long _bytes;
-        private long _readBytes;
+        private bool _lacksMemory;
 
         public KeyLookup Asked => asked;
 
@@ -238,21 +247,12 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
 
         public Offset? Next => _taken < Wanted.Count ? new Offset(Wanted[_taken].Offset) : null;
 
-        public long Bytes => _bytes;
+        /// <summary>The decompressed size of the batches that were read.</summary>
+        public long ReadBytes { get; private set; }
 
-        public bool IsFull => _bytes >= bytesMax || _readBytes >= (long)bytesMax * ReadBytesPerByte;
+        public bool IsFull => !HasRoom || memory.IsFull || ReadBytes >= (long)bytesMax * ReadBytesPerByte;
 
-        /// <summary>Leaves the key to another request if large records of other keys have filled the response.</summary>
-        public Lookup Within(long bytesLeft)
-        {
-            if (bytesLeft <= 0 && Next is not null)
-            {
-                Wanted.Clear();
-                Result.Reason = "the response is full";
-            }
-
-            return this;
-        }
+        private bool HasRoom => _bytes < bytesMax && !_lacksMemory;
 
         public void SkipBefore(long start)
         {
@@ -269,14 +269,16 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
             var before = _taken;
             if (lease is not null && BatchView.ReadHeader(lease.Bytes.Span, lease.Length, out var batch) == BatchError.None)
             {
-                _readBytes += lease.Length;
                 using var records = new RecordReader(batch);
-                while (!batch.IsControl && Next < batch.NextOffset && _bytes < bytesMax && records.MoveTo(Next.Value))
+                ReadBytes += BatchView.HeaderBytes + records.PayloadBytes;
+                while (!batch.IsControl && Next < batch.NextOffset && HasRoom && records.MoveTo(Next.Value))
                 {
                     var record = records.Current;
                     SkipBefore(record.Offset.Value);
                     if (Next == record.Offset)
                     {
+                        _lacksMemory = !memory.TryTake(record.SizeInBytes);
+                        if (_lacksMemory) return true;
                         Add(record, Wanted[_taken++].Version);
                     }
                 }
@@ -291,7 +293,11 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
 
         public void RetryIfMissing()
         {
-            if (IsSuperseded && IsLatestValue && IsLatestMissing)
+            if (Next is not null && Result.Records.Count == 0 && (_lacksMemory || memory.IsFull))
+            {
+                Result.Reason = memory.WhyRefused;
+            }
+            else if (IsSuperseded && IsLatestValue && IsLatestMissing)
             {
                 Result.Reason = "the key's latest record was replaced during the read";
             }

@@ -13,7 +13,7 @@ namespace ActorBroker.Partitions.Keys;
 /// <remarks>Owner: the partition's actor. A replica has one only if its topic has <c>key.index=true</c>.</remarks>
 internal sealed class KeyedLog
 {
-    /// <summary>How much of the log one turn of the actor indexes.</summary>
+    /// <summary>How much of the log one turn of the actor indexes, after decompression.</summary>
     private const int TurnBytes = 2 * ByteSizes.MiB, ReadBytes = 512 * ByteSizes.KiB;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
@@ -21,6 +21,7 @@ internal sealed class KeyedLog
     private readonly PartitionActor _actor;
     private readonly Replica _replica;
     private readonly IActorRef _self;
+    private readonly TurnBudget _turn = new(TurnBytes);
     private IActorRef? _worker;
     private ICancelable? _pause;
     private CarriedRange _carried;
@@ -157,6 +158,7 @@ internal sealed class KeyedLog
     {
         try
         {
+            _turn.BeginTurn(message);
             Handle(message);
             CatchUp(leader);
             _committed = Log.Offsets.HighWatermark.Value;
@@ -184,9 +186,9 @@ internal sealed class KeyedLog
     public void CatchUp(LeaderState? leader)
     {
         DropWhatTheLogLacks();
-        for (var bytes = 0; State.End < EndOf(leader) && !Index.IsFull && !HasUndecodable;)
+        while (State.End < EndOf(leader) && !Index.IsFull && !HasUndecodable)
         {
-            if (bytes >= TurnBytes)
+            if (_turn.IsSpent)
             {
                 Wake();
                 return;
@@ -205,8 +207,7 @@ internal sealed class KeyedLog
                 return;
             }
 
-            Apply(batches);
-            bytes += batches.Length;
+            Apply(batches.Bytes.Span);
         }
     }
 
@@ -437,37 +438,41 @@ internal sealed class KeyedLog
         {
             Pause();
         }
-        else if (read.From == State.End)
+        else if (read.From == State.End && Apply(batches.Bytes.Span[read.Position..]) is > 0 and var left)
         {
-            Apply(batches);
+            _isReadingRemote = true;
+            _self.Tell(new RemoteBatchesRead(this, State.End, batches.Share(), batches.Length - left), _self);
         }
     }
 
     /// <summary>The log and the object store have verified the batches.</summary>
-    private void Apply(BatchLease batches)
+    /// <returns>The bytes that are left for another turn.</returns>
+    private int Apply(ReadOnlySpan<byte> batches)
     {
         State.Placement.Follow(_actor.Topic.Keys, Context.Name.Partition);
-        for (var rest = batches.Bytes.Span; BatchView.ReadHeader(rest, rest.Length, out var batch) == BatchError.None
+        var rest = batches;
+        for (; !_turn.IsSpent && BatchView.ReadHeader(rest, rest.Length, out var batch) == BatchError.None
             && batch.NextOffset <= Log.Offsets.End; rest = rest[batch.SizeInBytes..])
         {
             if (MayHaveLostMarker(batch) is { } start)
             {
                 Drop(run => run.State.End > start);
-                return;
+                return 0;
             }
 
             try
             {
-                BatchIndexer.Apply(Index, batch);
+                _turn.Spend(BatchIndexer.Apply(Index, batch));
             }
             catch (InvalidDataException)
             {
                 OnUndecodable(batch.BaseOffset);
-                return;
+                return 0;
             }
         }
 
-        OnIndexed(new Offset(State.End), batches.Length);
+        OnIndexed(new Offset(State.End), batches.Length - rest.Length);
+        return _turn.IsSpent ? rest.Length : 0;
     }
 
     /// <summary>A saved state may have an open transaction whose marker compaction has removed since. Its producer's next marker would

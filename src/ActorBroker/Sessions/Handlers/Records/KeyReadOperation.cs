@@ -12,9 +12,7 @@ namespace ActorBroker.Sessions.Handlers.Records;
 /// does not know the tag returns no <c>KeyResult</c>.</summary>
 internal sealed class KeyReadOperation(PendingRequest request) : ScatterGatherOperation(request)
 {
-    /// <summary>Shared by the keys of a request. Each key's first record is returned whole.</summary>
-    private const int BytesMax = 2 * ByteSizes.MiB;
-
+    private readonly KeyReplyMemory _memory = new(request.Replies.Limit);
     private readonly List<Part> _parts = [];
     private readonly ListOffsetsResponse _response = new();
 
@@ -41,11 +39,20 @@ internal sealed class KeyReadOperation(PendingRequest request) : ScatterGatherOp
 
                 var lookups = group.Select(each => each.First.KeyLookup!)
                     .Select(each => new KeyLookup(each.Key.ToArray(), each.FromVersion, each.RecordsMax));
-                Read(new TopicPartition(topic.Name, group.Key), [.. lookups], BytesMax / total, items);
+                Read(new TopicPartition(topic.Name, group.Key), [.. lookups], KeyReplyMemory.BytesMax / total, items);
             }
         }
 
         RespondWhenAllReplied();
+    }
+
+    public override void OnAbandoned() => _memory.Close();
+
+    /// <summary>The request is charged for the encoded response from here on.</summary>
+    protected override void Finish()
+    {
+        base.Finish();
+        _memory.Close();
     }
 
     protected override void ApplyReply(int subRequest, IReply reply)
@@ -95,7 +102,7 @@ internal sealed class KeyReadOperation(PendingRequest request) : ScatterGatherOp
         else if (route.Settings.Keys.IsIndexed)
         {
             _parts.Add(new(items, route.Settings.Keys, topic.Partitions.Length));
-            SendSubRequest(_parts.Count - 1, route.Actor, new ReadKeys(Request.SubRequestId(_parts.Count - 1), lookups, bytesMax));
+            SendSubRequest(_parts.Count - 1, route.Actor, new ReadKeys(Request.SubRequestId(_parts.Count - 1), lookups, bytesMax, _memory));
         }
         else if (KeySettings.IsIndexedIn(topic.Configs))
         {
