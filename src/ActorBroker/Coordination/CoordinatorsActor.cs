@@ -17,6 +17,9 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     /// <summary>Bounds how long clients wait on a coordinator that has lost leadership.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The requests that may wait for the topic's creation.</summary>
+    private const int WaitingMax = 10_000;
+
     private readonly string _topic;
     private readonly int _partitions;
     private readonly PartitionDirectory _directory;
@@ -136,6 +139,12 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         if (Topic is { } topic)
         {
             Respond(Sender, command, topic);
+            return;
+        }
+
+        if (_waiting.Count == WaitingMax)
+        {
+            Sender.Tell(new CoordinatorMissing(command.Id, $"{WaitingMax} requests already wait for the creation of {_topic}; try again"));
             return;
         }
 

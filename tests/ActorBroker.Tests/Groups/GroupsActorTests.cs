@@ -18,6 +18,18 @@ public sealed class GroupsActorTests : SessionKit
     private const string Offsets = "__consumer_offsets";
 
     [Fact]
+    public void Requests_that_wait_for_the_offsets_topic_are_limited()
+    {
+        var groups = Groups();
+        for (var request = 0; request <= 10_000; request++)
+        {
+            groups.Tell(new PrepareCoordinator(new RequestId(request, 0), "a"), Client);
+        }
+
+        Assert.Equal(new RequestId(10_000, 0), Client.ExpectMsg<CoordinatorMissing>().Id);
+    }
+
+    [Fact]
     public void A_group_is_coordinated_where_its_own_partition_is_led()
     {
         Image = Image with
