@@ -16,6 +16,19 @@ public sealed class NodeRegistryTests
 
     public NodeRegistryTests() => _registry = new NodeRegistry(_leadership, () => new StoredMembership(-1, -1, _voters, []));
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Late_shutdown_request_does_not_undo_a_decommission(bool isGone)
+    {
+        _leadership.GivenReplicatedTopic("orders", 1, 1, 2, 3);
+        _leadership.Given(new NodeStatusChanged(3, IsAlive: false, IsDrained: false, IsLeaving: false, IsGivenUp: true));
+
+        _registry.Leave(new LeaveNode(3, isGone), _client);
+
+        Assert.Empty(_leadership.Proposed);
+    }
+
     [Fact]
     public void New_node_is_accepted_when_its_registration_is_committed()
     {

@@ -163,7 +163,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     {
         var image = leadership.ProposedState.Image;
         var id = new NodeId(command.Node);
-        if (!image.Nodes.TryGetValue(id, out var node))
+        if (!image.Nodes.TryGetValue(id, out var node) || node.IsGivenUp)
         {
             client.Tell(new LeaveProgress(0, MayGo: true));
             return;
