@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using ActorBroker.Log;
+using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Shares;
 
@@ -7,11 +8,6 @@ namespace ActorBroker.Shares;
 /// <param name="isDeliverable">False for control batches and aborted transactions.</param>
 internal sealed class CachedBatch(ReadOnlyMemory<byte> bytes, long first, long end, bool isDeliverable)
 {
-    // Positions in the batch header (magic 2).
-    private const int LengthAt = 8;
-    private const int CrcAt = 17;
-    private const int AttributesAt = 21;
-    private const int CountAt = 57;
     private const byte WithoutCodec = 0xf8;
 
     private Entry[] _index = [];
@@ -90,7 +86,7 @@ internal sealed class CachedBatch(ReadOnlyMemory<byte> bytes, long first, long e
         Check.That(at == target.Length);
         target[AttributesAt + 1] &= WithoutCodec;
         BinaryPrimitives.WriteInt32BigEndian(target[LengthAt..], at - LengthAt - sizeof(int));
-        BinaryPrimitives.WriteInt32BigEndian(target[CountAt..], offsets.Length);
+        BinaryPrimitives.WriteInt32BigEndian(target[RecordCountAt..], offsets.Length);
         BinaryPrimitives.WriteUInt32BigEndian(target[CrcAt..], Crc32C.Of(target[AttributesAt..]));
     }
 

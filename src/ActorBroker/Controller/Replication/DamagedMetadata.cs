@@ -4,6 +4,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
+using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Controller.Replication;
 
@@ -170,10 +171,9 @@ internal sealed class DamagedMetadata
     /// <summary>Whether the bytes are exactly the batch of this offset, as either its length or its CRC shows.</summary>
     private static bool IsLastBatch(ReadOnlySpan<byte> rest, long offset)
     {
-        const int LengthAt = 8, CrcAt = 17;
         return rest.Length >= BatchView.HeaderBytes && BinaryPrimitives.ReadInt64BigEndian(rest) == offset
-            && (BinaryPrimitives.ReadInt32BigEndian(rest[LengthAt..]) == rest.Length - LengthAt - sizeof(int)
-                || BinaryPrimitives.ReadUInt32BigEndian(rest[CrcAt..]) == Crc32C.Of(rest[(CrcAt + sizeof(uint))..]));
+            && (BinaryPrimitives.ReadInt32BigEndian(rest[LengthAt..]) == rest.Length - BytesBeforeLengthCounts
+                || BinaryPrimitives.ReadUInt32BigEndian(rest[CrcAt..]) == Crc32C.Of(rest[CrcFrom..]));
     }
 
     /// <summary>The checksum covers neither the offset nor the epoch.</summary>

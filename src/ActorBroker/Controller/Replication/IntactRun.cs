@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Controller.Replication;
 
@@ -6,8 +7,6 @@ namespace ActorBroker.Controller.Replication;
 /// <param name="damagedBefore">The damaged bytes that precede the first batch in its segment.</param>
 internal sealed class IntactRun(long start, byte[] damagedBefore)
 {
-    private const int LengthAt = 8, EpochAt = 12, EpochEnd = 16;
-
     private readonly List<(int Epoch, byte[] Bytes)> _batches = [];
 
     public long End => start + _batches.Count;
@@ -48,7 +47,7 @@ internal sealed class IntactRun(long start, byte[] damagedBefore)
         epoch == _batches[0].Epoch || (epoch < _batches[0].Epoch && (isCommitted || epoch == DamagedBatchEpoch()));
 
     /// <summary>The epoch in the header of the damaged bytes, if their offset or their length shows that they are one batch.</summary>
-    private int? DamagedBatchEpoch() => damagedBefore.Length >= EpochEnd
+    private int? DamagedBatchEpoch() => damagedBefore.Length >= EpochAt + sizeof(int)
         && (BinaryPrimitives.ReadInt64BigEndian(damagedBefore) == start - 1
             || BinaryPrimitives.ReadInt32BigEndian(damagedBefore.AsSpan(LengthAt)) == damagedBefore.Length - EpochAt)
         ? BinaryPrimitives.ReadInt32BigEndian(damagedBefore.AsSpan(EpochAt))
