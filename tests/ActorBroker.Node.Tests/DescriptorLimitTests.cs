@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client;
+using Akka.Actor;
 
 namespace ActorBroker.Node.Tests;
 
@@ -16,10 +17,11 @@ public sealed class DescriptorLimitTests
             Directory.CreateTempSubdirectory("actorbroker-node-").FullName, [],
             ["--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0"], ["prlimit", "--nofile=1024"]);
         var address = (await node.ReadyAsync())["kafka"];
-        await using var client = new BrokerClient(address);
+        using var system = ActorSystem.Create("shop", $"actorbroker.client.contact-points = [\"{address}\"]");
+        var client = BrokerClient.Get(system);
         await client.Admin.CreateTopicAsync(new("orders", 600));
         await using var producer = client.CreateProducer<string, string>();
-        await producer.SendAsync("orders", "first", "");
+        await producer.SendAsync(new("orders", "first", ""));
         List<TcpClient> leaked = [];
         try
         {
@@ -30,7 +32,7 @@ public sealed class DescriptorLimitTests
             }
 
             await node.AwaitLineAsync("connections are open, all that the process's limit on open files has room for");
-            await Task.WhenAll(Enumerable.Range(0, 3000).Select(async key => await producer.SendAsync("orders", $"{key}", "")));
+            await Task.WhenAll(Enumerable.Range(0, 3000).Select(key => producer.SendAsync(new("orders", $"{key}", ""))));
             Assert.DoesNotContain(node.Lines, line => line.Contains("Too many open", StringComparison.Ordinal));
         }
         finally
