@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Kafka.Messages;
 using ActorBroker.Security.Tls;
+using ActorBroker.Tests.Observability;
 using ActorBroker.Tests.Support;
 using Microsoft.Extensions.Time.Testing;
 
@@ -37,10 +39,11 @@ public sealed class NodeCertificateTests : IDisposable
         var config = $$"""broker.security { certificate = "{{file}}", certificate-key = "{{file}}" }""";
         using var meter = new MeterReading(node: 681);
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 681, Config = config, Clock = _clock });
-        using var admin = new ActorBroker.Client.BrokerAdmin(node.BootstrapServers);
+        await using var client = await KafkaClient.ConnectAsync(node);
+        var described = await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { IncludeFigures = true }, 0);
 
         Assert.Equal(daysLeft * 86_400, meter.Read()["certificate.remaining"]);
-        Assert.Equal(notice, (await admin.DescribeMetricsAsync(new(681)))!.Notices.SingleOrDefault().Kind);
+        Assert.Equal(notice, described.Figures!.Notices.SingleOrDefault()?.Kind);
     }
 
     [Fact]
