@@ -43,7 +43,7 @@ public sealed class EmptyFirstSeedTests : IDisposable
         }
 
         await one.AwaitLineAsync("does not form a new cluster alone");
-        await Task.Delay(TimeSpan.FromSeconds(2));
+        await one.AwaitLineAsync("Node 1 is not ready: it has no data");
         Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));
         using var three = Start(3);
         await Task.WhenAll(one.ReadyAsync(), three.ReadyAsync());

@@ -160,7 +160,8 @@ public static class BannedCalls
     public static readonly IReadOnlyList<Ban> InTests =
     [
         new("sleep", @"\b(Thread\.Sleep|Task\.Delay)\(", "virtual time, a completion the subject signals, or Eventually",
-            new Allowance("tests/ActorBroker.Tests/Support/Eventually.cs", "the one place where a test waits for time"), SlowNetwork),
+            new Allowance("tests/ActorBroker.Tests/Support/Eventually.cs", "the one place where a test waits for time"), SlowNetwork,
+            new Allowance("tests/ActorBroker.Node.Tests/ColdStartTests.cs", "gaps and pauses are the injected faults")),
         new("timer", @"\bnew PeriodicTimer\(", "Eventually",
             new Allowance("tests/ActorBroker.Tests/Support/AutoAdvancingTime.cs", "paces virtual time"),
             new Allowance("tests/ActorBroker.Node.Tests/Compatibility/FirstRelease/", "samples, unchanged"),
