@@ -22,9 +22,10 @@ internal static class OpenFileLimit
     /// <summary>Half of what this process may open: the rest is for connections.</summary>
     public static int Recommended => Math.Max(Minimum, (Allowed / 2) ?? Fallback);
 
-    /// <summary>The descriptors for Kafka connections. A node whose files may take them all still serves some clients.</summary>
+    /// <summary>The descriptors for Kafka connections. A sixteenth stays free for outbound connections and further assemblies. A node
+    /// whose files may take them all still serves some clients.</summary>
     /// <param name="taken">The limits of partition files and of HTTP connections.</param>
-    public static int LeftForConnections(int taken, int allowed) => Math.Max(allowed / 16, allowed - taken - Reserved);
+    public static int LeftForConnections(int taken, int allowed) => Math.Max(allowed / 16, allowed - taken - Reserved - (allowed / 16));
 
     /// <returns>Null if the process limit leaves room for that many partition files.</returns>
     public static string? WarningFor(int filesMax, int allowed) => allowed - filesMax >= Reserved ? null
