@@ -172,9 +172,11 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Serve(deadLetters);
     }
 
-    /// <summary>Makes deletions and writes to the object store depend on the metadata. It precedes the start of any child.</summary>
+    /// <summary>Makes ranks, deletions and writes to the object store depend on the metadata. It precedes the start of any child.</summary>
     private void GuardData(NodeStorage storage)
     {
+        storage.Ranks.Connect(
+            _settings.NodeId, id => _image.Current.Nodes.TryGetValue(id, out var node) ? (node.IsDrained, node.IsLeaving) : default);
         storage.Disposal.Connect(_image, _settings.Cluster.TrashRetention, _log);
         BucketActor.Fence(storage.Bucket, _image, _settings.NodeId, Self);
         storage.Bucket.Ownership!.Admission = new BucketHistoryCheck(storage, _image, _settings.NodeId).RunAsync;
@@ -208,7 +210,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Release = environment.Release,
             Timing = _settings.Partition.Timing,
             HasSharedStore = local.Storage.Bucket.IsShared,
-            DiskSpeed = local.Storage.Speed,
+            Ranks = local.Storage.Ranks,
         };
         return Context.ActorOf(ControllerSupervisorActor.Props(settings, local), RemoteControllers.ActorName);
     }
@@ -385,7 +387,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private void OnLeaderElected(LeaderElected elected)
     {
-        _events?.AddElection(elected, _image.Current);
+        _events?.AddElection(elected, _image.Current, _services.Storage.Ranks.Of);
         _controller.Tell(elected, Sender);
         if (elected.Partition.Topic == TopicNames.TransactionState)
         {

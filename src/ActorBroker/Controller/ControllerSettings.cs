@@ -46,5 +46,5 @@ internal sealed record ControllerSettings(
     /// <summary>False if this node's object store is a folder in its data directory.</summary>
     public bool HasSharedStore { get; init; }
 
-    public DiskSpeed DiskSpeed { get; init; } = new();
+    public NodeRanks Ranks { get; init; } = new(new DiskSpace());
 }

@@ -9,6 +9,7 @@ using ActorBroker.Controller.Voters;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Raft;
+using ActorBroker.Ranking;
 using ActorBroker.Replication;
 using Akka.Actor;
 using Akka.Event;
@@ -21,8 +22,6 @@ internal sealed class MetadataLeader : IMetadataLeader
 {
     /// <summary>In Raft ticks: two and a half heartbeat intervals.</summary>
     private const int ResponsiveTicks = 5;
-
-    private static readonly TimeSpan SlowDiskRetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly MetadataLog _metadata;
     private readonly Func<TimeSpan> _now;
@@ -39,7 +38,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     private readonly SecurityCommands _access;
     private readonly CommandExecutor _commands;
     private readonly QuorumProgress _progress;
-    private TimeSpan _nextSlowDiskTransfer;
+    private TransferTimer _transfers;
 
     public MetadataLeader(
         MetadataLog metadata, ControllerSettings settings, ClusterPeers peers, ILoggingAdapter log, Func<TimeSpan> now, IActorRef self)
@@ -245,10 +244,13 @@ internal sealed class MetadataLeader : IMetadataLeader
                 Log.Info("Metadata quorum: {0} {1}; membership is now {2}", Text(change.Kind), change.Replica, replica.Membership);
             }
         });
-        if (Settings.DiskSpeed is { Problem: not null, SlowPeers: var slowPeers } && Now >= _nextSlowDiskTransfer)
+
+        // Only the reported rank counts: nodes that share no partition do not know each other's disk space.
+        var rank = Settings.Ranks.Reported;
+        if (_transfers.DueAt(rank == NodeRank.Healthy ? TransferReason.None : TransferReason.BetterRank, Now) <= Now)
         {
-            _nextSlowDiskTransfer = Now + SlowDiskRetryInterval;
-            TransferLeadership(voter => voter.SilentTicks < ResponsiveTicks && !slowPeers.Contains(voter.Id.Node));
+            _transfers.OnAttempt(Now);
+            TransferLeadership(voter => voter.SilentTicks < ResponsiveTicks && Settings.Ranks.Of(new NodeId(voter.Id.Node)) < rank);
         }
     }
 

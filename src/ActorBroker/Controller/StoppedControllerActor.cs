@@ -11,8 +11,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Replaces a failed controller. It refuses commands, follows the metadata without storing it, and transfers
-/// partition leadership to healthy nodes.</summary>
+/// <summary>Replaces a failed controller. It refuses commands, follows the metadata without storing it, and lowers the
+/// node's rank, so that other nodes lead its partitions.</summary>
 internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -21,7 +21,6 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     private readonly ControllerSettings _settings;
     private readonly LocalNode _node;
     private readonly PeerLinks _links;
-    private readonly TransferBackoff _backoff = new();
     private readonly PartitionAssignmentPublisher _hosting;
     private readonly MetadataObserver _observer;
     private (IActorRef Link, long LastContactAt)? _metadataLeader;
@@ -33,13 +32,13 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         _hosting = new PartitionAssignmentPublisher(node.Partitions, Self);
         _observer = new MetadataObserver(node.Published, SendToLeader, () => node.Storage.Clock.GetElapsedTime(0), OnApplied);
 
-        Receive<IControllerCommand>(Refuse);
-        Receive<RetriedCommand>(retried => Refuse(retried.Command));
+        Receive<IControllerCommand>(command => Refuse(command.Id));
+        Receive<RetriedCommand>(retried => Refuse(retried.Command.Id));
+        Receive<ElectPreferred>(elect => Refuse(elect.Id));
         Receive<PeersChanged>(_links.Update);
         Receive<ControllerDetached>(_ => _links.Reattach());
         Receive<RegisterNode>(_ => Sender.Tell(new RegistrationRedirected(HasMetadata: true)));
         Receive<RaftEnvelope>(OnRaft);
-        Receive<LeaderElected>(TransferLeadership);
         Receive<CheckLeaderships>(_ => OnCheck());
         Receive<MetadataFetched>(_observer.OnFetched);
         Receive<SnapshotPart>(_observer.OnSnapshotPart);
@@ -52,7 +51,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         Receive<EndSessions>(_ => MetadataLeader is not null && !CanObserve, node.PeerWatch.Forward);
         ReceiveAny(_ => { });    // everything else needs the metadata log, and its sender retries or times out
 
-        void Refuse(IControllerCommand command) => Sender.Tell(new ControllerRefused(command.Id, ControllerError.StorageFailed, reason));
+        void Refuse(RequestId id) => Sender.Tell(new ControllerRefused(id, ControllerError.StorageFailed, reason));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -86,6 +85,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         {
             _metadataLeader = (Sender, _node.Storage.Clock.GetTimestamp());
             _node.Published.Leader = new NodeId(envelope.Message.From.Node);
+            _node.Storage.Ranks.OnStoppedController();    // only while a metadata leader can publish the new leaders
             if (CanObserve)
             {
                 _observer.Poll();
@@ -102,8 +102,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         _node.Broker.Tell(new ImagePublished(Image));
     }
 
-    /// <summary>Tries to transfer every partition that this node leads. It also reports these leaderships to the metadata leader, so that
-    /// clients find a partition that no other replica takes over.</summary>
+    /// <summary>Reports this node's leaderships, so that clients find a partition that no other replica takes over.</summary>
     private void OnCheck()
     {
         var reports = new LeaderReports(_settings.Node.Id);
@@ -114,9 +113,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
                 // A fenced partition is one that is offline after a storage error.
                 if (_node.Directory.FindLeader(name) is { Fenced: null } route)
                 {
-                    var led = new LeaderElected(name, topic.Id, _settings.Node.Id, route.Epoch);
-                    reports.Add(led, Image);
-                    TransferLeadership(led);
+                    reports.Add(new LeaderElected(name, topic.Id, _settings.Node.Id, route.Epoch), Image);
                 }
             }
         }
@@ -124,19 +121,6 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         if (reports.TakeAll() is { } leaders)
         {
             MetadataLeader?.Tell(new ReportLeaders(leaders, _settings.Process));
-        }
-    }
-
-    /// <summary>Gives up a leadership, because this node's disk is suspect and it cannot report ISR changes without its
-    /// controller.</summary>
-    private void TransferLeadership(LeaderElected led)
-    {
-        var (name, topicId) = (led.Partition, led.TopicId);
-        var others = Image.Partition(name)?.Replicas.Where(replica => _links.IsReachable(replica.Value)).ToArray() ?? [];
-        if (others.Length > 0 && MetadataLeader is not null && _backoff.TryAttempt(name, led.Epoch, _node.Storage.Clock.GetElapsedTime(0)))
-        {
-            // At random, so that a retry can choose another replica than one that lags or has failed.
-            _node.Partitions.Tell(new TransferPartitionLeadership(topicId, name.Partition, others[_settings.Random.Next(others.Length)]));
         }
     }
 

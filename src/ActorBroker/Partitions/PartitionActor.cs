@@ -259,7 +259,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
             or FlushFailed or MaintenanceEnded or ColdReadEnded
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or ReplicaAssignment or ReplicaTick
             or TransferLeadership
-            or CleaningCancelled or TierTick or RetryTick or ActorIdentity or TransferOffFullDisk or IRepairSignal or IReplicaRpc
+            or CleaningCancelled or TierTick or RetryTick or ActorIdentity or RanksChanged or IRepairSignal or IReplicaRpc
             or IKeySignal or DeferredFlushDue or DeferredFlushEnded;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>

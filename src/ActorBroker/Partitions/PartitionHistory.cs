@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.History;
 using ActorBroker.Messages;
+using ActorBroker.Ranking;
 using ActorBroker.Replication;
 using ActorBroker.Topics;
 
@@ -20,7 +21,7 @@ internal static class PartitionHistory
 
     /// <summary>Records nothing for a single replica or a partition's initial leader.</summary>
     /// <param name="image">The image before the election.</param>
-    public static void AddElection(this EventRecorder events, LeaderElected elected, ClusterImage image)
+    public static void AddElection(this EventRecorder events, LeaderElected elected, ClusterImage image, Func<NodeId, NodeRank> rankOf)
     {
         if (elected.ElectionContext is not { } election || elected.Partition.Topic == TopicNames.ClusterEvents
             || image.Topic(elected.TopicId)?.Partition(elected.Partition.Partition) is not { } partition
@@ -32,7 +33,7 @@ internal static class PartitionHistory
         var (leader, former) = (elected.Leader, election.Former == NodeId.None ? partition.Leader : election.Former);
         var isAnother = former != leader && former != NodeId.None;
         var cause = !isAnother ? WhyElectedAgain(election, partition, leader)
-            : election.IsTransferred ? $"node {former} transferred leadership, {WhyTransferred(image, partition, former, leader)}"
+            : election.IsTransferred ? $"node {former} transferred leadership, {WhyTransferred(image, partition, former, leader, rankOf)}"
             : election.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None
             ? $"the connection to node {former}, the previous leader, was lost"
             : $"node {former}, the previous leader, was silent for an election timeout";
@@ -58,13 +59,18 @@ internal static class PartitionHistory
         : partition is { Replicas.Length: 1, Move: not null } ? "a reassignment of a single replica starts with a new epoch"
         : "its replica was restarted, and was elected";
 
-    private static string WhyTransferred(ClusterImage image, PartitionImage partition, NodeId former, NodeId leader) =>
-        image.Nodes.GetValueOrDefault(former) switch
+    private static string WhyTransferred(
+        ClusterImage image, PartitionImage partition, NodeId former, NodeId leader, Func<NodeId, NodeRank> rankOf) =>
+        (rankOf(former) > rankOf(leader) ? rankOf(former) : NodeRank.Healthy) switch
         {
-            { IsLeaving: true } => "as it is being stopped",
-            { IsDrained: true } => "as it is drained",
+            NodeRank.Drained => "as it is drained",
+            NodeRank.SlowDisk => "as its disk is slow",
+            NodeRank.LowOnSpace => "as it is low on disk space",
+            NodeRank.FullDisk => "as its disk is full",
+            NodeRank.StoppedController => "as its controller has stopped",
+            _ when rankOf(former) == NodeRank.Stopping => "as it is being stopped",
             _ when partition.Move?.From == former => "as its replica moves away",
             _ when image.PreferredLeaderOf(partition) == leader => $"as node {leader} is the preferred leader, and in sync",
-            _ => "probably because it is stopping or low on disk space",
+            _ => "probably because it is stopping",
         };
 }

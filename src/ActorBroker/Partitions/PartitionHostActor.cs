@@ -27,6 +27,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers, IWithUnbou
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<Guid, TopicImage> _topics = [];
     private readonly ShardRequests _requests = new(Context.Self);
+    private readonly RankChanges _rankChanges = new();
     private readonly Shard[] _shards;
     private readonly IActorRef _watch;
     private HostedNode _node = null!;
@@ -90,7 +91,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers, IWithUnbou
 
     private void Hosting()
     {
-        Receive<ReplicaTick>(TellAll);
+        Receive<ReplicaTick>(OnTick);
         Receive<IdleTick>(TellAll);
         Receive<ApplyRetention>(TellAll);
         Receive<NodesDrained>(drained => TellAll(_drained = drained));
@@ -125,6 +126,16 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers, IWithUnbou
         Receive<object>(
             reply => reply is ShardBarrier or TopicDropped or LeadershipTransferred or PartitionsClosed,
             reply => _requests.OnReply(ShardOf(Sender)!.Id, reply));
+    }
+
+    private void OnTick(ReplicaTick tick)
+    {
+        if (_rankChanges.Poll(_node.Storage.Ranks, _peers))
+        {
+            TellAll(new RanksChanged());
+        }
+
+        TellAll(tick);
     }
 
     private void TellAll(object message)

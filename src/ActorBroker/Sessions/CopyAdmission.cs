@@ -44,7 +44,7 @@ internal static class CopyAdmission
             return (ErrorCode.NotLeaderOrFollower, $"{partition} is not linked to this source: its {LinkNames.Source} is '{source}'");
         }
 
-        return FullDisk.WhyRefused(request.Node, partition, route) is { } shortage ? (ErrorCode.KafkaStorageError, shortage)
+        return FullDisk.WhyRefused(request.Node, partition) is { } shortage ? (ErrorCode.KafkaStorageError, shortage)
             : FindProblem(copy, data.Records.GetValueOrDefault().Span) is { } problem ? (ErrorCode.InvalidRecord, $"{partition}: {problem}")
             : null;
     }

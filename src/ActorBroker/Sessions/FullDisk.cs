@@ -1,6 +1,5 @@
 using ActorBroker.Kafka;
 using ActorBroker.Messages;
-using ActorBroker.Partitions;
 using ActorBroker.Storage;
 
 namespace ActorBroker.Sessions;
@@ -9,22 +8,11 @@ namespace ActorBroker.Sessions;
 /// without a majority of replicas that can store them.</summary>
 internal static class FullDisk
 {
-    /// <summary>Returns why a partition rejects writes, or null. If the local disk is full, it also asks a replicated partition to transfer
-    /// its leadership.</summary>
-    public static string? WhyRefused(NodeServices node, TopicPartition partition, PartitionRoute route)
-    {
-        if (node.Storage.Space.Shortage is not { } shortage)
-        {
-            return node.Storage.Space.HasPeersLowOnSpace ? WhyNoMajority(node, partition) : null;
-        }
-
-        if (node.Metadata.Current.Partition(partition) is { Replicas.Length: > 1 })
-        {
-            route.Actor.Tell(TransferOffFullDisk.Instance, Akka.Actor.ActorRefs.NoSender);
-        }
-
-        return $"{partition}: {shortage}";
-    }
+    /// <summary>Returns why a partition rejects writes, or null.</summary>
+    public static string? WhyRefused(NodeServices node, TopicPartition partition) =>
+        node.Storage.Space.Shortage is { } shortage ? $"{partition}: {shortage}"
+        : node.Storage.Space.HasPeersLowOnSpace ? WhyNoMajority(node, partition)
+        : null;
 
     /// <summary>The retriable error for <see cref="WhyRefused"/>. Without a majority, looking for another leader would not help.</summary>
     public static ErrorCode ErrorOf(NodeServices node, TopicPartition partition) =>

@@ -64,7 +64,7 @@ internal readonly struct ProduceAdmission(NodeServices node, ClientPermissions p
     public static AdmissionRefusal? CheckWritable(NodeServices node, TopicPartition partition, PartitionRoute route) =>
         route.Settings.Link.WhyReadOnly(partition.Topic) is { } readOnly
             ? new(route.Settings.Link.WriteError, readOnly, route.Settings.Link.IsPromoting)
-        : FullDisk.WhyRefused(node, partition, route) is { } shortage ? new(FullDisk.ErrorOf(node, partition), shortage, IsRetriable: true)
+        : FullDisk.WhyRefused(node, partition) is { } shortage ? new(FullDisk.ErrorOf(node, partition), shortage, IsRetriable: true)
         : null;
 
     /// <returns>Null if the batch is admitted.</returns>

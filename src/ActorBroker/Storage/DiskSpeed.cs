@@ -1,8 +1,6 @@
-using System.Collections.Immutable;
-
 namespace ActorBroker.Storage;
 
-/// <summary>Collects how long replicas wait for this node's disk, and publishes which nodes have a slow one.</summary>
+/// <summary>Collects how long replicas wait for this node's disk, and publishes whether it is slow.</summary>
 /// <remarks>Any thread. Replicas measure, and <c>DiskSpeedActor</c> compares the results with those of the other nodes.</remarks>
 internal sealed class DiskSpeed
 {
@@ -11,19 +9,12 @@ internal sealed class DiskSpeed
     private long _writeTicks = NoSample;
     private long _flushTicks = NoSample;
     private string? _problem;
-    private ImmutableHashSet<int> _slowPeers = [];
 
     /// <summary>Why this node gives up its leaderships; null while its disk is as fast as the others.</summary>
     public string? Problem
     {
         get => Volatile.Read(ref _problem);
         set => Volatile.Write(ref _problem, value);
-    }
-
-    public ImmutableHashSet<int> SlowPeers
-    {
-        get => Volatile.Read(ref _slowPeers);
-        set => Volatile.Write(ref _slowPeers, value);
     }
 
     public void OnWrite(TimeSpan duration) => UpdateMax(ref _writeTicks, duration.Ticks);

@@ -27,6 +27,8 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     internal DiskSpeed Speed { get; } = new();
 
+    internal NodeRanks Ranks => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Space));
+
     internal NodeBucket Bucket
     {
         get => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(ObjectStoreSettings.Default, Files, DataFolder, Clock));
@@ -35,9 +37,6 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     /// <summary>Folder whose children are the partitions' folders.</summary>
     public string PartitionsFolder => Path.Combine(DataFolder, "partitions");
-
-    /// <summary>Whether another node's disk is neither slow nor short of space, so that it may be given a leadership.</summary>
-    internal bool IsFitToLead(int node) => Space.PressureOf(node) == DiskPressure.None && !Speed.SlowPeers.Contains(node);
 
     /// <summary>Folder of one partition: its log and its Raft hard state.</summary>
     public string FolderOf(TopicPartition partition) => Path.Combine(PartitionsFolder, PartitionFolder.NameOf(partition));

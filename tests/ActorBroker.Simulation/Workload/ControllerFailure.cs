@@ -44,6 +44,8 @@ internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace)
         // Substitute is the actor that handles commands while the controller is stopped.
         await RequireAsync("the controller stops", () => failed.Metadata.Substitute is not null);
         await RequireAsync("a command queued behind the failure is answered", () => reply is { IsCompletedSuccessfully: true });
+        var election = controller.Ask<IReply>(new ElectPreferred(default, []), Timeout.InfiniteTimeSpan);
+        await RequireAsync("a preferred election is answered", () => election.IsCompletedSuccessfully);
         await RequireHealthyLeadersAsync(healthy, "during");
         await RequireHealthyLeadersAsync(healthy, Replicated);
         await CreateTopicAsync(healthy[0], "after");

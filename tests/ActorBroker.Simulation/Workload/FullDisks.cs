@@ -128,6 +128,8 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace)
             .Sum(route => route.Value.Role == Partitions.PartitionRole.Leader ? route.Value.Metrics!.End : 0))!;
         Fill(coordinator, leaving: FreeBytesThreshold / 10);
         await World.Pause(TimeSpan.FromSeconds(2));
+        Fill(coordinator, leaving: FreeBytesThreshold / 10);    // again: the votes for its successors may have released a reserve
+        await World.Pause(TimeSpan.FromSeconds(2));
         var bytes = OffsetBytes(coordinator);
         await CommitAsync();
         Require("another node takes over the offsets of a node whose disk is nearly full", OffsetBytes(coordinator) == bytes);

@@ -20,7 +20,7 @@ public sealed class SlowDiskDetectorTests
 
         Assert.Equal([0], Slow);
         Assert.Equal("the disk of node 0 is slow: its writes have taken 400 ms, and those of the other nodes 1 ms", _nodes[0].Problem);
-        Assert.Equal([0], _nodes[2].SlowPeers);
+        Assert.Equal([0], _nodes[2].PeerRanks.Keys);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class SlowDiskDetectorTests
 
         Assert.Equal([16, 31, 61], seconds);
         Run(6, 1, 1, 1);
-        Assert.Empty(_nodes[1].SlowPeers);
+        Assert.Empty(_nodes[1].PeerRanks);
     }
 
     /// <returns>The nodes that were slow at any time.</returns>

@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller.Balancing;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
+using ActorBroker.Ranking;
 using ActorBroker.Topics;
 using Akka.Event;
 
@@ -349,7 +350,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             : Placement.Assign(image, partitions, factor, existing?.Partitions, MayLead, Totals);
         return chosen is { } replicas ? [.. replicas.Select(nodes => nodes.Select(node => node.Value).ToArray())] : null;
 
-        bool MayLead(NodeId node) => leadership.IsResponsive(node) && !ProposedImage.Nodes[node].IsDrained;
+        bool MayLead(NodeId node) => leadership.IsResponsive(node) && !ProposedImage.Nodes[node].IsDrained
+            && leadership.Settings.Ranks.Of(node) <= NodeRank.Drained;    // the proposed image is more recent about drains
     }
 
     /// <summary>An explicit assignment is stored as a manual placement, so the balancer leaves it alone.</summary>

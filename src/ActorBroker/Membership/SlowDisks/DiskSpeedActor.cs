@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.History;
 using ActorBroker.Messages;
+using ActorBroker.Ranking;
 using ActorBroker.Storage;
 using ActorBroker.Versions;
 using Akka.Actor;
@@ -9,7 +10,7 @@ using Akka.Event;
 namespace ActorBroker.Membership.SlowDisks;
 
 /// <summary>Runs the node's <see cref="SlowDiskDetector"/>, exchanges its reports, and publishes the result in
-/// <see cref="NodeStorage.Speed"/>.</summary>
+/// <see cref="NodeStorage.Speed"/> and <see cref="NodeStorage.Ranks"/>.</summary>
 /// <remarks>After a restart it measures again, which takes a few seconds.</remarks>
 internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
 {
@@ -47,9 +48,14 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
         var (write, flush) = _storage.Speed.TakeLongest();
         _detector.OnSecond(Now, write, flush);
         Publish();
-        if (_detector.NeedsReports && _image.Current is var image && image.Supports(ClusterFeature.SlowDiskDetection))
+        var (before, image) = (_storage.Ranks.Reported, _image.Current);
+        var rank = _storage.Ranks.TakeStoppedController() ? NodeRank.StoppedController
+            : _detector.Problem is not null ? NodeRank.SlowDisk
+            : NodeRank.Healthy;
+        _storage.Ranks.OnReports(rank, _detector.PeerRanks);
+        if ((_detector.NeedsReports || rank != NodeRank.Healthy || rank != before) && image.Supports(ClusterFeature.SlowDiskDetection))
         {
-            var report = _detector.Report(isRequest: true);
+            var report = Report(isRequest: true);
             foreach (var node in image.Nodes.Keys.Where(node => node != _self).OrderBy(node => node.Value))
             {
                 _transport.Tell(new SendToNode(node, report));
@@ -65,17 +71,23 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
         }
 
         _detector.OnReport(Now, report);
-        _storage.Speed.SlowPeers = _detector.SlowPeers;
+        _storage.Ranks.OnReports(_storage.Ranks.Reported, _detector.PeerRanks);
         if (report.IsRequest)
         {
-            _transport.Tell(new SendToNode(new NodeId(report.Node), _detector.Report(isRequest: false)));
+            _transport.Tell(new SendToNode(new NodeId(report.Node), Report(isRequest: false)));
         }
     }
+
+    private DiskSpeedReport Report(bool isRequest) => _detector.Report(isRequest) with
+    {
+        IsSlow = _storage.Ranks.Reported != NodeRank.Healthy,
+        Rank = _storage.Ranks.Reported,
+    };
 
     private void Publish()
     {
         var before = _storage.Speed.Problem;
-        (_storage.Speed.Problem, _storage.Speed.SlowPeers) = (_detector.Problem, _detector.SlowPeers);
+        _storage.Speed.Problem = _detector.Problem;
         if (before is null && _detector.Problem is { } problem)
         {
             _log.Warning("Transferring leaderships, because {0}. Check the disk with {1}", problem, _storage.DataFolder);

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorBroker.Ranking;
 using ActorBroker.Replication;
 
 namespace ActorBroker.Membership.SlowDisks;
@@ -14,4 +15,9 @@ internal sealed record DiskSpeedReport(
     [property: JsonPropertyName("WriteMs")] int? WriteMs,
     [property: JsonPropertyName("FlushMs")] int? FlushMs,
     [property: JsonPropertyName("IsSlow")] bool IsSlow,
-    [property: JsonPropertyName("IsRequest")] bool IsRequest) : ICoordinatorRpc;
+    [property: JsonPropertyName("IsRequest")] bool IsRequest) : ICoordinatorRpc
+{
+    /// <summary>See <see cref="Storage.NodeRanks.Reported"/>. Release 1.3.0 neither sends nor reads it.</summary>
+    [JsonPropertyName("Rank")]
+    public NodeRank Rank { get; init; } = IsSlow ? NodeRank.SlowDisk : NodeRank.Healthy;
+}

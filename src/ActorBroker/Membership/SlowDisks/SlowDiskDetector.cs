@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Ranking;
 
 namespace ActorBroker.Membership.SlowDisks;
 
@@ -31,7 +32,9 @@ internal sealed class SlowDiskDetector(int node)
     /// <summary>Whether the other nodes' latencies are needed. Nodes with fast disks exchange nothing.</summary>
     public bool NeedsReports => Problem is not null || _writes.SustainedMs >= SlowMs || _flushes.SustainedMs >= SlowMs;
 
-    public ImmutableHashSet<int> SlowPeers => [.. _peers.Where(peer => peer.Value.Report.IsSlow).Select(peer => peer.Key)];
+    /// <summary>The peers that have recently reported a problem.</summary>
+    public ImmutableDictionary<int, NodeRank> PeerRanks =>
+        _peers.Where(peer => peer.Value.Report.IsSlow).ToImmutableDictionary(peer => peer.Key, peer => peer.Value.Report.Rank);
 
     public DiskSpeedReport Report(bool isRequest) => new(node, _writes.RecentMs, _flushes.RecentMs, Problem is not null, isRequest);
 

@@ -124,15 +124,19 @@ internal sealed class ActiveReplicaTicker(
     public void TransferLeaderships(IActorRef client)
     {
         (_client, _since) = (client, clock.GetTimestamp());
+        TellLeaders(new TransferLeadership());
+        OnBecameFollower();
+    }
+
+    public void TellLeaders(object message)
+    {
         foreach (var (actor, partition) in active)
         {
             if (IsLeader(partition))
             {
-                actor.Tell(new TransferLeadership());
+                actor.Tell(message);
             }
         }
-
-        OnBecameFollower();
     }
 
     public void OnBecameFollower()

@@ -35,9 +35,6 @@ internal sealed record ReplicaAssignment(
     /// <summary>See <see cref="ClusterImage.PreferredLeaderOf"/>.</summary>
     public NodeId PreferredLeader { get; init; } = NodeId.None;
 
-    /// <summary>Its node is drained, so it transfers leadership as soon as it can.</summary>
-    public bool IsDrained { get; init; }
-
     /// <summary>The replica set has not changed since the partition was created.</summary>
     public bool HasFirstReplicas { get; init; }
 

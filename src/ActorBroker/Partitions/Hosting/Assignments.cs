@@ -39,7 +39,6 @@ internal static class Assignments
             Replicas = partition.Replicas,
             FirstLeader = topic.IsAsCreated(partition) ? partition.Leader : NodeId.None,
             PreferredLeader = partition.PreferredLeader(drained.Contains),
-            IsDrained = drained.Contains(node),
             HasFirstReplicas = !partition.HasMoved,
             // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
             IsGroup = partition.IsGroup,

@@ -348,7 +348,7 @@ internal sealed class PartitionRegistry(
                 passivated.Schedule(replica);
             }
         }
-        else if (isReassigned || before.PreferredLeader != wanted.PreferredLeader || before.IsDrained != wanted.IsDrained
+        else if (isReassigned || before.PreferredLeader != wanted.PreferredLeader
             || before.HasLostLog != wanted.HasLostLog || before.MayHaveLostRecords != wanted.MayHaveLostRecords)
         {
             groups.OnAssigned(partition);

@@ -120,9 +120,15 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
             _replicaTicker.OnPeersSeen(seen);
             _passivated.OnPeersSeen(seen, _registry.All);
         });
+        Receive<RanksChanged>(changed =>
+        {
+            _replicaTicker.TellLeaders(changed);
+            _passivated.ScheduleAll(_registry.All);
+        });
         Receive<TransferAllLeaderships>(_ =>
         {
-            _passivated.OnStopping(_registry.All);
+            _node.Storage.Ranks.OnStopping();
+            _passivated.ScheduleAll(_registry.All);
             _replicaTicker.TransferLeaderships(Sender);
         });
     }

@@ -1,5 +1,6 @@
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Ranking;
 
 namespace ActorBroker.Partitions.Passivation;
 
@@ -8,6 +9,8 @@ namespace ActorBroker.Partitions.Passivation;
 internal sealed class PassivatedReplica(HostedPartition partition, byte[] summary, SuspendedRole role)
 {
     public const long Never = long.MaxValue;
+
+    private TransferTimer _transfers;
 
     public HostedPartition Partition => partition;
 
@@ -25,8 +28,7 @@ internal sealed class PassivatedReplica(HostedPartition partition, byte[] summar
     /// <summary>When <see cref="PassivatedReplicaScheduler"/> checks it next.</summary>
     public long DueAt { get; set; } = Never;
 
-    /// <summary>When a non-preferred leader transfers its leadership.</summary>
-    public long TransferAt { get; set; } = Never;
+    public ref TransferTimer Transfers => ref _transfers;
 
     /// <summary>The node to which a leadership transfer was requested.</summary>
     public NodeId TransferTo { get; set; } = NodeId.None;

@@ -2,7 +2,9 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
+using ActorBroker.Ranking;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Partitions.Passivation;
 
@@ -32,7 +34,6 @@ internal sealed class PassivatedReplicaScheduler
     private readonly PassivatedRaft _raft;
     private readonly PassivatedRoles _roles;
     private long _lastTick;
-    private bool _isStopping;
 
     /// <summary>Added to the timeouts that are not urgent. With many partitions the peers take longer to get through their queues, and a
     /// needless election of all of them costs more.</summary>
@@ -59,6 +60,10 @@ internal sealed class PassivatedReplicaScheduler
     private bool IsAnyDue => _due.Count > 0 && _due.GetKeyAtIndex(0) <= Now;
 
     private long Now => _raft.Now;
+
+    private TimeSpan Time => Now * RaftTiming.Tick;
+
+    private NodeRanks Ranks => _node.Storage.Ranks;
 
     private RaftOptions Options => _node.Settings.Timing.Partitions;
 
@@ -93,13 +98,6 @@ internal sealed class PassivatedReplicaScheduler
 
     /// <param name="partitions">In this shard. The other shards have about as many.</param>
     public void SetSlack(int partitions) => _timeoutSlack = partitions * _shard.Count / PartitionsPerSlackTick;
-
-    /// <summary>The node is about to stop: its replicas transfer their leaderships and no longer campaign.</summary>
-    public void OnStopping(IEnumerable<HostedPartition> partitions)
-    {
-        _isStopping = true;
-        ScheduleAll(partitions);
-    }
 
     public void OnTick()
     {
@@ -151,7 +149,7 @@ internal sealed class PassivatedReplicaScheduler
         }
     }
 
-    private void ScheduleAll(IEnumerable<HostedPartition> partitions)
+    public void ScheduleAll(IEnumerable<HostedPartition> partitions)
     {
         foreach (var partition in partitions)
         {
@@ -177,7 +175,7 @@ internal sealed class PassivatedReplicaScheduler
 
     private void OnFollowerDue(PassivatedReplica replica)
     {
-        if (_isStopping || ReachablePeer(replica, except: NodeId.None) == NodeId.None)
+        if (Ranks.Own == NodeRank.Stopping || Pick(replica, except: _node.Id) == NodeId.None)
         {
             _roles.StepDown(replica);    // queued again when a node returns
         }
@@ -198,7 +196,7 @@ internal sealed class PassivatedReplicaScheduler
     {
         var (last, partition) = (replica.LastLeader, replica.Partition);
         return last != NodeId.None && replica.Role.Epoch >= partition.Assigned.EpochMin.Value
-            && (last == _node.Id || (!CanReach(last) && Pick(replica, except: last, includesSelf: true) == _node.Id));
+            && (last == _node.Id || (!CanReach(last) && Pick(replica, except: last) == _node.Id));
     }
 
     private long NextLeaderDeadline(PassivatedReplica replica)
@@ -213,12 +211,10 @@ internal sealed class PassivatedReplicaScheduler
             }
         }
 
-        var couldPreferredLead = CanReach(assigned.PreferredLeader) && !role.OutOfSync.Contains(assigned.PreferredLeader);
-        replica.TransferAt = !couldPreferredLead ? PassivatedReplica.Never
-            : Math.Min(replica.TransferAt, Now + (assigned.IsDrained ? 0 : PreferredLeaderTimer.LengthTicks));
+        var transferAt = NextTransfer(replica).At;
         return QuorumLostAt(replica) is { } lostAt ? lostAt + Options.ElectionTicksMax + _timeoutSlack
-            : IsHeartbeatDue(replica) || Successor(replica) != NodeId.None ? Now + Backoff(replica)
-            : Math.Min(next, replica.TransferAt);
+            : IsHeartbeatDue(replica) || transferAt <= Now ? Now + Backoff(replica)
+            : Math.Min(next, transferAt);
     }
 
     private void OnLeaderDue(PassivatedReplica replica)
@@ -237,17 +233,16 @@ internal sealed class PassivatedReplicaScheduler
         _roles.SetIsr(
             replica,
             peer => replica.Role.OutOfSync.Contains(peer) || (!CanReach(peer) && Now >= LostAt(peer) + InSyncReplicas.LagTicksMax));
-        var successor = Successor(replica);
-        if (successor != NodeId.None)
+        var (successor, transferAt) = NextTransfer(replica);
+        if (transferAt <= Now)
         {
-            (replica.TransferAt, replica.TransferTo) = (PassivatedReplica.Never, NodeId.None);
-            var mustLeave = _isStopping || replica.Partition.Assigned.IsDrained;
-            successor = mustLeave || _node.Storage.IsFitToLead(successor.Value) ? successor : NodeId.None;
-        }
-
-        if (successor != NodeId.None || IsHeartbeatDue(replica))
-        {
+            replica.TransferTo = NodeId.None;
+            replica.Transfers.OnAttempt(Time);
             _raft.Heartbeat(replica, successor);
+        }
+        else if (IsHeartbeatDue(replica))
+        {
+            _raft.Heartbeat(replica, successor: NodeId.None);
         }
         else
         {
@@ -283,23 +278,40 @@ internal sealed class PassivatedReplicaScheduler
         return 2 * lost >= replicas.Length ? at : null;
     }
 
-    private NodeId Successor(PassivatedReplica replica) =>
-        CanReach(replica.TransferTo) && replica.Partition.Assigned.Replicas.Contains(replica.TransferTo) ? replica.TransferTo
-        : Now >= replica.TransferAt ? replica.Partition.Assigned.PreferredLeader
-        : _isStopping ? ReachablePeer(replica, except: replica.Role.OutOfSync.FirstOrDefault(NodeId.None))
-        : NodeId.None;
+    /// <summary>A requested transfer is due at once, and so is that of a stopping node.</summary>
+    private (NodeId To, long At) NextTransfer(PassivatedReplica replica)
+    {
+        var (partition, own, count) = (replica.Partition, Ranks.Own, 0);
+        Span<Candidate> followers = stackalloc Candidate[partition.Assigned.Replicas.Length];
+        foreach (var peer in partition.Assigned.Replicas)
+        {
+            if (peer == replica.TransferTo && CanReach(peer) && LeadershipPolicy.Allows(own, Ranks.Of(peer)))
+            {
+                return (peer, Now);
+            }
 
-    private NodeId ReachablePeer(PassivatedReplica replica, NodeId except) => Pick(replica, except, includesSelf: false);
+            if (CanReach(peer) && !replica.Role.OutOfSync.Contains(peer))
+            {
+                followers[count++] = new Candidate(peer, Ranks.Of(peer));
+            }
+        }
+
+        replica.TransferTo = NodeId.None;
+        var plan = LeadershipPolicy.Plan(own, followers[..count], partition.Assigned.PreferredLeader, SpreadOf(partition));
+        var at = replica.Transfers.DueAt(plan.Reason, Time)?.Ticks / RaftTiming.Tick.Ticks;
+        return (plan.To, own == NodeRank.Stopping && plan.Reason == TransferReason.BetterRank ? Now : at ?? PassivatedReplica.Never);
+    }
+
+    private static int SpreadOf(HostedPartition partition) => LeadershipPolicy.SpreadOf(partition.TopicId, partition.Name.Partition);
 
     /// <summary>The reachable replica with the highest hash, so that nodes with the same view choose the same one.</summary>
-    private NodeId Pick(PassivatedReplica replica, NodeId except, bool includesSelf)
+    private NodeId Pick(PassivatedReplica replica, NodeId except)
     {
         var (partition, best, highest) = (replica.Partition, NodeId.None, 0U);
         foreach (var peer in partition.Assigned.Replicas)
         {
-            var hash = unchecked((uint)(partition.TopicId.GetHashCode() + partition.Name.Partition + (peer.Value << 20)) * 0x9E3779B1);
-            hash = unchecked((hash ^ (hash >> 15)) * 0x85EBCA6B);
-            if (peer != except && hash >= highest && (peer == _node.Id ? includesSelf : CanReach(peer)))
+            var hash = LeadershipPolicy.Lot(peer, SpreadOf(partition));
+            if (peer != except && hash >= highest && (peer == _node.Id || CanReach(peer)))
             {
                 (best, highest) = (peer, hash);
             }

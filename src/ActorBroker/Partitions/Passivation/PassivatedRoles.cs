@@ -34,7 +34,8 @@ internal sealed class PassivatedRoles(NodeId self, RoutePublisher routes, IActor
 
         replica.Deferrals = 0;
         replica.LastLeader = leader == NodeId.None ? replica.LastLeader : leader;
-        (replica.DueAt, replica.TransferAt, replica.TransferTo) = (PassivatedReplica.Never, PassivatedReplica.Never, NodeId.None);
+        (replica.DueAt, replica.TransferTo) = (PassivatedReplica.Never, NodeId.None);
+        replica.Transfers.OnNewTerm();
     }
 
     public void StepDown(PassivatedReplica replica)

@@ -3,7 +3,10 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
+using ActorBroker.Raft;
+using ActorBroker.Ranking;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Partitions.Replicas;
 
@@ -14,15 +17,9 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
 {
     private const int ReassignmentReportTicks = 5;
 
-    /// <summary>A leadership transfer blocks appends while it runs, so a failed transfer away from a slow disk is repeated only after 3
-    /// seconds.</summary>
-    private const int SlowDiskRetryTicks = 30;
-
-    private int _nextSlowDiskTransfer;
-
     public InSyncReplicas InSync { get; } = new(replica.Raft, actor.PartitionContext.Metrics);
 
-    public bool NeedsTicks => !InSync.IsStable || Assignment.Move is not null || CouldPreferredLead;
+    public bool NeedsTicks => !InSync.IsStable || Assignment.Move is not null || Plan().Reason != TransferReason.None;
 
     private ReplicatedLog Raft => replica.Raft;
 
@@ -30,10 +27,10 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
 
     private PartitionContext PartitionContext => actor.PartitionContext;
 
-    /// <summary>Another replica is the preferred leader, and is in sync.</summary>
-    private bool CouldPreferredLead =>
-        Assignment is { Move: null, PreferredLeader: var preferred } && preferred != PartitionContext.Node
-            && !InSync.OutOfSync.Contains(preferred);
+    private NodeRanks Ranks => PartitionContext.Storage.Ranks;
+
+    /// <summary>The node whose replica a reassignment is removing.</summary>
+    private NodeId Leaving => Assignment.Move is { } move && move.To == NodeId.None ? move.From : NodeId.None;
 
     /// <summary>Continues with the ISR that this leader had while it was passivated.</summary>
     public void Resume(SuspendedRole role) => InSync.Resume(role.OutOfSync, role.Confirmed, role.ConfirmedIn);
@@ -59,30 +56,53 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
         }
 
         AdvanceReassignment();
-        if (replica.IsPreferredLeaderDue(CouldPreferredLead) || (CouldPreferredLead && Assignment.IsDrained))
+        var (plan, now) = (Plan(), actor.Grace.Now);
+        if (replica.Transfers.DueAt(plan.Reason, now) <= now && Transfer(plan.To))
         {
-            replica.TransferLeadership(Assignment.PreferredLeader);
-        }
-        else if (PartitionContext.Storage.Speed.Problem is not null && replica.Ticks >= _nextSlowDiskTransfer)
-        {
-            LeaveSlowDisk();
+            replica.Transfers.OnAttempt(now);
         }
     }
 
-    /// <summary>Transfers the leadership to a follower in the ISR whose disk is neither slow nor short of space.</summary>
-    private void LeaveSlowDisk()
+    /// <param name="to">Null if this replica has to leave, so that a voter of any rank will do.</param>
+    /// <returns>Whether the transfer has begun.</returns>
+    public bool Transfer(NodeId? to)
     {
-        var outOfSync = InSync.OutOfSync;
-        var successor = MembershipPlanner.Successor(Raft, Assignment.Move, PartitionContext.Name.Partition, to: null, MayLead);
-        if (successor is { Node: var target })
+        var hasBegun = false;
+        if (to is not { } requested || LeadershipPolicy.Allows(Ranks.Own, Ranks.Of(requested)))
         {
-            _nextSlowDiskTransfer = replica.Ticks + SlowDiskRetryTicks;
-            replica.TransferLeadership(new NodeId(target));
+            replica.StepRaft(to, (raft, node) => hasBegun = BestVoter(node) is { } id && raft.Transfer(id) == TransferOutcome.Accepted);
         }
 
-        bool MayLead(int node) =>
-            actor.Peers.CanReach(node) && !outOfSync.Contains(new NodeId(node)) && PartitionContext.Storage.IsFitToLead(node);
+        return hasBegun;
     }
+
+    private PlannedTransfer Plan()
+    {
+        Span<Candidate> followers = stackalloc Candidate[Assignment.Replicas.Length];
+        var count = 0;
+        foreach (var node in Assignment.Replicas)
+        {
+            if (IsCandidate(node))
+            {
+                followers[count++] = new Candidate(node, Ranks.Of(node));
+            }
+        }
+
+        return LeadershipPolicy.Plan(
+            Ranks.Own, followers[..count], Assignment.Move is null ? Assignment.PreferredLeader : NodeId.None,
+            LeadershipPolicy.SpreadOf(PartitionContext.TopicId, PartitionContext.Name.Partition));
+    }
+
+    private bool IsCandidate(NodeId node) => node != Leaving && actor.Peers.CanReach(node.Value) && !InSync.OutOfSync.Contains(node);
+
+    /// <param name="only">Null for any node. A node has two voters while its lost replica is being replaced.</param>
+    private ReplicaId? BestVoter(NodeId? only) => (
+        from each in Raft.Followers
+        let node = new NodeId(each.Id.Node)
+        where Raft.Membership.IsVoter(each.Id) && node != Leaving && node == (only ?? node)
+        orderby each.State != ProgressState.Replicate, !IsCandidate(node), Ranks.Of(node), each.DurableEnd descending,
+            (node.Value + PartitionContext.Name.Partition) % 2 descending
+        select (ReplicaId?)each.Id).FirstOrDefault();
 
     /// <summary>The target joins the ISR when its reassignment ends, so by then it must have shown that it holds every committed
     /// record.</summary>
@@ -104,7 +124,7 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
                 replica.StepRaft(change, static (raft, change) => raft.Change(change));
                 break;
             case MembershipPlanner.StepKind.Transfer:
-                replica.TransferLeadership(to: null);
+                Transfer(to: null);
                 break;
             case MembershipPlanner.StepKind.Done
                 when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0 && IsTargetCaughtUp(move):

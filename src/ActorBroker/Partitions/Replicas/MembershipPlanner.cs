@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Raft;
-using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions.Replicas;
 
@@ -42,25 +41,6 @@ internal static class MembershipPlanner
         return move.To != NodeId.None
             ? AddMember(members, IdOf(move))
             : RemoveMember(members, self, move, isReplaced: move.IsWithdrawal && replicas.Contains(move.From));
-    }
-
-    /// <summary>The best target for a leadership transfer.</summary>
-    /// <param name="partition">The partition number, which breaks ties so that leaderships spread over the nodes.</param>
-    /// <param name="to">The required node; null for any.</param>
-    /// <param name="mayLead">Excludes nodes; null excludes none.</param>
-    /// <returns>Null if no voter is eligible.</returns>
-    public static ReplicaId? Successor(
-        ReplicatedLog leader, PartitionMove? move, int partition, NodeId? to, Func<int, bool>? mayLead = null)
-    {
-        var leaving = move is { To: var coming } && coming == NodeId.None ? move.From : NodeId.None;
-        var voters = leader.Followers
-            .Where(each => leader.Membership.IsVoter(each.Id) && each.Id.Node != leaving.Value)
-            .Where(each => to is null || each.Id.Node == to.Value.Value)
-            .ToArray();
-        voters = mayLead is null ? voters : Array.FindAll(voters, each => mayLead(each.Id.Node));
-        return voters.Length == 0
-            ? null
-            : voters.MaxBy(each => (each.State == ProgressState.Replicate, each.DurableEnd, (each.Id.Node + partition) % 2)).Id;
     }
 
     /// <summary>The replica that a reassignment adds.</summary>

@@ -9,8 +9,8 @@ using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
+using ActorBroker.Ranking;
 using ActorBroker.Replication;
-using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using ActorBroker.Versions;
@@ -36,7 +36,7 @@ internal sealed class Replica : IReplicatedLogHost
     private byte[]? _receivedProducers;
     private FlushTicket? _pendingFlush;
     private string? _violation;
-    private PreferredLeaderTimer _preferredLeader;
+    private TransferTimer _transfers;
     private long _lastTick;
     private int _campaignTick;
     private bool _isQuiesced;
@@ -96,6 +96,8 @@ internal sealed class Replica : IReplicatedLogHost
     public ReplicaAssignment Assignment { get; private set; }
 
     public int Ticks { get; private set; }
+
+    public ref TransferTimer Transfers => ref _transfers;
 
     bool IReplicatedLogHost.StoresControlInHardState => PartitionContext.Peers.Supports(ClusterFeature.ControlEntries);
 
@@ -212,10 +214,10 @@ internal sealed class Replica : IReplicatedLogHost
                 Deferred.DeleteBefore(Log.Offsets.End);    // deletes the segment if a crash prevented that
                 return true;
             case TransferLeadership command:
-                TransferLeadership(command.To);
+                (State as LeaderState)?.Membership.Transfer(command.To);
                 return true;
-            case TransferOffFullDisk:
-                TransferLeadership(to: null, needsSpace: true);
+            case RanksChanged:
+                ResumeTicks();
                 return true;
             case Passivate when _actor.HasPeers:
                 return TryPassivate();
@@ -334,25 +336,6 @@ internal sealed class Replica : IReplicatedLogHost
         Keys = KeyedLog.Reconfigure(Keys, _actor, this);
     }
 
-    /// <param name="to">Null for the most suitable voter.</param>
-    /// <param name="needsSpace">If false, a node that is short of disk space may take over from a leader that has to leave.</param>
-    public void TransferLeadership(NodeId? to, bool needsSpace = false) => StepRaft(raft =>
-    {
-        var (space, mustLeave) = (PartitionContext.Storage.Space, !needsSpace && (to is null || Assignment.IsDrained));
-        var pressureMax = space.Pressure == DiskPressure.Critical ? DiskPressure.Low : DiskPressure.None;
-        Func<int, bool>? mayLead = mustLeave ? null
-            : needsSpace ? node => space.PressureOf(node) <= pressureMax    // a slow disk is better than a full one
-            : PartitionContext.Storage.IsFitToLead;
-
-        // A move is a partition reassignment in progress.
-        if (MembershipPlanner.Successor(raft, Assignment.Move, PartitionContext.Name.Partition, to, mayLead) is { } successor)
-        {
-            raft.Transfer(successor);
-        }
-    });
-
-    public bool IsPreferredLeaderDue(bool couldLead) => _preferredLeader.IsDue(couldLead, Ticks);
-
     public ReplicaState Encode(HardState state) =>
         ReplicaState.Of(PartitionContext.TopicId, Raft.Self.Incarnation, state, PartitionContext.Storage.Files.Boot);
 
@@ -429,8 +412,11 @@ internal sealed class Replica : IReplicatedLogHost
     {
     }
 
-    void IReplicatedLogHost.RoleChanged(RaftRole role, int epoch, ReplicaId? leader) =>
+    void IReplicatedLogHost.RoleChanged(RaftRole role, int epoch, ReplicaId? leader)
+    {
+        _transfers.OnNewTerm();
         _actor.Logger.Debug("{0}: {1} in epoch {2}, led by node {3}", PartitionContext.Name, role, epoch, leader?.Node);
+    }
 
     void IReplicatedLogHost.ResetLog(ReplicaId leader, long startOffset, int epochBefore)
     {

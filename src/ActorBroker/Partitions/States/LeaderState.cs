@@ -285,11 +285,6 @@ internal sealed class LeaderState : IActiveState
         {
             command.Batch.Dispose();
             Refuse(command, error, producer);
-            if (IsDiskCritical && Voters > 1)
-            {
-                _self.Tell(TransferOffFullDisk.Instance, _self);
-            }
-
             return;
         }
 

@@ -21,7 +21,7 @@ internal sealed record ReportLoad(
     /// <summary>The limit of each list.</summary>
     public const int PartitionsMax = 200;
 
-    /// <summary>The disk is slow or short of space, so the node gives up its leaderships.</summary>
+    /// <summary>The node ranks worse than a drained one, so it gives up its leaderships.</summary>
     [JsonPropertyName("HasDiskProblem")]
     public bool HasDiskProblem { get; init; }
 

@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
+using ActorBroker.Ranking;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Balancing.Load;
@@ -86,7 +87,7 @@ internal sealed class LoadReporter
             _context.Id.Value, _context.Settings.Cluster.Load.Window, _history.IsComplete, served, other, _largest, _otherDiskBytes,
             storage.Space.FreeBytes)
         {
-            HasDiskProblem = storage.Speed.Problem is not null || storage.Space.Shortage is not null,
+            HasDiskProblem = storage.Ranks.Own > NodeRank.Drained,
             HasBrokenLinks = _context.Node.Peers is { BrokenLinks.Count: > 0 },
         };
     }

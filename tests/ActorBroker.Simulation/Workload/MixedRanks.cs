@@ -1,0 +1,71 @@
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Ranking;
+using ActorBroker.Simulation.World;
+using ActorBroker.Storage;
+
+namespace ActorBroker.Simulation.Workload;
+
+/// <summary>Each node becomes drained, slow or full, or stays healthy. No partition, written or passivated, may change its leader more than
+/// twice, and each must end on the best rank in its ISR. Any 64 consecutive seeds give all mixes of three nodes.</summary>
+internal sealed class MixedRanks(int seed, int nodeCount, Trace trace)
+    : ClusterScenario(seed, nodeCount, trace, "broker.partition.idle-timeout = 2s, broker.log.flush-policy = before-ack")
+{
+    private const string Written = "written", Idle = "idle";
+    private const int TransfersMax = 2;
+    private static readonly NodeRank[] Faults = [NodeRank.Healthy, NodeRank.Drained, NodeRank.SlowDisk, NodeRank.LowOnSpace];
+
+    /// <summary>Seed 1 gives a drained, a slow and a healthy node.</summary>
+    private readonly NodeRank[] _mix = [.. Enumerable.Range(0, nodeCount).Select(node => Faults[((seed + 8) >> (2 * node)) & 3])];
+    private int _transfers;
+
+    protected override string Summary =>
+        $"{string.Join(", ", Nodes.Select(RankOf))}: at most {_transfers} transfers per partition";
+
+    private ClusterImage Image => Nodes[0].Metadata.Current;
+
+    private PartitionImage[] Partitions => [.. Image.Topic(Written)!.Partitions, .. Image.Topic(Idle)!.Partitions];
+
+    protected override async Task RunAsync()
+    {
+        await Client.Admin.CreateTopicAsync(new NewTopic(Written, Nodes.Length, (short)Nodes.Length));
+        await Client.Admin.CreateTopicAsync(new NewTopic(Idle, Nodes.Length, (short)Nodes.Length));
+        new SteadyLoad(World, Client, Written, Nodes.Length).Start();
+        await World.Pause(TimeSpan.FromSeconds(6));
+        var before = Partitions;
+        await Task.WhenAll(Nodes.Zip(_mix, InjectAsync));
+        await World.Pause(TimeSpan.FromSeconds(75));
+        _transfers = Partitions.Zip(before, (now, then) => now.Epoch.Value - then.Epoch.Value).Max();
+        if (_transfers > TransfersMax)
+        {
+            Report($"a partition changed its leader {_transfers} times");
+        }
+
+        var ranks = Nodes.ToDictionary(node => node.Id, RankOf);
+        foreach (var partition in Partitions)
+        {
+            if (partition.Replicas.Any(node => Image.IsInSync(partition, node) && ranks[node] < ranks[partition.Leader]))
+            {
+                Report($"node {partition.Leader} leads although a node of a better rank is in sync");
+            }
+        }
+    }
+
+    private static NodeRank RankOf(Node node) => NodeStorage.Of(node.Machine!.System).Ranks.Own;
+
+    private async Task InjectAsync(Node node, NodeRank fault)
+    {
+        if (fault == NodeRank.SlowDisk)
+        {
+            node.Machine!.FlushTimeMax = TimeSpan.FromMilliseconds(400);
+        }
+        else if (fault == NodeRank.LowOnSpace)
+        {
+            (node.Disk.Size, node.Disk.BytesMax) = (64 << 20, node.Disk.BytesUsed + (1 << 20));
+        }
+        else if (fault == NodeRank.Drained && _mix.Any(each => each != NodeRank.Drained))
+        {
+            await Client.Admin.DrainNodeAsync(node.Id, true);
+        }
+    }
+}
