@@ -265,19 +265,19 @@ public sealed class BrokerNode : IAsyncDisposable
         var routes = _views.Directory.Routes;
         var fenced = routes.Where(route => route.Value.Fenced is not null)
             .Select(route => new FencedPartition(route.Key.ToString(), route.Value.Fenced!)).ToArray();
-        var shortage = NodeStorage.Of(System).Space.Shortage;
+        var disk = NodeStorage.Of(System).Speed.Hang ?? NodeStorage.Of(System).Space.Shortage;
         var leaderless = LeaderlessPartitions.Find(_views.Image, _views.Directory, new NodeId(NodeId)).Count;
         var damaged = NodeStorage.Of(System).Damage.Open.Count;
         var isIntact = fenced.Length == 0 && damaged == 0;
         return new NodeHealth(
-            isIntact && leaderless == 0 && _views.Image.Substitute is null && shortage is null ? "ok" : "degraded",
+            isIntact && leaderless == 0 && _views.Image.Substitute is null && disk is null ? "ok" : "degraded",
             NodeId,
             image.ClusterIdText,
             Bootstrap,
             image.Topics.Count,
             image.PartitionCount,
             fenced,
-            shortage)
+            disk)
         {
             LeaderlessPartitions = leaderless,
             DamagedRanges = damaged,
@@ -441,7 +441,7 @@ public sealed class BrokerNode : IAsyncDisposable
 /// <summary>A node's state.</summary>
 /// <param name="Status"><c>ok</c>, or <c>degraded</c> when a partition has failed or has no leader, or the node's metadata cannot be
 /// written, or producers are refused.</param>
-/// <param name="Disk">Why producers are rejected for lack of disk space, or null.</param>
+/// <param name="Disk">Why the node cannot use its disk, which is full or does not respond; or null.</param>
 public sealed record NodeHealth(
     string Status, int NodeId, string ClusterId, string Kafka, int Topics, int Partitions, IReadOnlyList<FencedPartition> Fenced,
     string? Disk = null)

@@ -46,6 +46,7 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [InlineData("damaged-metadata --nodes 1", 1)]
     [InlineData("full-disks", 2)]
     [InlineData("slow-disks", 2)]
+    [InlineData("hung-disks", 4)]
     [InlineData("mixed-ranks", 1)]
     [InlineData("slow-leaders", 1)]
     [InlineData("tiered --minutes 0.5 --seed 10", 2)]

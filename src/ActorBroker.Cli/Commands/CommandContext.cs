@@ -24,7 +24,7 @@ internal sealed class CommandContext : IDisposable
         Admin = new BrokerAdmin(
             new AdminOptions(BootstrapAddresses.Parse(isExplicit || brokers is null ? parsed.GetValue(SharedOptions.Bootstrap)! : brokers))
             {
-                ClientId = CommandLine.Name,
+                ClientId = HungDiskNames.ToolClientId,
                 Security = security,
                 RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(SharedOptions.Timeout)),
 

@@ -11,6 +11,9 @@ internal static class NoticeChecks
             CertificateNotices.Expiring or CertificateNotices.Expired => new Finding(
                 notice.Kind == CertificateNotices.Expired ? Severity.Problem : Severity.Warning, notice.Kind, notice.Subject, notice.Text,
                 "renew the file in broker.security.certificate, which the running node reloads, and check again", "doctor"),
+            HungDiskNames.Notice => new Finding(
+                Severity.Problem, notice.Kind, notice.Subject, notice.Text,
+                "check the volume or its mount; the node recovers by itself once the disk responds", "doctor"),
             TrashNames.SettingsDiffer => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,
                 "give all nodes the same value in their files, restart them, and check again", "doctor"),

@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Storage;
 using Akka.Actor;
 
 namespace ActorBroker.Node;
@@ -28,6 +29,11 @@ internal sealed class ReplicaHealth(BrokerNode node)
     /// serves clients.</returns>
     public async Task<string?> WhyNotReadyAsync()
     {
+        if (NodeStorage.Of(node.System) is { Ranks.IsWithdrawn: true, Speed.Hang: { } hang })
+        {
+            return hang;
+        }
+
         if (_hasCaughtUp)
         {
             return null;

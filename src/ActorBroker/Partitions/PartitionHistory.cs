@@ -33,6 +33,7 @@ internal static class PartitionHistory
         var (leader, former) = (elected.Leader, election.Former == NodeId.None ? partition.Leader : election.Former);
         var isAnother = former != leader && former != NodeId.None;
         var cause = !isAnother ? WhyElectedAgain(election, partition, leader)
+            : rankOf(former) == NodeRank.HungDisk ? $"the disk of node {former}, the previous leader, does not respond"
             : election.IsTransferred ? $"node {former} transferred leadership, {WhyTransferred(image, partition, former, leader, rankOf)}"
             : election.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None
             ? $"the connection to node {former}, the previous leader, was lost"

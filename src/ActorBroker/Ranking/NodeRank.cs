@@ -16,4 +16,7 @@ internal enum NodeRank
     /// <summary>Its disk is suspect, and it cannot report changes of an ISR.</summary>
     StoppedController = 50,
     Stopping = 60,
+
+    /// <summary>It has ended its peer sessions, so the other replicas elect new leaders without a transfer.</summary>
+    HungDisk = 70,
 }

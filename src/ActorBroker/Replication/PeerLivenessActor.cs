@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Event;
 
@@ -59,6 +60,7 @@ internal sealed class PeerLivenessActor : ReceiveActor, IWithTimers
     private readonly Func<PeerFailureDetector> _newDetector;
     private readonly Dictionary<int, PeerFailureDetector> _detectors = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly NodeRanks? _ranks = Context.System.GetExtension<NodeStorage>()?.Ranks;
     private PeerLiveness _published = PeerLiveness.Empty;
     private IActorRef? _client;
     private bool _mustEnd;
@@ -79,6 +81,9 @@ internal sealed class PeerLivenessActor : ReceiveActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>A session vouches for all quiesced and passivated leaders, so a node whose disk hangs agrees to none.</summary>
+    private bool IsWithdrawn => _ranks?.IsWithdrawn == true;
 
     public static Props Props(IReplicaPeers peers, int process, int missingMax = PeerFailureDetector.MissingMax) =>
         Akka.Actor.Props.Create(() => new PeerLivenessActor(peers, process, missingMax)).WithDispatcher("broker.control-dispatcher");
@@ -105,7 +110,7 @@ internal sealed class PeerLivenessActor : ReceiveActor, IWithTimers
 
     private void OnHeartbeat(PeerHeartbeat heartbeat)
     {
-        if (_detectors.TryGetValue(heartbeat.Node, out var watch) && watch.OnHeartbeat(heartbeat.Session))
+        if (!IsWithdrawn && _detectors.TryGetValue(heartbeat.Node, out var watch) && watch.OnHeartbeat(heartbeat.Session))
         {
             PublishChanges();
             SendHeartbeat(heartbeat.Node);
@@ -134,7 +139,7 @@ internal sealed class PeerLivenessActor : ReceiveActor, IWithTimers
         foreach (var (node, watch) in _detectors)
         {
             watch.OnTick();
-            if (_mustEnd)
+            if (_mustEnd || IsWithdrawn)
             {
                 watch.EndSession();
             }

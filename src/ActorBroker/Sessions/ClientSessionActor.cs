@@ -408,6 +408,9 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             case var late when _clock.Explain(late) is { } why:
                 Close(why);
                 break;
+            case var _ when HungDisk.Blocks(Node, _requests):
+                Close(HungDisk.Reason);
+                break;
             case SessionHealth.BufferIdle:
                 _received.Release();
                 PersistentFetches.AbandonUnused();

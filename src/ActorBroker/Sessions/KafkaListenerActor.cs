@@ -148,7 +148,7 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
         var now = (long)_node.Now().TotalMilliseconds;
         foreach (var (session, (clock, _)) in _sessions)
         {
-            if (clock.IsDue(now))
+            if (clock.IsDue(now) || _node.Storage.Ranks.IsWithdrawn)
             {
                 session.Tell(new SessionCheck());
             }

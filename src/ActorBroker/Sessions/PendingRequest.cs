@@ -83,6 +83,8 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     /// <summary>Clock reading after which <see cref="IReplyTarget.OnTimeout"/> is called; <see cref="long.MaxValue"/>: never.</summary>
     public long Deadline { get; private set; } = long.MaxValue;
 
+    public TimeSpan Age => Node.Clock.GetElapsedTime(_arrivedAt);
+
     public bool IsDone { get; private set; }
 
     /// <inheritdoc cref="ClientSessionActor.IsHeld"/>
@@ -259,7 +261,7 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
         Deadline = long.MaxValue;
         if (IsDone)
         {
-            Node.Times?.Add(Header.Key, Node.Clock.GetElapsedTime(_arrivedAt));
+            Node.Times?.Add(Header.Key, Age);
         }
 
         if (ResponseDelay > TimeSpan.Zero)

@@ -10,6 +10,8 @@ internal sealed class ReplyQueue
 
     public int Length => (int)(_next - _first);
 
+    public PendingRequest? Oldest => Find(_first);
+
     /// <summary>The size of the requests in flight.</summary>
     public long RequestBytes { get; private set; }
 

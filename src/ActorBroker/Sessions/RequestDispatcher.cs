@@ -48,6 +48,12 @@ internal sealed class RequestDispatcher(
             return;
         }
 
+        if (HungDisk.WouldMislead(session.Node, header))
+        {
+            session.Close(HungDisk.Reason);
+            return;
+        }
+
         var request = new PendingRequest(session, header, requests.NextRequestNumber, frame.Length);
         if (table.Find(header.Key) is not { } handler)
         {

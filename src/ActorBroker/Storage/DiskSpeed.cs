@@ -9,12 +9,20 @@ internal sealed class DiskSpeed
     private long _writeTicks = NoSample;
     private long _flushTicks = NoSample;
     private string? _problem;
+    private string? _hang;
 
     /// <summary>Why this node gives up its leaderships; null while its disk is as fast as the others.</summary>
     public string? Problem
     {
         get => Volatile.Read(ref _problem);
         set => Volatile.Write(ref _problem, value);
+    }
+
+    /// <summary>Names the disk while it does not respond at all; otherwise null.</summary>
+    public string? Hang
+    {
+        get => Volatile.Read(ref _hang);
+        set => Volatile.Write(ref _hang, value);
     }
 
     public void OnWrite(TimeSpan duration) => UpdateMax(ref _writeTicks, duration.Ticks);

@@ -22,6 +22,9 @@ internal sealed class NodeRanks(DiskSpace space)
     /// <summary>The part of <see cref="Own"/> that this node reports to all others.</summary>
     public NodeRank Reported => _reported;
 
+    /// <summary>This node's disk hangs, and it leaves its partitions and clients to the other nodes.</summary>
+    public bool IsWithdrawn => _reported == NodeRank.HungDisk;
+
     /// <summary>Precedes the start of the node's actors.</summary>
     public void Connect(NodeId self, Func<NodeId, (bool IsDrained, bool IsLeaving)> statusOf) => (_self, _statusOf) = (self, statusOf);
 

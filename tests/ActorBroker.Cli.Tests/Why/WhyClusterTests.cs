@@ -107,6 +107,30 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_hung_disk_is_named_and_its_partitions_fail_over()
+    {
+        await PlaceAsync("orders", 2, 3, 1);
+        var responds = new TaskCompletionSource();
+        _files[2].WaitingForDisk = _ => responds.Task.Wait();
+        try
+        {
+            await First.ExpectAsync(
+                "partition orders-0", "node # took the lead of orders-0: the disk of node 2, the previous leader, does not respond");
+            Assert.Equal("degraded", _nodes[2].Health().Status);
+            var disk = _nodes[2].Health().Disk!;
+            Assert.Contains("the disk of node 2 with ", disk, StringComparison.Ordinal);
+            Assert.Contains(disk, (await First.RunAsync("doctor")).Output, StringComparison.Ordinal);
+            Assert.Contains(disk, (await _nodes[2].RunAsync("doctor")).Output, StringComparison.Ordinal);
+        }
+        finally
+        {
+            responds.SetResult();
+        }
+
+        await Eventually.TrueAsync(() => _nodes[2].Health().Status == "ok", TimeLimit);
+    }
+
+    [Fact]
     public async Task Added_and_removed_replicas_are_reported_with_their_cause()
     {
         await _admin.CreateTopicAsync(new NewTopic("orders", 1, 1));

@@ -14,7 +14,7 @@ internal sealed class Verdict(ScriptContext run)
     private static readonly string[] StopAlarms =
     [
         .. LossAlarms, "no-metadata-leader", "node-away", "node-silent", "offline", "too-few-in-sync", "storage-error", "disk-full",
-        "slow-disk", "kafka-link-broken", "hanging-transaction", "connector-failing",
+        "slow-disk", "hung-disk", "kafka-link-broken", "hanging-transaction", "connector-failing",
     ];
 
     private static readonly string[] Alarms = [.. StopAlarms, "under-replicated", "object-store", "upload-lag"];

@@ -123,8 +123,7 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
         });
         AddLasting(verbs, "hang-disk NODES [only=flushes]", (node, step) =>
         {
-            node.Machine?.Block(id => id is "broker.io-dispatcher" or "broker.journal-dispatcher" or "broker.metadata-io-dispatcher"
-                || (step.Text("only") is null && id.EndsWith("partition-dispatcher", StringComparison.Ordinal)));
+            node.Machine?.HangDisk(onlyFlushes: step.Text("only") is not null);
             return () => node.Machine?.Block(null);
         });
         AddLasting(verbs, "fill-disk NODES", (node, _) =>

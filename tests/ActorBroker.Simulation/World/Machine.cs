@@ -10,6 +10,9 @@ internal sealed class Machine : Setup
     /// <summary>The flush time of a healthy disk.</summary>
     public static readonly TimeSpan FlushTimeUsual = TimeSpan.FromMilliseconds(5);
 
+    private static readonly string[] DiskDispatchers =
+        ["broker.io-dispatcher", "broker.journal-dispatcher", "broker.metadata-io-dispatcher", "broker.disk-probe-dispatcher"];
+
     /// <summary>Akka passes no setup to schedulers and loggers, so they find their machine here.</summary>
     [ThreadStatic]
     private static Machine? _starting;
@@ -86,6 +89,9 @@ internal sealed class Machine : Setup
         _blocked.Clear();
     }
 
+    public void HangDisk(bool onlyFlushes) =>
+        Block(id => DiskDispatchers.Contains(id) || (!onlyFlushes && id.EndsWith("partition-dispatcher", StringComparison.Ordinal)));
+
     public bool IsBlocked(string dispatcher) => _isBlocked?.Invoke(dispatcher) == true;
 
     /// <summary>Defers an action until the next call of <see cref="Block"/>.</summary>
@@ -145,6 +151,6 @@ internal sealed class Machine : Setup
             "broker.peer-link-dispatcher",
             "broker.validation-dispatcher",
             "broker.control-dispatcher")}}
-        {{Dispatchers(", waits-for-disk = on", "broker.io-dispatcher", "broker.journal-dispatcher", "broker.metadata-io-dispatcher")}}
+        {{Dispatchers(", waits-for-disk = on", DiskDispatchers)}}
         """);
 }

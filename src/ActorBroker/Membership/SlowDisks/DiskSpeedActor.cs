@@ -9,8 +9,8 @@ using Akka.Event;
 
 namespace ActorBroker.Membership.SlowDisks;
 
-/// <summary>Runs the node's <see cref="SlowDiskDetector"/>, exchanges its reports, and publishes the result in
-/// <see cref="NodeStorage.Speed"/> and <see cref="NodeStorage.Ranks"/>.</summary>
+/// <summary>Runs the node's <see cref="SlowDiskDetector"/> and <see cref="HungDiskDetector"/>, exchanges their reports, and publishes
+/// the result in <see cref="NodeStorage.Speed"/> and <see cref="NodeStorage.Ranks"/>.</summary>
 /// <remarks>After a restart it measures again, which takes a few seconds.</remarks>
 internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
 {
@@ -22,6 +22,8 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
     private readonly IActorRef _transport;
     private readonly EventRecorder? _events;
     private readonly SlowDiskDetector _detector;
+    private readonly HungDiskDetector _hangs = new();
+    private readonly IActorRef _probe;
     private readonly long _started;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -29,6 +31,8 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
     {
         (_self, _storage, _image, _transport, _events) = (self, storage, image, transport, events);
         (_detector, _started) = (new SlowDiskDetector(self.Value), storage.Clock.GetTimestamp());
+        _probe = Context.ActorOf(DiskProbeActor.Props(storage), "probe");
+        Receive<DiskProbe>(_ => _hangs.OnResponse());
         Receive<MeasureTick>(_ => OnTick());
         Receive<DiskSpeedReport>(OnReport);
     }
@@ -41,19 +45,33 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
         Akka.Actor.Props.Create(() => new DiskSpeedActor(self, storage, image, transport, events))
             .WithDispatcher("broker.control-dispatcher");
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(MeasureTick), new MeasureTick(), Interval);
+    protected override void PreStart() => ScheduleTick();
+
+    protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor(mayRestart: _ => true);
+
+    /// <summary>The timer is not periodic, so that ticks do not pile up while this node is paused.</summary>
+    private void ScheduleTick() => Timers.StartSingleTimer(nameof(MeasureTick), new MeasureTick(), Interval);
 
     private void OnTick()
     {
+        ScheduleTick();
         var (write, flush) = _storage.Speed.TakeLongest();
         _detector.OnSecond(Now, write, flush);
-        Publish();
         var (before, image) = (_storage.Ranks.Reported, _image.Current);
-        var rank = _storage.Ranks.TakeStoppedController() ? NodeRank.StoppedController
+        if (_hangs.OnTick(image.Nodes.Count, _detector.ResponsivePeers))
+        {
+            _probe.Tell(new DiskProbe());
+        }
+
+        PublishSpeed();
+        PublishHang();
+        var rank = _hangs.IsWithdrawn ? NodeRank.HungDisk
+            : _storage.Ranks.TakeStoppedController() ? NodeRank.StoppedController
             : _detector.Problem is not null ? NodeRank.SlowDisk
             : NodeRank.Healthy;
         _storage.Ranks.OnReports(rank, _detector.PeerRanks);
-        if ((_detector.NeedsReports || rank != NodeRank.Healthy || rank != before) && image.Supports(ClusterFeature.SlowDiskDetection))
+        if ((_detector.NeedsReports || _hangs.NeedsReports || rank != NodeRank.Healthy || rank != before)
+            && image.Supports(ClusterFeature.SlowDiskDetection))
         {
             var report = Report(isRequest: true);
             foreach (var node in image.Nodes.Keys.Where(node => node != _self).OrderBy(node => node.Value))
@@ -82,9 +100,30 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
     {
         IsSlow = _storage.Ranks.Reported != NodeRank.Healthy,
         Rank = _storage.Ranks.Reported,
+        IsResponsive = _hangs.IsResponsive,
     };
 
-    private void Publish()
+    private void PublishHang()
+    {
+        var hang = !_hangs.IsHung ? null : $"the disk of node {_self} with {_storage.DataFolder} does not respond, "
+            + (_hangs.IsWithdrawn ? "so the node leaves its partitions to the other replicas" : "and too few other nodes can take over");
+        if (hang == _storage.Speed.Hang)
+        {
+            return;
+        }
+
+        _storage.Speed.Hang = hang;
+        if (hang is null)
+        {
+            _log.Info("The disk with {0} responds again", _storage.DataFolder);
+        }
+        else
+        {
+            _log.Warning("A flush has not returned for seconds: {0}. Check the volume or its mount", hang);
+        }
+    }
+
+    private void PublishSpeed()
     {
         var before = _storage.Speed.Problem;
         _storage.Speed.Problem = _detector.Problem;

@@ -20,4 +20,8 @@ internal sealed record DiskSpeedReport(
     /// <summary>See <see cref="Storage.NodeRanks.Reported"/>. Release 1.3.0 neither sends nor reads it.</summary>
     [JsonPropertyName("Rank")]
     public NodeRank Rank { get; init; } = IsSlow ? NodeRank.SlowDisk : NodeRank.Healthy;
+
+    /// <summary>See <see cref="HungDiskDetector.IsResponsive"/>. Release 1.3.0 does not send it.</summary>
+    [JsonPropertyName("IsResponsive")]
+    public bool IsResponsive { get; init; }
 }

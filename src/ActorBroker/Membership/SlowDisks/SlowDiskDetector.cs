@@ -36,6 +36,8 @@ internal sealed class SlowDiskDetector(int node)
     public ImmutableDictionary<int, NodeRank> PeerRanks =>
         _peers.Where(peer => peer.Value.Report.IsSlow).ToImmutableDictionary(peer => peer.Key, peer => peer.Value.Report.Rank);
 
+    public int ResponsivePeers => _peers.Values.Count(peer => peer.Report.IsResponsive);
+
     public DiskSpeedReport Report(bool isRequest) => new(node, _writes.RecentMs, _flushes.RecentMs, Problem is not null, isRequest);
 
     /// <summary>Called once per second with that second's longest operations.</summary>

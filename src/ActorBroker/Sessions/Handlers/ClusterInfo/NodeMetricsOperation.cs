@@ -39,7 +39,15 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
         AddCertificateNotice(node);
         AddTopics(node);
         AddCommittedOffsets(node);
-        SendSubRequest(0, node.Host, new MeasureDisk(Request.SubRequestId(0)));
+        if (node.Storage.Speed.Hang is { } hang)
+        {
+            _metrics.Notices.Add(new NoticeData { Kind = HungDiskNames.Notice, Subject = $"{node.Node}", Text = hang });
+        }
+        else
+        {
+            SendSubRequest(0, node.Host, new MeasureDisk(Request.SubRequestId(0)));
+        }
+
         RespondWhenAllReplied();
     }
 

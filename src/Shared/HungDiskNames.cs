@@ -1,0 +1,11 @@
+namespace ActorBroker;
+
+/// <summary>What a node with a hung disk and the command-line tool agree on.</summary>
+internal static class HungDiskNames
+{
+    /// <summary>The kind of the node's notice, and the check of <c>doctor</c>.</summary>
+    public const string Notice = "hung-disk";
+
+    /// <summary>The node still gives its metadata to this client, so that an operator can examine it.</summary>
+    public const string ToolClientId = "actorbroker";
+}
