@@ -8,6 +8,7 @@ using ActorBroker.Partitions.Reads;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
+using ActorBroker.Scheduling;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Actor;
@@ -22,7 +23,7 @@ namespace ActorBroker.Partitions;
 /// process: from the current topics, which this actor keeps, and from the journal.</remarks>
 internal sealed class PartitionHostActor : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
-    private static readonly TimeSpan SweepDelayMin = TimeSpan.FromSeconds(2), SweepDelayMax = TimeSpan.FromMinutes(5);
+    private static readonly ExponentialBackoff SweepDelays = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(5));
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<Guid, TopicImage> _topics = [];
@@ -160,7 +161,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers, IWithUnbou
     private void OnSweepFolders(ClusterImage image)
     {
         _sweep = new FolderSweep(_node.Storage, image, _node.Id, _log, _stored?.States?.Keys);
-        Sweep(SweepDelayMin);
+        Sweep(SweepDelays.Min);
         if (_stored?.ReleaseOthers(image, _node.Id) is { States.Count: > 0 } release)
         {
             Journal.Tell(release);
@@ -178,8 +179,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers, IWithUnbou
             return;
         }
 
-        var nextDelay = TimeSpan.FromTicks(Math.Min(retryDelay.Ticks * 2, SweepDelayMax.Ticks));
-        Timers.StartSingleTimer(nameof(RetrySweep), new RetrySweep(nextDelay), retryDelay);
+        Timers.StartSingleTimer(nameof(RetrySweep), new RetrySweep(SweepDelays.After(retryDelay)), retryDelay);
     }
 
     private void OnTopic(HostPartitions command)

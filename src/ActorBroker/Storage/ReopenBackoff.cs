@@ -1,4 +1,5 @@
 using ActorBroker.Log;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Storage;
 
@@ -6,12 +7,12 @@ namespace ActorBroker.Storage;
 /// <remarks>Owner: one actor. It also backs off on a full disk, because a quota can refuse writes while the disk reports space.</remarks>
 internal sealed class ReopenBackoff(NodeStorage storage)
 {
-    private static readonly TimeSpan DelayMin = TimeSpan.FromSeconds(1), DelayMax = TimeSpan.FromSeconds(30);
+    private static readonly ExponentialBackoff Delays = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
     private long? _triedAt;
     private bool _awaitsSpace;
 
     /// <summary>The time until the next <see cref="TryBegin"/>.</summary>
-    public TimeSpan Delay { get; private set; } = DelayMin;
+    public TimeSpan Delay { get; private set; } = Delays.Min;
 
     /// <summary><see cref="Delay"/>, for messages.</summary>
     public int Seconds => (int)Delay.TotalSeconds;
@@ -20,8 +21,8 @@ internal sealed class ReopenBackoff(NodeStorage storage)
     /// maximum.</param>
     public void OnFailure(Exception? cause)
     {
-        var isRepeated = _triedAt is { } at && storage.Clock.GetElapsedTime(at) < DelayMax;
-        Delay = !isRepeated ? DelayMin : cause is not LogCorruptException && Delay * 2 < DelayMax ? Delay * 2 : DelayMax;
+        var isRepeated = _triedAt is { } at && storage.Clock.GetElapsedTime(at) < Delays.Max;
+        Delay = !isRepeated ? Delays.Min : cause is LogCorruptException ? Delays.Max : Delays.After(Delay);
         (_triedAt, _awaitsSpace) = (null, DiskErrors.IsDiskFull(cause));
         if (_awaitsSpace)
         {

@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages.Configuration;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Groups.Sharing;
 
@@ -83,5 +84,7 @@ internal sealed record ShareGroupConfig
 
     public bool CopiesDeadLetters { get; init; }
 
-    public long BackoffAfter(int deliveries) => Math.Max(BackoffMs, Math.Min((long)BackoffMs << (deliveries - 1), BackoffMaxMs));
+    public long BackoffAfter(int deliveries) => (long)new ExponentialBackoff(
+        TimeSpan.FromMilliseconds(BackoffMs), TimeSpan.FromMilliseconds(Math.Max(BackoffMs, BackoffMaxMs)))
+        .Doubled(Math.Max(0, deliveries - 1)).TotalMilliseconds;
 }

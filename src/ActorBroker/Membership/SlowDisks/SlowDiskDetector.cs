@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Ranking;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Membership.SlowDisks;
 
@@ -16,13 +17,12 @@ internal sealed class SlowDiskDetector(int node)
     private const int RecoveredFactor = 2;
 
     private static readonly TimeSpan ReportAgeMax = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ProbationMin = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan ProbationMax = TimeSpan.FromMinutes(16);
+    private static readonly ExponentialBackoff Probation = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(16));
 
     private readonly LatencyHistory _writes = new();
     private readonly LatencyHistory _flushes = new();
     private readonly Dictionary<int, (TimeSpan At, DiskSpeedReport Report)> _peers = [];
-    private TimeSpan _probation = ProbationMin;
+    private TimeSpan _probation = Probation.Min;
     private TimeSpan _lastSlow;
     private TimeSpan? _recovered;
 
@@ -82,8 +82,7 @@ internal sealed class SlowDiskDetector(int node)
         {
             // The probation, the time for which a disk must be fast before its node leads again, doubles with each relapse. A disk that is
             // slow only under a leader's load would otherwise get its leaderships back every minute.
-            var isSlowAgain = now - _recovered < ProbationMax;
-            _probation = isSlowAgain ? TimeSpan.FromTicks(Math.Min(_probation.Ticks * 2, ProbationMax.Ticks)) : ProbationMin;
+            _probation = now - _recovered < Probation.Max ? Probation.After(_probation) : Probation.Min;
         }
 
         (Problem, _lastSlow) = (problem, now);

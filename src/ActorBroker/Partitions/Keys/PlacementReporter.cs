@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Partitions.Keys.Index;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Scheduling;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -24,7 +25,7 @@ internal sealed record KeyPlacementChecked(
 /// <remarks>Owner: <see cref="KeyLeader"/>.</remarks>
 internal sealed class PlacementReporter(PartitionActor actor, Replica replica, KeyedLog keys)
 {
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(500), PauseMax = TimeSpan.FromSeconds(8);
+    private static readonly ExponentialBackoff Pauses = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(8));
 
     private KeySettings? _reportedFor;
     private RepeatReport? _awaited;
@@ -51,7 +52,7 @@ internal sealed class PlacementReporter(PartitionActor actor, Replica replica, K
             new KeyPlacementChecked(
                 context.TopicId, context.Name.Partition, Topic.Status, Topic.Partitioner, Misplaced.ByMurmur2 - 1, Misplaced.ByCrc32 - 1),
             self);
-        _pause = _reportedFor != Topic ? PauseMin : _pause < PauseMax ? 2 * _pause : PauseMax;
+        _pause = _reportedFor != Topic ? Pauses.Min : Pauses.After(_pause);
         (_reportedFor, _awaited) = (Topic, new RepeatReport());
         actor.ActorContext.System.Scheduler.ScheduleTellOnce(_pause, self, _awaited, ActorRefs.NoSender);
     }

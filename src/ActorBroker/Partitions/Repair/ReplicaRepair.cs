@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
+using ActorBroker.Scheduling;
 using Akka.Actor;
 using Akka.Event;
 
@@ -12,8 +13,8 @@ namespace ActorBroker.Partitions.Repair;
 /// creates it with the first damage or request.</remarks>
 internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
 {
-    private const int BackoffMinMs = 100, BackoffMaxMs = 30_000;
-    private const int TimeoutMinMs = 1000, TimeoutMaxMs = 16_000;
+    private static readonly ExponentialBackoff Pauses = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(30));
+    private static readonly ExponentialBackoff Timeouts = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(16));
 
     private readonly DamageTracker _tracker = new(actor.PartitionContext, actor.Logger, actor.ActorContext.Self);
     private (DamageEntry Entry, RepairAttempt Attempt)? _current;
@@ -167,7 +168,7 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
     }
 
     private TimeSpan? RemainingBackoffOf(DamageEntry entry) => entry.FailedAt is { } failedAt && !_tracker.IsAwaited(entry)
-        ? TimeSpan.FromMilliseconds(Math.Min(BackoffMinMs << Math.Min(entry.Failures, 10), BackoffMaxMs)) - Clock.GetElapsedTime(failedAt)
+        ? Pauses.Doubled(entry.Failures) - Clock.GetElapsedTime(failedAt)
         : TimeSpan.Zero;
 
     private void Begin(DamageEntry entry)
@@ -178,8 +179,7 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
         if (_tracker.Entries.Contains(entry))
         {
             // A large batch or a slow link needs longer, but a request of an operator must end in time.
-            var doublings = _tracker.IsAwaited(entry) ? Math.Min(entry.Failures, 2) : Math.Min(entry.Failures, 10);
-            var timeout = TimeSpan.FromMilliseconds(Math.Min(TimeoutMinMs << doublings, TimeoutMaxMs));
+            var timeout = Timeouts.Doubled(_tracker.IsAwaited(entry) ? Math.Min(entry.Failures, 2) : entry.Failures);
             _current = (entry, new RepairAttempt(actor, replica, Log.Damage.BeginRepair(entry.Range), _tracker.PolicyFor(entry), timeout));
         }
     }

@@ -1,4 +1,5 @@
 using ActorBroker.Limits;
+using ActorBroker.Scheduling;
 using Akka.Actor;
 using Akka.Event;
 
@@ -9,7 +10,7 @@ namespace ActorBroker.Partitions.Tiering;
 internal sealed class BackgroundTask<T>(string what, PartitionActor actor)
     where T : class
 {
-    private const int BackoffMinMs = 250, DoublingsMax = 5;
+    private static readonly ExponentialBackoff Pauses = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(8));
 
     private Task<(T? Value, Exception? Failure)>? _run;
     private long _failedAt;
@@ -21,8 +22,7 @@ internal sealed class BackgroundTask<T>(string what, PartitionActor actor)
     public string? Error { get; private set; }
 
     public bool MayStart => _run is null && (_failures == 0
-        || actor.PartitionContext.Storage.Clock.GetElapsedTime(_failedAt).TotalMilliseconds >= BackoffMinMs << Math.Min(
-            _failures, DoublingsMax));
+        || actor.PartitionContext.Storage.Clock.GetElapsedTime(_failedAt) >= Pauses.Doubled(_failures));
 
     public void Start(Task<T> work)
     {
