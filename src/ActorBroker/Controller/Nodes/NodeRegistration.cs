@@ -97,7 +97,9 @@ internal sealed class NodeRegistration(
     public void OnRequest(RegisterNode request, IActorRef sender)
     {
         // The leader has no link to a node that is not a member, and would mark it offline at its next tick.
-        var isNotMember = context.Peers.HasJoined && !sender.Equals(context.Self) && context.Peers.At(sender.Path.Address) is null;
+        // A local sender is this node, or the link of a member whose Akka port is out of reach.
+        var isNotMember = context.Peers.HasJoined
+            && sender.Path.Address is { HasGlobalScope: true } from && context.Peers.At(from) is null;
         if (leader.Local is { } local && (request.IsRunning || !isNotMember))
         {
             local.Register(request, sender);
