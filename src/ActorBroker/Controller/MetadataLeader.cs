@@ -214,7 +214,11 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public void OnReplicaLost(ReportReplicaLost lost) => _reassignments.OnLost(lost);
 
-    public void OnLoad(ReportLoad report) => _reassignments.Load.OnReport(report);
+    public void OnLoad(ReportLoad report)
+    {
+        _reassignments.Load.OnReport(report);
+        _uncleanElections.OnDamage(new NodeId(report.Node), report.Damaged ?? []);
+    }
 
     /// <summary>Transfers metadata leadership to another voter, if possible.</summary>
     /// <param name="mayLead">Excludes voters; null excludes none.</param>

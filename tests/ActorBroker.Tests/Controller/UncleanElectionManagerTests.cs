@@ -29,6 +29,24 @@ public sealed class UncleanElectionManagerTests
             losses.Select(loss => $"{(loss.RestartsEmpty ? "new on " : "")}{loss.Remaining.Node} of {loss.Remaining.Epoch}"));
     }
 
+    [Theory]
+    [InlineData(false, false, 2)]
+    [InlineData(true, false, 1)]
+    [InlineData(false, true, 1)]
+    public void Election_prefers_an_intact_replica_in_sync_to_a_damaged_leader(bool isLagging, bool isRepaired, int elected)
+    {
+        var topic = _leadership.GivenReplicatedTopic("orders", 1, 1, 2, 3, 4, 5);
+        _leadership.Given(new InSyncChanged([new LaggingReplicas(topic, 0, 1, isLagging ? [2] : [])]));
+        Offline(3, 4, 5);
+        _losses.OnDamage(new NodeId(1), [new("orders", 0)]);
+        _losses.OnDamage(new NodeId(isRepaired ? 1 : 2), []);
+
+        _losses.Elect(new ElectRemaining(Id, [new("orders", 0)]), FakeMetadataLeader.Sender);
+        _leadership.Commit();
+
+        Assert.Equal(new NodeId(elected), Assert.Single(_leadership.Partition("orders", 0).Replicas));
+    }
+
     [Fact]
     public void Partition_is_not_recreated_on_a_drained_or_leaving_node()
     {

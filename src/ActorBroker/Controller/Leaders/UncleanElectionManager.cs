@@ -9,6 +9,15 @@ namespace ActorBroker.Controller.Leaders;
 /// replicas.</summary>
 internal sealed class UncleanElectionManager(IMetadataLeader leadership)
 {
+    private readonly HashSet<(TopicPartition Partition, NodeId Node)> _damaged = [];
+
+    /// <summary>Replaces the list of a node's damaged replicas.</summary>
+    public void OnDamage(NodeId node, IEnumerable<TopicPartition> partitions)
+    {
+        _damaged.RemoveWhere(replica => replica.Node == node);
+        _damaged.UnionWith(partitions.Select(partition => (partition, node)));
+    }
+
     /// <summary>Elects the best reachable replica of each partition that has lost its majority.</summary>
     public void Elect(ElectRemaining command, CommandSender sender)
     {
@@ -51,7 +60,7 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
 
         // IsGivenUp means that an operator has decommissioned the node.
         var losses = UncleanElectionPlan.Of(
-            image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true });
+            image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true }, _damaged);
         // Losing only the event history needs no consent.
         if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)
         {
@@ -101,7 +110,7 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
     private void ContinueEventHistory(ClusterImage image)
     {
         if (image.Topic(TopicNames.ClusterEvents) is { Partitions: [{ MayHaveLostRecords: true } partition, ..] } topic
-            && UncleanElectionPlan.OfLostMajority(image, topic, partition, out _) is { } loss)
+            && UncleanElectionPlan.OfLostMajority(image, topic, partition, _damaged, out _) is { } loss)
         {
             leadership.Log.Warning(
                 "The event history may have lost records with its replicas, and continues on node {0}", loss.Remaining.Node);
@@ -109,7 +118,7 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         }
     }
 
-    private static MoveRefusal? TryPlanElection(ClusterImage image, TopicPartition name, List<Loss> losses)
+    private MoveRefusal? TryPlanElection(ClusterImage image, TopicPartition name, List<Loss> losses)
     {
         if (image.Topic(name.Topic) is not { } topic || topic.Partition(name.Partition) is not { } partition)
         {
@@ -119,7 +128,7 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         var isStalled = partition.IsLeaderlessAfterLostLog && partition.Replicas.All(image.IsOnline);
         if (isStalled || (partition.HasMajorityLostLog && image.LeaderOf(partition) == NodeId.None))
         {
-            if (UncleanElectionPlan.OfLostMajority(image, topic, partition, out var absent) is not { } accepted)
+            if (UncleanElectionPlan.OfLostMajority(image, topic, partition, _damaged, out var absent) is not { } accepted)
             {
                 return new MoveRefusal(
                     ControllerError.NoReplicaLeft,
@@ -130,7 +139,7 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
             return null;
         }
 
-        if (UncleanElectionPlan.Of(image, topic, partition, node => !image.IsOnline(node)) is not { } loss)
+        if (UncleanElectionPlan.Of(image, topic, partition, node => !image.IsOnline(node), _damaged) is not { } loss)
         {
             return partition.IsLeaderless
                 ? new MoveRefusal(

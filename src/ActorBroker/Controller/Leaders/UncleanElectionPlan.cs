@@ -15,14 +15,18 @@ internal static class UncleanElectionPlan
 
     /// <summary>The affected partitions, in name order.</summary>
     /// <param name="isLost">The permanently lost nodes. Other offline nodes count as available.</param>
-    public static IReadOnlyList<Loss> Of(ClusterImage image, Predicate<NodeId> isLost) =>
+    /// <param name="damaged">Replicas with unreadable records. They rank after intact ones, unless those lag by an unknown amount.</param>
+    public static IReadOnlyList<Loss> Of(
+        ClusterImage image, Predicate<NodeId> isLost, IReadOnlySet<(TopicPartition, NodeId)>? damaged = null) =>
     [
         .. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)
-            .SelectMany(topic => topic.Partitions, (topic, partition) => Of(image, topic, partition, isLost)).OfType<Loss>(),
+            .SelectMany(topic => topic.Partitions, (topic, partition) => Of(image, topic, partition, isLost, damaged)).OfType<Loss>(),
     ];
 
     /// <returns>Null if a majority survives and can elect a leader.</returns>
-    public static Loss? Of(ClusterImage image, TopicImage topic, PartitionImage partition, Predicate<NodeId> isLost)
+    public static Loss? Of(
+        ClusterImage image, TopicImage topic, PartitionImage partition, Predicate<NodeId> isLost,
+        IReadOnlySet<(TopicPartition, NodeId)>? damaged)
     {
         if (partition.HasMajority(node => !isLost(node)))
         {
@@ -32,13 +36,15 @@ internal static class UncleanElectionPlan
         // A reassignment's target may already have the whole log, whereas a replica being rebuilt may have nothing.
         var (from, to) = (partition.Move?.From ?? NodeId.None, partition.Move?.To ?? NodeId.None);
         NodeId[] left = [.. partition.Replicas.Append(to).Append(from).Distinct().Where(node => node != NodeId.None && !isLost(node))];
+        var name = new TopicPartition(topic.Name, partition.Number);
         var node = left.Length > 0
             ? left.MaxBy(each => (
-                image.IsOnline(each), !partition.ReplicasWithLostLog.Contains(each), each != to || from != to, each == partition.Leader,
-                partition.Replicas.Contains(each) && image.IsInSync(partition, each)))
+                image.IsOnline(each), !partition.ReplicasWithLostLog.Contains(each), each != to || from != to,
+                each == partition.Leader || (partition.Replicas.Contains(each) && image.IsInSync(partition, each)),
+                damaged?.Contains((name, each)) != true, each == partition.Leader))
             : AnyOf([.. image.OnlineNodes.Where(each => !isLost(each.Id))], partition.Number);
         return node is null ? null : new Loss(
-            new TopicPartition(topic.Name, partition.Number),
+            name,
             new RemainingReplica(topic.Id, partition.Number, node.Value.Value, checked(partition.Epoch.Value + EpochBump)),
             left.Length == 0);
     }
@@ -46,8 +52,11 @@ internal static class UncleanElectionPlan
     /// <summary>For a partition that has no leader since replicas have lost their records: continues from an intact replica, or else from
     /// the one that has had the most time to catch up.</summary>
     /// <param name="absent">If the result is null, the offline node that has the best replica.</param>
-    public static Loss? OfLostMajority(ClusterImage image, TopicImage topic, PartitionImage partition, out NodeId absent)
+    public static Loss? OfLostMajority(
+        ClusterImage image, TopicImage topic, PartitionImage partition, IReadOnlySet<(TopicPartition, NodeId)> damaged, out NodeId absent)
     {
+        var name = new TopicPartition(topic.Name, partition.Number);
+
         // IsGivenUp means that an operator has decommissioned the node.
         NodeId[] intact = [.. partition.Replicas
             .Where(node => !partition.ReplicasWithLostLog.Contains(node) && image.Nodes.GetValueOrDefault(node) is { IsGivenUp: false })];
@@ -55,9 +64,10 @@ internal static class UncleanElectionPlan
         // If only a minority has lost its log, the last leader may be the replica that lacks its unflushed records, so the ISR comes first.
         absent = (intact.Length > 0 ? intact : [.. partition.ReplicasWithLostLog]).MaxBy(node => (
             image.IsOnline(node), !partition.HasMajorityLostLog && !partition.IsOutOfSync(node),
-            intact.Length > 0 && node == partition.Leader, !partition.IsOutOfSync(node)));
+            (intact.Length > 0 && node == partition.Leader) || !partition.IsOutOfSync(node), !damaged.Contains((name, node)),
+            intact.Length > 0 && node == partition.Leader));
         var remaining = new RemainingReplica(topic.Id, partition.Number, absent.Value, checked(partition.Epoch.Value + EpochBump));
-        return image.IsOnline(absent) ? new Loss(new TopicPartition(topic.Name, partition.Number), remaining, RestartsEmpty: false) : null;
+        return image.IsOnline(absent) ? new Loss(name, remaining, RestartsEmpty: false) : null;
     }
 
     /// <summary>Describes the losses to the operator: the partitions that continue from one replica, and those that restart

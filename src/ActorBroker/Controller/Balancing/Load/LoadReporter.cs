@@ -89,6 +89,9 @@ internal sealed class LoadReporter
         {
             HasDiskProblem = storage.Ranks.Own > NodeRank.Drained,
             HasBrokenLinks = _context.Node.Peers is { BrokenLinks.Count: > 0 },
+            Damaged = storage.Damage.Open is { Count: > 0 } open
+                ? [.. open.Select(each => each.Partition).Distinct().Take(ReportLoad.PartitionsMax)]
+                : null,
         };
     }
 
