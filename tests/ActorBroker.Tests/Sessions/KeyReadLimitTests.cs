@@ -1,4 +1,3 @@
-using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Limits;
 using ActorBroker.Log;
@@ -11,12 +10,16 @@ public sealed class KeyReadLimitTests
 {
     private const int MiB = 1 << 20;
 
-    [Fact]
-    public async Task Small_batches_that_decompress_to_large_ones_stay_within_the_limits()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Small_batches_that_decompress_to_large_ones_stay_within_the_limits(bool isTiered)
     {
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions());
+        await using var node = await BrokerNode.StartAsync(new() { Config = "broker.storage.retention-check-interval = 50ms" });
         await using var client = await KafkaClient.ConnectAsync(node);
-        await client.CreateTopicAsync("zeros");
+        await client.CreateTopicAsync(
+            "zeros", 1,
+            isTiered ? [("remote.storage.enable", "true"), ("remote.log.upload.interval.ms", "700"), ("local.retention.bytes", "0")] : []);
         var batch = new BatchWriter { Codec = CompressionCodec.Zstd };
         batch.Add(-1, "a"u8, "1"u8);
         batch.Add(-1, "b"u8, new byte[8 * MiB]);
@@ -25,6 +28,9 @@ public sealed class KeyReadLimitTests
             Assert.Equal(0, (await client.ProduceBatchAsync("zeros", 0, batch.ToArray())).ErrorCode);
         }
 
+        var localStart = new ListOffsetsRequest { Topics = [new() { Name = "zeros", Partitions = [new() { Timestamp = -4 }] }] };
+        await Eventually.GetAsync(
+            () => client.AskAsync<ListOffsetsResponse>(localStart, 8), seen => seen.Topics[0].Partitions[0].Offset == (isTiered ? 12 : 0));
         var alter = new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "zeros" }] };
         alter.Resources[0].Configs = [new() { Name = "key.index", Value = "true" }, new() { Name = "key.partitioner", Value = "murmur2" }];
         await client.AskAsync<IncrementalAlterConfigsResponse>(alter, 1);
@@ -34,8 +40,9 @@ public sealed class KeyReadLimitTests
         Assert.All(await ReadAsync(client, 'a', times: 8), each => Assert.Single(each.KeyResult!.Records));
 
         var large = await ReadAsync(client, 'b', times: 64);
-        Assert.Equal(8 * MiB, Assert.Single(large[0].KeyResult!.Records).Value!.Value.Length);
-        Assert.All(large[1..], each => Assert.Equal(ErrorCode.OffsetNotAvailable, (ErrorCode)each.ErrorCode));
+        var served = Array.FindAll(large, each => each.ErrorCode == 0);
+        Assert.InRange(served.Length, 1, isTiered ? Environment.ProcessorCount : 1);    // remote reads run in parallel
+        Assert.All(served, each => Assert.Equal(8 * MiB, Assert.Single(each.KeyResult!.Records).Value!.Value.Length));
         await Eventually.TrueAsync(() => node.Services.Limits.Replies.Used == 0);
     }
 
