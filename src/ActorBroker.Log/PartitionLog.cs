@@ -25,6 +25,7 @@ public sealed class PartitionLog : IDisposable
     private readonly WrittenEnd? _writtenEnd;
     private CleanerCheckpoint? _cleanerCheckpoint;
     private LogCleaning? _cleaning;
+    private LogFacts _facts = LogFacts.None;
     private Offset _stagedEnd;
     private LeaderEpoch _stagedEpoch;
     private bool _hasCleanMarker;
@@ -48,7 +49,8 @@ public sealed class PartitionLog : IDisposable
         (Damage, _hasLostTailMarker) = (new LogDamage(this, files), Recovery.MayLackTail);
         if (opened.HasDamageFile && _segments.First.Damage.IsKept) Damage.Load();
         if (opened.HasCutTailFile) Damage.LoadCutTail();
-        Waiting = WaitingRecords.Open(this, files, clock);
+        else Damage.CutTail = opened.Facts.CutTail;
+        Waiting = WaitingRecords.Open(this, files, clock, opened.Facts.DelayedFrom);
     }
 
     public string Folder { get; }
@@ -81,6 +83,10 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Whether recovery had to skip damaged batches, so that a producer's retry may not be recognized until their
     /// repair.</summary>
     public bool LacksProducerState => _producers.MissingFrom >= Offsets.Start;
+
+    /// <summary>What the log cannot derive from its batches, in at most 4 KiB. Keep a copy outside its folder, for
+    /// <see cref="RecoveryOptions.Facts"/>. It is the same array until something changes.</summary>
+    public byte[] Facts => (_isClosed || _failure is not null ? _facts : _facts = _facts.Refresh(this, _producers)).Encoded;
 
     internal SegmentList Segments => _segments;
 
@@ -158,6 +164,9 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>Whether the log still has state for this producer.</summary>
     public bool HasProducer(long producerId) => _producers.Has(producerId);
+
+    /// <summary>Whether a retry of this producer may go unrecognized, because the log <see cref="LacksProducerState"/>.</summary>
+    public bool MayLackLastBatchOf(long producerId) => LacksProducerState && _producers.MayLackLastBatchOf(producerId);
 
     /// <summary>Produce path 4/8 (a): checks the sequence numbers, stamps the offsets in place, and stages the batch for
     /// <see cref="WriteStaged"/>. Next: <c>LeaderState.WriteStagedBatches</c>.</summary>
@@ -644,8 +653,22 @@ public sealed class PartitionLog : IDisposable
     {
         EnsureUsable();
         _flushes.Complete(ticket);
-        NoteFlushed();
+        NoteOffsets();
         if (_flushes.IsRecoveryPointDue(Settings)) ChangeSideFiles(() => _flushes.WriteRecoveryPoint(_deferred));
+    }
+
+    /// <summary>Notes the high watermark for <see cref="RecoveryReport.Committed"/> now, as each write and flush does.</summary>
+    public void NoteOffsets()
+    {
+        try
+        {
+            _writtenEnd?.Update(Offsets);    // ChangeSideFiles would run the deferred fsyncs on this thread
+        }
+        catch (LogIOException failure)
+        {
+            _canBeRead = _failure is null;
+            throw Failed(failure);
+        }
     }
 
     /// <summary>Makes everything written so far durable; blocks.</summary>
@@ -674,7 +697,7 @@ public sealed class PartitionLog : IDisposable
         }
 
         if (Recovery.LostEnd is null) ConsumeLostTailMarker();
-        _writtenEnd?.Delete();
+        _writtenEnd?.Close();
         Waiting?.Save();
         Dispose();
     }
@@ -787,20 +810,6 @@ public sealed class PartitionLog : IDisposable
         if (!_hasCleanMarker) return;
         _checkpoints.InvalidateCleanClose();
         _hasCleanMarker = false;
-    }
-
-    /// <summary>Not through <see cref="ChangeSideFiles"/>, which would run the deferred fsyncs on this thread.</summary>
-    private void NoteFlushed()
-    {
-        try
-        {
-            _writtenEnd?.Update(Offsets);
-        }
-        catch (LogIOException failure)
-        {
-            _canBeRead = true;
-            throw Failed(failure);
-        }
     }
 
     /// <summary>Runs a change to the files, after the deferred ones. A failure leaves their state unknown and makes this instance

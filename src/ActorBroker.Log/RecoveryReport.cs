@@ -42,4 +42,7 @@ public sealed record RecoveryReport(
     /// <summary>The log was longer before a reboot or a failed flush. Known only with <see cref="LogSettings.TracksWrittenEnd"/>, and
     /// only if that note has survived.</summary>
     public bool HasLostWrites { get; init; }
+
+    /// <summary>The records before this offset were committed. Known only with <see cref="RecoveryOptions.WrittenEndPath"/>.</summary>
+    public Offset Committed { get; init; }
 }

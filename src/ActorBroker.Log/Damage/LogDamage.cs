@@ -28,7 +28,7 @@ public sealed class LogDamage
 
     /// <summary>The offset from which records were lost at the log's end and new ones took their offsets, as <see cref="SetCutTail"/> has
     /// stored it; null if there is none.</summary>
-    public Offset? CutTail { get; private set; }
+    public Offset? CutTail { get; internal set; }
 
     private DamageList List => _log.Segments.First.Damage;
 

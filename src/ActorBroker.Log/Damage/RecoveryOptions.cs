@@ -21,4 +21,14 @@ public sealed record RecoveryOptions(bool HasKeptPower = false, int EpochMax = i
     /// <summary>Called on any thread with the path of each segment file that the log start has passed, just before the file is deleted.
     /// It may move the file away.</summary>
     public Action<string>? BeforeSegmentDeletion { get; init; }
+
+    /// <summary>Where <see cref="LogSettings.TracksWrittenEnd"/> keeps its note, in an existing directory. Outside the log's folder, it
+    /// also exposes an older copy of that folder. The owner deletes it together with the log. Null keeps it in the folder.</summary>
+    public string? WrittenEndPath { get; init; }
+
+    /// <summary>An earlier value of <see cref="PartitionLog.Facts"/>. It replaces the files that are missing, damaged or older.</summary>
+    public byte[]? Facts { get; init; }
+
+    /// <summary>An earlier log start and <see cref="PartitionLog.FirstBatch"/>, for an owner that has no <see cref="Facts"/>.</summary>
+    public (Offset Start, Offset FirstBatch) KnownStart { get; init; }
 }

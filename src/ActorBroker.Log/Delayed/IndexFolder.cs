@@ -21,6 +21,8 @@ internal sealed class IndexFolder(ILogFiles files, string logFolder)
     /// <summary>A data file has failed its check. Until <see cref="Clear"/>, no state is saved that would name it again.</summary>
     public bool IsDamaged { get; private set; }
 
+    public bool Exists => files.FolderExists(_folder);
+
     private string StatePath => Path.Combine(_folder, StateName);
 
     /// <summary>Allocates an unused file number.</summary>

@@ -185,12 +185,15 @@ public sealed class WaitingRecords : IDisposable
 
     public void Dispose() => _index.Dispose();
 
+    /// <param name="knownFrom">An earlier <see cref="Kept"/>, in case the checkpoint is missing or damaged.</param>
     /// <returns>Null: nothing waits in the log.</returns>
-    internal static WaitingRecords? Open(PartitionLog log, ILogFiles files, TimeProvider clock)
+    internal static WaitingRecords? Open(PartitionLog log, ILogFiles files, TimeProvider clock, Offset? knownFrom)
     {
         var kept = Checkpoint.Read(files, Path.Combine(log.Folder, FileName), CheckpointKind.Waiting, 1, out var isDamaged);
-        if (kept is null && !isDamaged) return null;
-        var waiting = new WaitingRecords(log, files, clock, Offset.Max(new Offset(kept?[0] ?? 0), log.Offsets.Start));
+        if (kept is null && !isDamaged && knownFrom is null && !new IndexFolder(files, log.Folder).Exists) return null;
+
+        var waiting = new WaitingRecords(log, files, clock, Offset.Max(new Offset(kept?[0] ?? knownFrom?.Value ?? 0), log.Offsets.Start));
+        if (kept is null) waiting.WriteCheckpoint(waiting.Kept);
         if (!waiting.TryLoad()) waiting.ResetIndex();
         return waiting;
     }

@@ -14,6 +14,7 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
 
     private readonly Dictionary<long, ProducerState> _producers = [];
     private int _sweepAtCount = SweepCountMin;
+    private Offset _missingEnd;
 
     /// <summary>First offsets of the open transactions; null: there was none yet.</summary>
     private SortedSet<long>? _open;
@@ -41,11 +42,17 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     public void Skip(DamagedRange range)
     {
         if (MissingFrom == Offset.None) MissingFrom = range.From;
+        _missingEnd = range.End;
         if (UndecidedFrom == Offset.None) UndecidedFrom = FirstOpenTransaction;
     }
 
     /// <summary>The skipped batches are deleted, so the table is as complete as it will get.</summary>
     public void ForgetSkipped() => (MissingFrom, UndecidedFrom) = (Offset.None, Offset.None);
+
+    /// <summary>Whether the producer's last batch may be among those that the replay had to skip.</summary>
+    public bool MayLackLastBatchOf(long producerId) => MissingFrom != Offset.None
+        && !(_producers.TryGetValue(producerId, out var state) && state.BatchCount > 0
+            && state[state.BatchCount - 1].BaseOffset >= _missingEnd);
 
     public bool Has(long producerId) => _producers.TryGetValue(producerId, out var state) && !state.IsBefore(CopiedEnd);
 
@@ -101,12 +108,11 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
 
     /// <summary>See <see cref="ProducerState.Before"/>. Keeps only the most recently active producers, so that the table's snapshot fits in
     /// one message to another node.</summary>
-    public ProducerTable Before(Offset offset)
+    public ProducerTable Before(Offset offset, int countMax = 20_000)
     {
-        const int CountMax = 20_000;
         var table = new ProducerTable();
         var states = All.Select(producer => producer.Before(offset)).OfType<ProducerState>();
-        foreach (var state in states.OrderByDescending(each => each.LastWriteMs).Take(CountMax)) table.Add(state);
+        foreach (var state in states.OrderByDescending(each => each.LastWriteMs).Take(countMax)) table.Add(state);
         return table;
     }
 

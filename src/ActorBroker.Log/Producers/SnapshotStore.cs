@@ -72,6 +72,17 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
         Added(offset);
     }
 
+    /// <summary>Writes the owner's copy of a snapshot, if no file has the producers of the deleted segments.</summary>
+    public void RestoreFrom(LogFacts facts, Offset firstSegment, Offset end, AbortedTransactions aborted)
+    {
+        var table = new ProducerTable();
+        if (ProducerSnapshot.TryDecode(facts.Producers, firstSegment, table) && Read(new ProducerTable(), end, aborted) < firstSegment)
+        {
+            Clear();
+            WriteDurably(table, firstSegment);
+        }
+    }
+
     /// <summary>As <see cref="Load"/> into an empty table, but deletes nothing.</summary>
     public Offset Read(ProducerTable table, Offset end, AbortedTransactions? aborted) => Enumerable.Reverse(KnownOffsets).FirstOrDefault(
         offset => offset <= end && files.ReadAll(PathOf(offset)) is { } bytes && ProducerSnapshot.TryDecode(bytes, offset, table, aborted),

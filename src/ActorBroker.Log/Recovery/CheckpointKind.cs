@@ -36,4 +36,7 @@ internal enum CheckpointKind : byte
 
     /// <summary>One value: see <see cref="RecoveryReport.LostEnd"/>.</summary>
     LostEnd = 11,
+
+    /// <summary>See <see cref="LogFacts"/>.</summary>
+    Facts = 12,
 }

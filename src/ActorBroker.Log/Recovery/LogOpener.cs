@@ -18,8 +18,11 @@ internal sealed class LogOpener
     private readonly List<string> _setAside = [];
     private readonly RecoveryOptions? _options;
     private readonly DamageList _damage;
-    private readonly EpochEnd? _written;
+    private readonly LogFacts _facts;
+    private readonly WrittenEnd _writtenEnd;
+    private readonly WrittenEnd.Note? _note;
     private readonly bool _hadCutDamage;
+    private readonly Offset _notedEnd;
 
     /// <summary>The log had every offset before this one, and the crash cannot have taken any of them.</summary>
     private readonly Offset _provenEnd;
@@ -27,6 +30,7 @@ internal sealed class LogOpener
     private FolderInventory _inventory;
     private TailScan? _scan;
     private bool _hadFailedFlush;
+    private bool _isStartFromFacts;
     private bool _isLastEpochGuessed;
 
     public LogOpener(ILogFiles files, string folder, LogSettings settings, TimeProvider clock, RecoveryOptions? options)
@@ -41,11 +45,11 @@ internal sealed class LogOpener
         if (options is not null && files.FolderExists(repaired)) files.DeleteFolder(repaired);
         _inventory = FolderInventory.Read(files, folder);
         _hadCutDamage = _inventory.HasLostTail && LostTail.HasCutDamage(files, folder);
-        _provenEnd = _hadCutDamage ? LostTail.ReadLostEnd(files, folder) : Offset.None;
-        if (_inventory.HasWrittenEnd && WrittenEnd.Read(files, folder) is var (written, flushed))
-        {
-            (_written, _provenEnd) = (written, Offset.Max(_provenEnd, HasKeptWrites ? written.EndOffset : flushed));
-        }
+        (_facts, _writtenEnd) = (LogFacts.Of(options), new WrittenEnd(files, folder, options?.WrittenEndPath));
+        _note = (options?.WrittenEndPath is null ? null : _writtenEnd.Read())
+            ?? (_inventory.HasWrittenEnd ? new WrittenEnd(files, folder, outside: null).Read() : null);
+        _notedEnd = _note is null ? Offset.None : HasKeptWrites ? _note.Written.EndOffset : _note.Flushed;
+        _provenEnd = Offset.Max(_notedEnd, _hadCutDamage ? LostTail.ReadLostEnd(files, folder) : Offset.None);
     }
 
     private bool MayBeClean => _options is not { DistrustsCleanClose: true };
@@ -79,7 +83,7 @@ internal sealed class LogOpener
         if (_checkpoints.SmallClose is { } small)
         {
             if (MayBeClean && _inventory.Segments is [{ BaseOffset.Value: 0 } only] && only.SizeInBytes == small.LogBytes
-                && small.End >= start)
+                && small.End >= Offset.Max(start, _notedEnd))
             {
                 return OpenSmall(start, small);
             }
@@ -92,7 +96,7 @@ internal sealed class LogOpener
         if (_inventory.Segments.Count == 0 && needsPlaceholder) AddPlaceholderForMissingSegments(start);
         if (_inventory.Segments.Count == 0) return OpenWithoutSegments(start, flushed);
 
-        var isClean = MayBeClean && marker is not null && Matches(marker);
+        var isClean = MayBeClean && marker is not null && marker.End >= _notedEnd && Matches(marker);
         var hasEpochs = TryLoadEpochs();
         if (!hasEpochs) _rebuilt.Add(EpochHistory.FileName);
         if (isClean)
@@ -109,6 +113,7 @@ internal sealed class LogOpener
         }
 
         var end = _segments[^1].End;
+        ThrowIfOlderThanItsStart(end);
         if (!isClean) Repair(end, start);
         if (isClean && !hasEpochs) CollectEpochs();
         IndexAndVerifyEpochs(start, isClean, wasRebuilt: !hasEpochs);
@@ -161,7 +166,9 @@ internal sealed class LogOpener
     private Offset ReadStart()
     {
         var first = _inventory.Segments.Count == 0 ? Offset.Zero : _inventory.Segments[0].BaseOffset;
-        if (_checkpoints.ReadLogStart(out var isDamaged) is not { } start)
+        var stored = _checkpoints.ReadLogStart(out var isDamaged);
+        _isStartFromFacts = _facts.Start > (stored ?? (isDamaged ? first : Offset.Zero));
+        if ((_isStartFromFacts ? _facts.Start : stored) is not { } start)
         {
             // A log that never moved its start has no file and begins at 0. Using the first segment's base as the start would make the
             // other replicas delete their copies of the missing segments, because the start offset is replicated.
@@ -175,7 +182,7 @@ internal sealed class LogOpener
             return first;
         }
 
-        if (isDamaged) _rebuilt.Add(LogCheckpoints.LogStartName);
+        if (isDamaged || _isStartFromFacts) _rebuilt.Add(LogCheckpoints.LogStartName);
         if (_inventory.Segments.Count > 0 && first > start && _options is not null)
         {
             AddPlaceholderForMissingSegments(start);
@@ -189,15 +196,29 @@ internal sealed class LogOpener
         return start;
     }
 
+    private void ThrowIfOlderThanItsStart(Offset end)
+    {
+        if (!_isStartFromFacts || end >= _facts.Start) return;
+        throw new LogCorruptException(
+            _folder, 0, $"the log ends at offset {end}, but began at {_facts.Start}, so the directory is an older copy; put the newer "
+            + "one back, or delete this one")
+        {
+            IsWholeLog = true,
+        };
+    }
+
     /// <summary>Creates an empty segment in place of the missing ones, so that their offsets become an ordinary damaged range.</summary>
     private void AddPlaceholderForMissingSegments(Offset start)
     {
-        _files.Replace(Path.Combine(_folder, SegmentFileName.Of(start, SegmentFileName.Log)), []);
+        // Other replicas can supply only whole batches, and the start may lie inside one.
+        var baseOffset = start == _facts.Start ? _facts.FirstBatch : start;
+        _files.Replace(Path.Combine(_folder, SegmentFileName.Of(baseOffset, SegmentFileName.Log)), []);
         _inventory = FolderInventory.Read(_files, _folder);
     }
 
     private OpenedLog OpenWithoutSegments(Offset start, Offset flushed)
     {
+        ThrowIfOlderThanItsStart(flushed);
         if (flushed > start)
         {
             throw new LogCorruptException(_folder, 0, $"there is no segment file, but the log was flushed up to offset {flushed}")
@@ -258,7 +279,7 @@ internal sealed class LogOpener
         var options = _options is null ? null : _options with { HasKeptPower = HasKeptWrites };
         _scan = new TailScan(_files, _inventory, recoveryPoint, _epochs, options)
         {
-            Written = options is { HasKeptPower: true, KeepsLostOffsets: true } ? _written : null,
+            Written = options is { HasKeptPower: true, KeepsLostOffsets: true } ? _note?.Written : null,
             EpochsKnownTo = EndOfCheckpointedEpochs(recoveryPoint, start),
         };
         _scan.Run(first);
@@ -427,6 +448,7 @@ internal sealed class LogOpener
         _epochs.AdvanceStart(segments.First.BaseOffset);    // the start may be inside a batch, and the epoch before that batch must stay
         var aborted = new AbortedTransactions(_files, _folder, segments);
         if (!isClean) aborted.Repair();
+        snapshots.RestoreFrom(_facts, segments.First.BaseOffset, end, aborted);
         var producers = new ProducerTable(aborted);
         ProducerReplay.Run(segments, snapshots, producers, end, _clock, _settings, _rebuilt, _checkpoints.SmallClose?.LastWriteMs);
         if (hasCleanMarker && _settings.DefersCheckpoints)
@@ -446,12 +468,14 @@ internal sealed class LogOpener
 
         // The recovery point has taken its place. After a reboot it may claim too much, and the next opening would trust it.
         if (_inventory.HasWrittenEnd) _files.DeleteFile(Path.Combine(_folder, WrittenEnd.FileName));
-        return new OpenedLog(
-            segments, new LogOffsets(start, end, end), _epochs, producers, snapshots, _checkpoints, Report(end, isClean), hasCleanMarker)
+        var offsets = new LogOffsets(start, end, end);
+        _writtenEnd.Resume(_note, offsets, _epochs.Last);
+        return new OpenedLog(segments, offsets, _epochs, producers, snapshots, _checkpoints, Report(end, isClean), hasCleanMarker)
         {
             HasDamageFile = _inventory.HasDamageFile,
             HasCutTailFile = _inventory.HasCutTailFile,
-            WrittenEnd = _settings.TracksWrittenEnd ? new WrittenEnd(_files, _folder) : null,
+            WrittenEnd = _settings.TracksWrittenEnd ? _writtenEnd : null,
+            Facts = _facts,
         };
     }
 
@@ -473,7 +497,8 @@ internal sealed class LogOpener
             HadFailedFlush = _hadFailedFlush,
             HasCutDamage = HasCutDamage,
             LostEnd = _lostEnd,
-            HasLostWrites = _written?.EndOffset > end,
+            HasLostWrites = _note?.Written.EndOffset > end,
+            Committed = Offset.Min(_note?.Committed ?? Offset.Zero, end),
             MayLackTail = _scan?.MayLackTail == true || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed,
         };
     }

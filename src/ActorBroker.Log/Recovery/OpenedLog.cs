@@ -20,4 +20,7 @@ internal sealed record OpenedLog(
 
     /// <summary>Null unless <see cref="LogSettings.TracksWrittenEnd"/>.</summary>
     public WrittenEnd? WrittenEnd { get; init; }
+
+    /// <summary>See <see cref="RecoveryOptions.Facts"/>.</summary>
+    public required LogFacts Facts { get; init; }
 }

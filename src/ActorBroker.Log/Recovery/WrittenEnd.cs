@@ -4,35 +4,55 @@ namespace ActorBroker.Log;
 
 /// <summary>A checkpoint of the log's end offset, which follows every write and every flush, and is never flushed itself. It lets recovery
 /// tell a log that has lost its last batches from one whose last write was interrupted.</summary>
-/// <remarks>Owner: the log. The file exists only from the first write until the log is closed or recovered.</remarks>
-internal sealed class WrittenEnd(ILogFiles files, string folder) : IDisposable
+/// <remarks>Owner: the log. Inside the log's folder, the file exists only from the first write until the log is closed or recovered.
+/// Outside, it lasts as long as the log, and also holds the committed offset.</remarks>
+/// <param name="outside">See <see cref="RecoveryOptions.WrittenEndPath"/>.</param>
+internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside) : IDisposable
 {
     public const string FileName = "written-end.checkpoint";
 
-    private const int ValueCount = 3;
+    private const int InsideValueCount = 3, OutsideValueCount = 4;
 
     private ILogFile? _file;
     private LeaderEpoch _epoch;
 
-    /// <returns>The end offset with the epoch of the batch before it, and the flushed offset. Null if the file is missing or
-    /// damaged.</returns>
-    public static (EpochEnd Written, Offset Flushed)? Read(ILogFiles files, string folder) =>
-        Checkpoint.Read(files, Path.Combine(folder, FileName), CheckpointKind.WrittenEnd, ValueCount, out _)
-            is [var end, var epoch, var flushed]
-            ? (new EpochEnd(new LeaderEpoch((int)epoch), new Offset(end)), new Offset(flushed))
+    /// <summary>The highest offset that was committed before the log was opened. The high watermark begins lower.</summary>
+    private Offset _committed;
+
+    private string FilePath => outside ?? Path.Combine(folder, FileName);
+
+    private int ValueCount => outside is null ? InsideValueCount : OutsideValueCount;
+
+    /// <returns>Null if the file is missing or damaged.</returns>
+    public Note? Read() =>
+        Checkpoint.Read(files, FilePath, CheckpointKind.WrittenEnd, ValueCount, out _) is [var end, var epoch, var flushed, .. var rest]
+            ? new(new EpochEnd(new LeaderEpoch((int)epoch), new Offset(end)), new Offset(flushed), new Offset(rest.FirstOrDefault()))
             : null;
+
+    /// <summary>Continues from a recovered log. After a reboot the note may claim too much, and the next opening would trust it.</summary>
+    public void Resume(Note? found, LogOffsets offsets, LeaderEpoch epoch)
+    {
+        _committed = Offset.Min(found?.Committed ?? Offset.Zero, offsets.End);
+        var (written, flushed) = (found?.Written.EndOffset ?? Offset.Zero, found?.Flushed ?? Offset.Zero);
+        if (outside is not null && (written != offsets.End || flushed != offsets.End))
+        {
+            using (this) Write(offsets, epoch);
+        }
+    }
 
     /// <summary>Call it after the batches are written, so that it never claims more than the segments had. Only the first call
     /// allocates.</summary>
     public void Write(LogOffsets offsets, LeaderEpoch epoch)
     {
+        (_epoch, _committed) = (epoch, Offset.Min(_committed, offsets.End));
         Span<byte> bytes = stackalloc byte[Checkpoint.SizeOf(ValueCount)];
-        Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, offsets.End.Value, epoch.Value, offsets.Flushed.Value);
-        (_file ??= files.Open(Path.Combine(folder, FileName))).Write(bytes, 0);
-        _epoch = epoch;
+        ReadOnlySpan<long> values =
+            [offsets.End.Value, epoch.Value, offsets.Flushed.Value, Offset.Max(_committed, offsets.HighWatermark).Value];
+        Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
+        (_file ??= files.Open(FilePath)).Write(bytes, 0);
     }
 
-    /// <summary>Call it after a flush.</summary>
+    /// <summary>Call it after a flush or a commit.</summary>
     public void Update(LogOffsets offsets)
     {
         if (_file is not null) Write(offsets, _epoch);
@@ -41,16 +61,17 @@ internal sealed class WrittenEnd(ILogFiles files, string folder) : IDisposable
     /// <summary>Call it before the log is shortened. A checkpoint that reappeared after a power failure would report a loss.</summary>
     public void DeleteDurably()
     {
-        Delete();
-        files.FlushFolder(folder);
+        Dispose();
+        files.DeleteFile(FilePath);
+        files.FlushFolder(Path.GetDirectoryName(FilePath)!);
     }
 
     /// <summary>Call it after the log is closed.</summary>
-    public void Delete()
+    public void Close()
     {
-        if (_file is not { Path: var path }) return;
+        var isObsolete = outside is null && _file is not null;
         Dispose();
-        files.DeleteFile(path);
+        if (isObsolete) files.DeleteFile(FilePath);
     }
 
     public void Dispose()
@@ -58,4 +79,7 @@ internal sealed class WrittenEnd(ILogFiles files, string folder) : IDisposable
         _file?.Dispose();
         _file = null;
     }
+
+    /// <param name="Written">The end offset, with the epoch of the batch before it.</param>
+    public sealed record Note(EpochEnd Written, Offset Flushed, Offset Committed);
 }
