@@ -204,7 +204,7 @@ internal sealed class Election
         ResetTimeout();
         _isTransfer = isTransfer;
         (_granted, _reliableVotes) = ([], []);
-        RecordVote(_state.Self, _state.Power.MayLackTail, _state.Power.Epoch);
+        RecordVote(_state.Self, IsUnreliable(isPreVote), _state.Power.Epoch);
         if (TallyVotes())
         {
             return true;
@@ -228,6 +228,8 @@ internal sealed class Election
     private void SendRequest(ReplicaId voter, bool isPreVote) => _state.Send(new VoteRequest(
         _state.Self, voter, _state.Epoch, isPreVote ? _state.Epoch + 1 : _state.Epoch, _state.Log.LastEpoch, _state.Log.End, isPreVote,
         _isTransfer));
+
+    private bool IsUnreliable(bool isPreVote) => _state.Power.MayLackTail || (isPreVote && _state.MayBeRestored);
 
     private void RecordVote(ReplicaId voter, bool mayLackTail, int lossEpoch)
     {
@@ -263,7 +265,7 @@ internal sealed class Election
         }
 
         _state.MarkTailRecovered();
-        _failover = null;
+        (_failover, _state.MayBeRestored) = (null, false);
         return true;
     }
 
@@ -276,7 +278,7 @@ internal sealed class Election
         || (request.LastEpoch == _state.Log.LastEpoch && request.EndOffset >= _state.Log.End);
 
     private void Respond(VoteRequest request, bool isGranted) => _state.Send(new VoteResponse(
-        _state.Self, request.From, _state.Epoch, request.ForEpoch, request.IsPreVote, isGranted, _state.Power.MayLackTail,
+        _state.Self, request.From, _state.Epoch, request.ForEpoch, request.IsPreVote, isGranted, IsUnreliable(request.IsPreVote),
         _state.Power.Epoch));
 
     private void ResetTimeout()

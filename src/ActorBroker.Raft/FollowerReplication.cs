@@ -53,6 +53,7 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         var hasAppended = AppendEntries(request);
         state.MatchedTo(request.EndOffset);
         state.CommitTo(Math.Min(request.Commit, state.Matched));
+        state.MayBeRestored &= state.Matched < request.Commit;
         FollowLogStart(request.LogStart);
         state.IsQuiesced = (state.IsQuiesced && !hasAppended) || (request.IsLast && CanQuiesce(request));
         if (!hasAppended || state.Log.Durable >= state.Matched)

@@ -62,6 +62,14 @@ public sealed class RaftCore
     /// </summary>
     public bool DefersTimeouts { get; set; }
 
+    /// <summary>Set it for a while after a start from storage that may be an older copy. This replica's pre-vote then counts only if all
+    /// voters grant theirs, so that a more complete log wins. It ends by itself when the replica has caught up or is elected.</summary>
+    public bool MayBeRestored
+    {
+        get => _state.MayBeRestored;
+        set => _state.MayBeRestored = value;
+    }
+
     /// <summary>Whether this replica is the leader and no leadership transfer is in progress.</summary>
     public bool TakesProposals => Role == RaftRole.Leader && Leadership.AcceptsProposals;
 

@@ -38,6 +38,9 @@ internal sealed class RaftState
 
     public bool StoresControlInHardState { get; set; }
 
+    /// <summary>See <see cref="RaftCore.MayBeRestored"/>.</summary>
+    public bool MayBeRestored { get; set; }
+
     public RaftEffects Effects { get; } = new();
 
     public RaftLog Log { get; }

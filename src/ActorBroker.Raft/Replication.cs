@@ -185,15 +185,18 @@ internal sealed class Replication(RaftState state)
 
     private void OnMatched(FollowerProgress follower, AppendResponse response)
     {
-        // Power tracks whether a power failure may have cost the replica unflushed entries.
-        if (response.EndOffset > state.Log.End && state.Power.Epoch > 0)
+        if (response.EndOffset > state.Log.End)
         {
-            // The follower's log starts beyond this log's end, because the other replicas lost records to power failures. Ignore its
-            // response until this log has grown to that index.
+            // The follower has committed more than this log holds, so the voters had lost entries, whether or not they knew. Once it
+            // is told, it forgets its commit index. If even its log start is beyond this log's end, it waits until the log has grown.
+            if (state.Power.Epoch == 0)
+            {
+                state.LeadAfterDataLoss();
+            }
+
             return;
         }
 
-        Check.AtMost(response.EndOffset, state.Log.End);
         Check.AtMost(response.RequestOffset, state.Log.End);
         follower.Acknowledged(response.EndOffset);
         var agreed = Math.Max(response.RequestOffset, response.EndOffset);
