@@ -12,6 +12,9 @@ internal static class TrashNames
     /// <summary>The kinds of entries that one node has made by itself.</summary>
     public const string SetAside = "set-aside", Tail = "tail", Rollback = "rollback", UnknownObjects = "unknown-objects";
 
+    /// <summary>The kind of an entry without data: a power failure may have taken a partition's last records.</summary>
+    public const string PossibleLoss = "possible-loss";
+
     /// <summary>The kinds of notices that are no entries.</summary>
     public const string SettingsDiffer = "settings-differ", RestoreUnfinished = "restore-unfinished";
 

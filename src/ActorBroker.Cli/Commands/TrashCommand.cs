@@ -47,7 +47,7 @@ internal static class TrashCommand
         {
             var (item, progress) = (await FindAsync(context, context.Get(entry)), new Progress(io));
             var target = context.Get(name) ?? item.Entry.Topic;
-            if (item.Entry.Kind is TrashNames.Rollback or TrashNames.UnknownObjects)
+            if (item.Entry.Kind is TrashNames.Rollback or TrashNames.UnknownObjects or TrashNames.PossibleLoss)
             {
                 throw new CliException($"an entry of the kind {item.Entry.Kind} cannot be restored: see docs/data-is-missing.md");
             }
@@ -81,7 +81,8 @@ internal static class TrashCommand
     {
         var entry = new Argument<string?>("TOPIC") { Description = Entry().Description, Arity = ArgumentArity.ZeroOrOne };
         var kind = OptionFactory.Text("--kind", "Purge all entries of a kind that `trash list` shows.", "KIND").AcceptOnlyFromAmong(
-            TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects);
+            TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects,
+            TrashNames.PossibleLoss);
         return new Command("purge", "Destroy an entry for good, and end its alarm.") { entry, kind }.WithAction(io, async context =>
         {
             var items = (context.Get(entry), context.Get(kind)) switch

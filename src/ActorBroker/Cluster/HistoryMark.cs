@@ -10,11 +10,13 @@ namespace ActorBroker.Cluster;
 /// <param name="Epoch">The epoch of the record before that offset.</param>
 internal sealed record HistoryMark(Guid ClusterId, long Version, int Epoch, long ProducerIdsEnd)
 {
+    public const int Bytes = ContentBytes + 4;
+
     private const int ContentBytes = 36;
 
     /// <returns>Null if the bytes are missing or damaged, which is no evidence either way.</returns>
     public static HistoryMark? Decode(ReadOnlySpan<byte> bytes) =>
-        bytes.Length == ContentBytes + 4 && ReadUInt32LittleEndian(bytes[ContentBytes..]) == Log.Crc32C.Of(bytes[..ContentBytes])
+        bytes.Length >= Bytes && ReadUInt32LittleEndian(bytes[ContentBytes..]) == Log.Crc32C.Of(bytes[..ContentBytes])
             ? new(
                 new Guid(bytes[..16]), ReadInt64LittleEndian(bytes[16..]), ReadInt32LittleEndian(bytes[24..]),
                 ReadInt64LittleEndian(bytes[28..]))
@@ -22,7 +24,7 @@ internal sealed record HistoryMark(Guid ClusterId, long Version, int Epoch, long
 
     public byte[] Encode()
     {
-        var bytes = new byte[ContentBytes + 4];
+        var bytes = new byte[Bytes];
         ClusterId.ToByteArray().CopyTo(bytes, 0);
         WriteInt64LittleEndian(bytes.AsSpan(16), Version);
         WriteInt32LittleEndian(bytes.AsSpan(24), Epoch);

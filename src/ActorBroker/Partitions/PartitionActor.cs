@@ -7,6 +7,7 @@ using ActorBroker.Partitions.Keys;
 using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Recovery;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.States;
@@ -15,6 +16,7 @@ using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
@@ -33,6 +35,10 @@ internal sealed class PartitionActor : UntypedPersistentActor
     private object? _stored;
     private ActivationFlush? _activationFlush;
     private bool _isClosing;
+    private int _persisting;
+
+    /// <summary>The event that stores new <see cref="Facts"/> in the background; null if none is under way.</summary>
+    private IWholeState? _refresh;
 
     public PartitionActor(PartitionContext partitionContext)
     {
@@ -68,6 +74,9 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <summary>The mark of the stored state.</summary>
     public UnflushedLog Unflushed => (_stored as ReplicaState)?.Unflushed ?? UnflushedLog.None;
 
+    /// <summary>What the journal has, or gets with the next state, besides Raft's own. Null if nothing is known.</summary>
+    public ReplicaFacts? Facts { get; set; }
+
     public static Props Props(PartitionContext partitionContext) =>
         new(PartitionMailbox.DeploymentOf(partitionContext.Name), typeof(PartitionActor), partitionContext);
 
@@ -89,8 +98,11 @@ internal sealed class PartitionActor : UntypedPersistentActor
         }
 
         var startedAt = Grace.Now;
+        stored = WithFacts(stored);
+        _persisting++;
         Persist(stored, _ =>
         {
+            _persisting--;
             Grace.OnWaitEnded(startedAt);
             _stored = stored;
             DurableTerm = Math.Max(DurableTerm, Decode(stored).Epoch);
@@ -99,6 +111,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
                 if (State is not FailedState)
                 {
                     next();
+                    StoreChangedFacts();
                 }
             }
             catch (LogIOException cause)
@@ -171,6 +184,12 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <summary>Produce path 3/8 (a): passes each message to the current state. Next: <see cref="LeaderState.OnAppend"/>.</summary>
     protected override void OnCommand(object message)
     {
+        if (_refresh is not null && message is Passivate or ClosePartition or DeletePartition)
+        {
+            Stash.Stash();    // or that write could replace the state that the shard stores next
+            return;
+        }
+
         _isClosing |= message is ClosePartition;
         try
         {
@@ -186,6 +205,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
             State.AfterMessage(message);
             _activationFlush?.AfterMessage(message);
+            StoreChangedFacts();
         }
         catch (LogCorruptException cause) when (cause.Range is { } range && message is FindOffset find)
         {
@@ -227,6 +247,14 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <summary>The journal rejects a write after a disk error, which unlike a failure leaves the actor running.</summary>
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
+        if (ReferenceEquals(@event, _refresh))
+        {
+            OnPersistFailure(cause, @event, sequenceNr);    // the log's own files still have the facts, and the next state gets them
+            EndRefresh();
+            return;
+        }
+
+        _persisting--;
         if (!_isClosing && State is not StoppedState && cause is LogIOException failure)
         {
             Fail(failure);
@@ -260,12 +288,15 @@ internal sealed class PartitionActor : UntypedPersistentActor
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or ReplicaAssignment or ReplicaTick
             or TransferLeadership
             or CleaningCancelled or TierTick or RetryTick or ActorIdentity or RanksChanged or IRepairSignal or IReplicaRpc
-            or IKeySignal or DeferredFlushDue or DeferredFlushEnded;
+            or IKeySignal or DeferredFlushDue or DeferredFlushEnded or FactsStored;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
     private ReplicaState Decode(object stored) =>
         stored is TermStarted term
-            ? ReplicaStart.OfSingleReplica(PartitionContext.TopicId, PartitionContext.Node, term)
+            ? ReplicaState.Of(PartitionContext.TopicId, 0, ReplicaIdentity.SoleLeader(PartitionContext.Node, term.Term), term.Boot) with
+            {
+                Facts = term.Facts,
+            }
             : (ReplicaState)stored;
 
     private RecoveringState EnterRecovering()
@@ -275,7 +306,46 @@ internal sealed class PartitionActor : UntypedPersistentActor
             : _stored is null ? null
             : Decode(_stored);
         DurableTerm = Math.Max(DurableTerm, stored?.Epoch ?? 0);
-        return Enter(new RecoveringState(this, stored) { Summary = summary, TermBoot = (_stored as TermStarted)?.Boot });
+        Facts = summary is null ? stored?.Facts : new ReplicaFacts(Log: null, summary.Log.Remote?.Encode(), Flushing.BeforeAck);
+        return Enter(new RecoveringState(this, stored, summary));
+    }
+
+    private IWholeState WithFacts(IWholeState state)
+    {
+        Facts = (State as IActiveState)?.Replica.Facts ?? Facts;
+        return !PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts) ? state
+            : state is TermStarted term ? term with { Facts = Facts }
+            : (ReplicaState)state with { Facts = Facts };
+    }
+
+    /// <summary>Most facts are second copies, so requests do not wait for them.</summary>
+    private void StoreChangedFacts()
+    {
+        if (_persisting > 0 || State is not IActiveState { Replica.Facts: var facts } || facts == Facts || _stored is not IWholeState last
+            || !PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts))
+        {
+            return;
+        }
+
+        if (facts.Flushing != Facts?.Flushing)
+        {
+            PersistThen(last, static () => { });
+        }
+        else if (_refresh is null)
+        {
+            PersistAsync(_refresh = WithFacts(last), stored =>
+            {
+                _stored = stored;
+                EndRefresh();
+            });
+        }
+    }
+
+    private void EndRefresh()
+    {
+        _refresh = null;
+        Stash.UnstashAll();
+        Self.Tell(new FactsStored());    // they may have changed again
     }
 
     private void HandleByDefault(object message)
@@ -381,4 +451,6 @@ internal sealed class PartitionActor : UntypedPersistentActor
         State.Abandon(append, fetch);
         Enter(StoppedState.Instance);
     }
+
+    private sealed record FactsStored : IDeadLetterSuppression;
 }

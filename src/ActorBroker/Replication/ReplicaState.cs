@@ -26,6 +26,12 @@ public sealed record ReplicaState(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal UnflushedLog Unflushed { get; init; }
 
+    /// <summary>Null if the replica has no log, or the cluster does not store facts yet.</summary>
+    [JsonPropertyName("Facts")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ReplicaFacts? Facts { get; init; }
+
     /// <summary>Stands for a state that was stored and is damaged. Its replica may have voted, so it must not continue.</summary>
     internal static ReplicaState Lost { get; } = new(Guid.Empty, Incarnation: -1, 0, null, 0, [], null);
 

@@ -43,6 +43,7 @@ internal sealed class ReplicatedLog
     {
         (_log, _host, _clock, _recoveredEnd) = (log, host, clock, log.Offsets.End);
         _core = new RaftCore(self, options, stored, new LogState(log.FirstBatch.Value, log.Offsets.End.Value, epochs, mayLackTail), random);
+        _forgottenCommit = log.Recovery.Committed;
         UpdateHighWatermark(_core.Commit);
     }
 
@@ -116,6 +117,13 @@ internal sealed class ReplicatedLog
     {
         get => _core.DefersTimeouts;
         set => _core.DefersTimeouts = value;
+    }
+
+    /// <inheritdoc cref="RaftCore.MayBeRestored"/>
+    public bool MayBeRestored
+    {
+        get => _core.MayBeRestored;
+        set => _core.MayBeRestored = value;
     }
 
     public void Tick() => CallCore(core => core.Tick());

@@ -12,4 +12,10 @@ public sealed record TermStarted(int Term, int VotedFor) : IWholeState
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Boot { get; init; }
+
+    /// <summary>Null if the replica has no log, or the cluster does not store facts yet.</summary>
+    [JsonPropertyName("Facts")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ReplicaFacts? Facts { get; init; }
 }

@@ -20,6 +20,12 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     internal DamageRegistry Damage { get; } = new();
 
+    /// <summary>Null until the node has registered.</summary>
+    internal NodeStart? Start { get; set; }
+
+    /// <inheritdoc cref="NodeStart.MayBeRestored"/>
+    internal bool MayBeRestored => Start?.MayBeRestored(Clock) == true;
+
     /// <summary>Null for storage that no node has claimed.</summary>
     internal DataIdentity? Identity { get; init; }
 

@@ -32,11 +32,14 @@ internal static class TrashContents
                 SetAsideKind.Records => TrashNames.SetAside,
                 SetAsideKind.Tail => TrashNames.Tail,
                 SetAsideKind.Rollback => TrashNames.Rollback,
+                SetAsideKind.Unflushed => TrashNames.PossibleLoss,
             },
             Topic = entry.Topic,
             AtMs = entry.AtMs,
             ExpiresAtMs = entry.Kind == SetAsideKind.Tail ? entry.AtMs + (long)storage.Disposal.TailRetention.TotalMilliseconds : 0,
-            Reason = entry.Kind == SetAsideKind.Rollback ? entry.Reason : $"node {self} has set aside {entry.Reason}",
+            Reason = entry.Kind is SetAsideKind.Rollback or SetAsideKind.Unflushed
+                ? entry.Reason
+                : $"node {self} has set aside {entry.Reason}",
         }),
         .. storage.Bucket.UnknownTopics.Where(id => metadata.Leader == self && metadata.Current.FateOf(id) == TopicFate.Unknown)
             .Select(id => new TrashEntryData

@@ -37,6 +37,7 @@ internal sealed record ClusterFeature(int Version, string Name)
 
     public static readonly ClusterFeature AgreedSettings = Add(12, "agreement on the node settings that delete");
     public static readonly ClusterFeature Trash = Add(12, "the trash");
+    public static readonly ClusterFeature ReplicaFacts = Add(12, "the protection of a partition's small files by the journal");
 
     public static IReadOnlyList<ClusterFeature> All => Table;
 

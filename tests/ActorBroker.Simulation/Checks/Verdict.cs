@@ -9,7 +9,7 @@ namespace ActorBroker.Simulation.Checks;
 internal sealed class Verdict(ScriptContext run)
 {
     /// <summary>The checks of <c>doctor</c> that tell of lost or wrong data. Add a new alarm to one of these lists.</summary>
-    private static readonly string[] LossAlarms = ["damage", "records-lost", "object-lost", "set-aside", "rollback"];
+    private static readonly string[] LossAlarms = ["damage", "records-lost", "object-lost", "set-aside", "rollback", "possible-loss"];
 
     private static readonly string[] StopAlarms =
     [

@@ -10,7 +10,8 @@ internal static class HeldFormat
     private static readonly string[] WrittenOnlyAfterFinalization =
     [
         "NodeSettingsDeclared", "TopicsTrashed", "TrashPurged", "TrashOffsetsSaved", "TrashTrimmed", "StoredCluster.NodeSettings",
-        "StoredCluster.DeletedTopics", "StoredCluster.Trash",
+        "StoredCluster.DeletedTopics", "StoredCluster.Trash", "ReplicaState.Facts", "TermStarted.Facts", "CheckpointKind.Facts",
+        "ControlType.AcceptedLoss",
     ];
 
     public static bool Includes(Type type) => !WrittenOnlyAfterFinalization.Contains(type.Name);

@@ -1,5 +1,7 @@
+using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
+using ActorBroker.Storage;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Replication;
@@ -11,17 +13,23 @@ internal sealed class HistoryCheck(ControllerContext context)
 {
     public const string FileName = "metadata.mark";
 
-    private readonly HistoryMark? _atStart = HistoryMark.Decode(context.Node.Storage.Files.ReadAll(PathIn(context)));
+    /// <summary>The file at the start: the mark, and a checksum of the boot ID.</summary>
+    private readonly byte[] _stored = context.Node.Storage.Files.ReadAll(PathIn(context)) ?? [];
 
-    public long ProducerIdsEnd => _atStart?.ProducerIdsEnd ?? 0;
+    private readonly byte[] _boot = BitConverter.GetBytes(Crc32C.Of(Encoding.UTF8.GetBytes(context.Node.Storage.Files.Boot ?? "")));
+
+    public long ProducerIdsEnd => HistoryMark.Decode(_stored)?.ProducerIdsEnd ?? 0;
 
     /// <summary>Call it when the node has registered, and so has applied everything that was committed before its start.</summary>
     public void Verify(MetadataLog log)
     {
         var history = new AppliedHistory(log.State, log.Epochs);
+        context.Node.Storage.Start ??= new NodeStart(
+            context.Node.Storage.Clock.GetTimestamp(), HasRebooted: _stored.Length > HistoryMark.Bytes && !_stored.EndsWith(_boot),
+            Math.Max(ProducerIdsEnd, log.State.ProducerIdsEnd));
 
         // A restored log can reuse the mark's epoch, but a process never leads in an epoch from before its start.
-        if (_atStart is { } mark && mark.ClusterId == history.End.ClusterId
+        if (HistoryMark.Decode(_stored) is { } mark && mark.ClusterId == history.End.ClusterId
             && (!history.Contains(mark) || (log.IsLeading && mark.Epoch >= log.Replica.Epoch)))
         {
             context.Node.Storage.Disposal.Suspend(
@@ -38,7 +46,7 @@ internal sealed class HistoryCheck(ControllerContext context)
         try
         {
             using var file = context.Node.Storage.Files.Open(PathIn(context));
-            file.Write(history.End.Encode(), 0);
+            file.Write([.. history.End.Encode(), .. _boot], 0);
         }
         catch (LogIOException cause)
         {

@@ -140,6 +140,7 @@ internal sealed class PassivatedRaft(
         }
 
         var role = replica.Role;
+        core.MayBeRestored = role.Leader is null && node.Storage.MayBeRestored;
         var exchange = new Exchange(replica, core, summary) { Since = Now, HadLeader = role.ReachesLeader(Peers) };
         role.Resume(core, Peers, isLeaderSilent: Now >= replica.LeaderLeaseUntil);
         while (core.Effects.TryTake(out var effect))

@@ -5,6 +5,7 @@ using ActorBroker.Partitions.Keys;
 using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Recovery;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Tiering;
@@ -31,7 +32,6 @@ internal sealed class Replica : IReplicatedLogHost
     private const int CampaignDelayTicks = 2;
 
     private readonly PartitionActor _actor;
-    private readonly int _lossEpochAtStart;
     private BatchLease? _received;
     private byte[]? _receivedProducers;
     private FlushTicket? _pendingFlush;
@@ -44,22 +44,20 @@ internal sealed class Replica : IReplicatedLogHost
     private ColdFollowerReads? _coldReads;
     private int _damageVersion;
 
-    /// <param name="state">Already durable.</param>
-    /// <param name="mayLackTail">See <see cref="LogState.MayLackTail"/>.</param>
-    public Replica(PartitionActor actor, ReplicaAssignment assignment, ReplicaId id, HardState state, PartitionLog log, bool mayLackTail)
+    public Replica(PartitionActor actor, ReplicaAssignment assignment, ReplicaStart start, PartitionLog log)
     {
-        (_actor, Assignment, Log, MayLackUnflushed) = (actor, assignment, log, mayLackTail);
-        _lossEpochAtStart = state.Power.Epoch;
+        (_actor, Assignment, Log, LostTail) = (actor, assignment, log, new LostTailReporter(actor, this, start));
         var (options, clock) = (PartitionContext.Settings.Timing.Partitions, PartitionContext.Storage.Clock);
-        Raft = new ReplicatedLog(id, options, state, log, LogEpochs.Of(log), this, clock, ReplicaRandom.Of(PartitionContext), mayLackTail)
+        Raft = new ReplicatedLog(start.Id, options, start.State, log, LogEpochs.Of(log), this, clock, ReplicaRandom.Of(PartitionContext))
         {
+            MayBeRestored = PartitionContext.Storage.MayBeRestored && start is { Appointed: null, Suspended: null or { Leader: null } },
             CountsOnlyFlushed = actor.Topic.FlushPolicy == FlushPolicy.BeforeAck,
             Speed = actor.HasPeers ? PartitionContext.Storage.Speed : null,
         };
         (log.Settings, log.DefersMaintenance) = (RollSpread.Apply(log.Settings, PartitionContext.Name), true);
         Deferred = new DeferredMaintenance(actor, this);
         Flushes = new FlushSchedule(Raft, log, actor.ActorContext);
-        Tier = new TieredLog(log, PartitionContext, actor.Logger);
+        Tier = new TieredLog(log, PartitionContext, actor.Logger, actor.Facts?.Root);
         Maintenance = new LogMaintenance(actor, Raft, log, Tier, Flushes, this);
         Keys = actor.Topic.Keys.IsIndexed ? new KeyedLog(actor, this) : null;
     }
@@ -68,8 +66,9 @@ internal sealed class Replica : IReplicatedLogHost
 
     public TieredLog Tier { get; }
 
-    /// <summary>The log may have lost its unflushed end before it was opened.</summary>
-    public bool MayLackUnflushed { get; init; }
+    public LostTailReporter LostTail { get; }
+
+    public ReplicaFacts Facts => new(Log.Facts, Tier.Encoded, LostTail.IsInterrupted ? Flushing.Interrupted : FlushingOf(_actor.Topic));
 
     /// <summary>The log is empty, and has yet to adopt its records in the object store.</summary>
     public bool AwaitsRestore => _actor.Topic.Tiering.Restores && Tier.Root is null && Log.Offsets.End == Offset.Zero;
@@ -105,6 +104,9 @@ internal sealed class Replica : IReplicatedLogHost
 
     /// <summary>Any input to Raft can replace the state.</summary>
     private IActiveState State => (IActiveState)_actor.State;
+
+    public static Flushing FlushingOf(TopicSettings topic) =>
+        topic.FlushPolicy == FlushPolicy.BeforeAck ? Flushing.BeforeAck : Flushing.AfterAck;
 
     /// <summary>Enters <see cref="FollowerState"/>. An appointed leader leaves it again before the next message.</summary>
     /// <param name="appointed">The replica that leads without an election, if any.</param>
@@ -332,6 +334,11 @@ internal sealed class Replica : IReplicatedLogHost
         State.BeforeRaftInput();
         Deferred.FinishDeletion();
         Log.Settings = RollSpread.Apply(settings.ToLogSettings(), PartitionContext.Name);
+        if (settings.FlushPolicy == FlushPolicy.BeforeAck && !Raft.CountsOnlyFlushed)
+        {
+            Log.Flush();    // from now on, recovery takes every acknowledged record to be flushed
+        }
+
         Raft.CountsOnlyFlushed = settings.FlushPolicy == FlushPolicy.BeforeAck;
         Keys = KeyedLog.Reconfigure(Keys, _actor, this);
     }
@@ -351,19 +358,19 @@ internal sealed class Replica : IReplicatedLogHost
         ReleaseReceived();
     }
 
-    void IReplicatedLogHost.Persist(HardState state) => _actor.PersistThen(ToStored(state), () =>
+    void IReplicatedLogHost.Persist(HardState state)
     {
-        Raft.Persisted();
-        if (Log.Recovery.LostEnd is not null && _actor.HasPeers && !state.Power.MayLackTail)
+        LostTail.BeforePersist(state.Power);
+        _actor.PersistThen(ToStored(state), () =>
         {
-            Repair.CutTail.OnCaughtUp(state.Power.Epoch > _lossEpochAtStart ? state.Power.Epoch : null);
-        }
-
-        AfterRaftStep();
-        Maintenance.ScheduleDelivery();
-        Deferred.Advance();
-        Keys?.Wake();
-    });
+            Raft.Persisted();
+            LostTail.AfterPersist(state.Power);
+            AfterRaftStep();
+            Maintenance.ScheduleDelivery();
+            Deferred.Advance();
+            Keys?.Wake();
+        });
+    }
 
     int IReplicatedLogHost.LimitRecords(ReplicaId to, int bytes) =>
         !FollowerSpace.MaySend(Raft, to, PartitionContext) ? 0
@@ -408,8 +415,18 @@ internal sealed class Replica : IReplicatedLogHost
     }
 
     /// <summary>The state reads the commit offset in <see cref="AfterRaftStep"/>.</summary>
+    /// <remarks>The next write notes it on the disk. While a replica is away, that is too late: together with one that is restored from a
+    /// copy, it could outvote this one, which must then know that the records were committed.</remarks>
     void IReplicatedLogHost.Committed(long end)
     {
+        foreach (var voter in Raft.Membership.Voters)
+        {
+            if (voter != Raft.Self && SessionWith(voter) == PeerSession.None)
+            {
+                Log.NoteOffsets();
+                return;
+            }
+        }
     }
 
     void IReplicatedLogHost.RoleChanged(RaftRole role, int epoch, ReplicaId? leader)
@@ -497,6 +514,7 @@ internal sealed class Replica : IReplicatedLogHost
         }
 
         Raft.DefersTimeouts = _actor.Grace.IsActive;
+        Raft.MayBeRestored = Raft.MayBeRestored && PartitionContext.Storage.MayBeRestored;
         if (_repair is not { SuppressesHeartbeats: true } && !TryFailOver())
         {
             // A leader that lost its majority campaigns as soon as a node is back. The others wait, which avoids a split vote.

@@ -5,7 +5,6 @@ using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
-using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
 
@@ -160,7 +159,7 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
             Raft.DeleteBefore(votersStart);    // this replica has missed a deletion
         }
 
-        ReportLostTail();
+        replica.LostTail.OnElected();
         _reads?.End();
         actor.Enter(new LeaderState(actor, replica)).UpdateTiering();
         actor.Logger.Debug("{0}: leader of epoch {1}, log {2}..{3}", PartitionContext.Name, epoch, offsets.Start, offsets.End);
@@ -168,29 +167,5 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
         {
             ElectionContext = actor.HasPeers ? new ElectionContext(_lastLeader, _transferEpoch == Raft.Epoch, actor.Peers) : null,
         });
-    }
-
-    private void ReportLostTail()
-    {
-        // Power.Epoch is that of the last election without a majority of replicas that are sure to have all their records.
-        var (recovery, mayLackCommitted) = (replica.Log.Recovery, !actor.HasPeers || Raft.HardState.Power.Epoch == Raft.Epoch);
-        if (!mayLackCommitted || replica.Log.Offsets.End != recovery.End)
-        {
-            return;
-        }
-
-        // With before-ack, a write that was not flushed was not acknowledged either.
-        var acknowledgesUnflushed = actor.Topic.FlushPolicy != FlushPolicy.BeforeAck;
-        if (recovery.HasCutDamage || (recovery.HasLostWrites && acknowledgesUnflushed))
-        {
-            replica.Repair.CutTail.Raise(recovery.End);
-        }
-        else if (acknowledgesUnflushed && replica.MayLackUnflushed)
-        {
-            actor.Logger.Warning(
-                "{0}: continues at offset {1} after a reboot, a failed flush or damage, and no replica is sure to have the last records. "
-                + "If there were later ones, new records take their offsets: reset the groups that had read past that offset",
-                PartitionContext.Name, recovery.End);
-        }
     }
 }

@@ -461,6 +461,12 @@ internal sealed class LeaderState : IActiveState
     /// <returns>Null if the batch may be a retry, and its original is damaged.</returns>
     private AppendResult? Stage(Append command, IActorRef producer)
     {
+        if (Log.LacksProducerState && BatchView.Of(command.Batch) is { BaseSequence: >= 0, ProducerId: >= 0 and var id }
+            && id < PartitionContext.Storage.Start?.ProducerIdsEnd && Log.MayLackLastBatchOf(id))
+        {
+            return null;
+        }
+
         try
         {
             var result = Log.Stage(command.Batch.Bytes, Epoch, command.IsAfterUnwritten, command.Held);

@@ -17,20 +17,23 @@ internal sealed class TieredLog
     private volatile RemoteRoot? _root;
     private RemoteRequests? _requests;
 
-    /// <exception cref="LogCorruptException">Both copies of the root are damaged. The remote records would silently disappear.</exception>
-    public TieredLog(PartitionLog log, PartitionContext context, ILoggingAdapter logger)
+    /// <param name="journaled">The journal's copy of the root, which may be older than the file.</param>
+    /// <exception cref="LogCorruptException">Every copy of the root is damaged. The remote records would silently disappear.</exception>
+    public TieredLog(PartitionLog log, PartitionContext context, ILoggingAdapter logger, byte[]? journaled)
     {
         (_log, _context, _logger) = (log, context, logger);
-        if (!context.Storage.Files.FileExists(FilePath) || context.Storage.Files.ReadAll(FilePath) is not { } stored)
+        var stored = context.Storage.Files.FileExists(FilePath) ? context.Storage.Files.ReadAll(FilePath) : null;
+        if (stored is null && journaled is null)
         {
             return;
         }
 
-        _root = RootFile.Decode(stored) ?? throw new LogCorruptException(FilePath, 0, "the state of the remote tier is damaged");
+        _root = new[] { stored, journaled }.Select(copy => RootFile.Decode(copy ?? [])).MaxBy(root => (root?.Epoch, root?.Sequence))
+            ?? throw new LogCorruptException(FilePath, 0, "the state of the remote tier is damaged");
         (Encoded, context.Metrics.RemoteBytes) = (_root.Encode(), _root.Summary.Bytes);
-        if (!stored.SequenceEqual(RootFile.Encode(Encoded)) && !stored.SequenceEqual(Encoded))
+        if (stored is null || (!stored.SequenceEqual(RootFile.Encode(Encoded)) && !stored.SequenceEqual(Encoded)))
         {
-            logger.Warning("{0}: one of the two copies in {1} was damaged, and is written again", context.Name, FilePath);
+            logger.Warning("{0}: {1} was damaged, missing or out of date, and is written again", context.Name, FilePath);
             Store(_root);
         }
     }

@@ -47,6 +47,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     public void RemoveFolder(string folder, Removal reason, Guid? topicId = null)
     {
         var id = reason == Removal.Unusable || !files.FolderExists(folder) ? null : topicId ?? FolderTopic.Read(files, folder);
+        if (id is not null) new WrittenEnds(files, dataFolder).Delete(id.Value, PartitionOf(folder));
         var fate = id is null ? null : _decisions?.FateOf(id.Value);
         var doubt = (reason, fate) switch
         {

@@ -17,6 +17,9 @@ internal enum SetAsideKind
 
     /// <summary>No data, but the finding that something has gone back in time. It suspends deletions until an operator purges it.</summary>
     Rollback,
+
+    /// <summary>No data, but the finding that a partition has continued although its unflushed records may be gone.</summary>
+    Unflushed,
 }
 
 /// <param name="AtMs">Milliseconds since 1970. Unique on its node.</param>

@@ -1,5 +1,5 @@
 using ActorBroker.Log;
-using ActorBroker.Partitions.States;
+using ActorBroker.Partitions.Recovery;
 using ActorBroker.Raft;
 
 namespace ActorBroker.Tests.Partitions.Repair;
@@ -21,6 +21,6 @@ public sealed class MissingTailTests
         };
         var recovery = new RecoveryReport(WasClean: false, cutBytes, new Offset(10), null, 0, null, 1, 0, []);
 
-        Assert.Equal(isShown, MissingTail.IsShownBy(state, recovery));
+        Assert.Equal(isShown, LogInspection.ReachesPast(state, recovery));
     }
 }

@@ -1,7 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Raft;
 
-namespace ActorBroker.Partitions.States;
+namespace ActorBroker.Partitions.Recovery;
 
 /// <summary>Reconciles Raft's hard state with a recovered log. Recovery has to guess the leader epochs of a damaged range that the epoch
 /// file does not cover, and Raft must not take such a guess for a fact.</summary>

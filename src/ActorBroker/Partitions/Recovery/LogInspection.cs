@@ -1,0 +1,184 @@
+using ActorBroker.Log;
+using ActorBroker.Log.Files;
+using ActorBroker.Partitions.Disk;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Partitions.Repair;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using ActorBroker.Storage;
+using ActorBroker.Topics;
+using ActorBroker.Versions;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Recovery;
+
+/// <summary>Opens the log of a starting replica, and compares it with the journal. It collects evidence, and decides nothing.</summary>
+/// <remarks>Owner: <see cref="States.RecoveringState"/>. The log stays open while the replica waits, because recovery reports some findings
+/// only once.</remarks>
+/// <param name="stored">The recovered hard state; null if there is none.</param>
+/// <param name="summary">Set if that state is of a passivated replica.</param>
+internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, ReplicaSummary? summary)
+{
+    public PartitionLog? Log { get; private set; }
+
+    /// <summary>The fsyncs that an activation has put off.</summary>
+    public DeferredFlush? Deferred { get; private set; }
+
+    /// <summary>Why the log cannot be opened.</summary>
+    public LogCorruptException? Failure { get; private set; }
+
+    /// <summary>A folder that was emptied counts as missing, because nothing in it tells what the log had.</summary>
+    public bool HasFiles => Files.FolderExists(Context.Folder) && Files.ListFiles(Context.Folder).Count > 0;
+
+    /// <summary>Whether unflushed writes are known to have been interrupted. Without boot IDs, that is only suspected.</summary>
+    public bool WasInterrupted => Log is { Recovery: { WasClean: false } report } && AcknowledgedUnflushed
+        && (report.HadFailedFlush || (stored?.Boot is not null && MayHaveRebooted));
+
+    /// <summary>The log is judged by the flush policy under which it was written. Until the journal has that, the current one is all
+    /// that is known.</summary>
+    public bool AcknowledgedUnflushed { get; } =
+        actor.Facts is { } facts ? facts.Flushing != Flushing.BeforeAck : actor.Topic.FlushPolicy != FlushPolicy.BeforeAck;
+
+    private PartitionContext Context => actor.PartitionContext;
+
+    private ILogFiles Files => Context.Storage.Files;
+
+    private bool MayHaveRebooted => stored?.Boot is null || stored.Boot != Files.Boot;
+
+    /// <summary>After a power failure, recovery cannot tell a flushed batch that the disk has lost from a write that was interrupted. The
+    /// hard state is always flushed, and can show that the log went further.</summary>
+    /// <remarks>During a log reset, the state may be ahead of the log. A control entry is stored before the records that precede it, so
+    /// it is evidence only if they have left bytes.</remarks>
+    public static bool ReachesPast(HardState state, RecoveryReport log) => state.StartingOver is null
+        && (log.End.Value < state.Controls.StartOffset || state.CommitHint > state.Controls.RecordIndexAt(log.End.Value)
+            || (log.CutBytes > 0 && state.Controls.Entries is [.., var last] && last.Offset > log.End.Value));
+
+    public LogEvidence Inspect(ReplicaIdentity identity, ReplicaAssignment assigned, bool hasFiles)
+    {
+        var needsNoFolder = actor.HasPeers && (summary is { IsEmpty: true } || (actor.Unflushed == UnflushedLog.Folder && MayHaveRebooted));
+        if (identity.IsAdded || (Log is null && !hasFiles && !needsNoFolder))
+        {
+            return identity.IsStored && (!actor.HasPeers || ShowsLog(identity.State!)) ? LogEvidence.Missing : LogEvidence.Absent;
+        }
+
+        try
+        {
+            var closed = actor.HasPeers ? summary?.Log : assigned.Passivated;
+            return identity.State is null ? LogEvidence.Unusable : Compare(identity, Log ?? Open(identity, closed?.Start), closed?.End);
+        }
+        catch (LogCorruptException damage) when (Log is null)
+        {
+            Failure = damage;
+            return damage.IsWholeLog ? LogEvidence.Worthless : LogEvidence.Unusable;
+        }
+    }
+
+    /// <summary>Begins an empty log.</summary>
+    public PartitionLog Create()
+    {
+        Deferred = null;
+        return Open(new RecoveryOptions(), isKnown: false);
+    }
+
+    /// <summary>Whether Raft could not use the log with this state. Only an empty log may end before the state's first entry.</summary>
+    private static bool Contradicts(HardState state, PartitionLog log) => GuessedEpochs.Contradict(state, log)
+        || (state.StartingOver is null && log.Offsets.End.Value < state.Controls.StartOffset
+            && (log.Offsets.End > Offset.Zero || !state.KnowsFirstMembers));
+
+    private LogEvidence Compare(ReplicaIdentity identity, PartitionLog log, Offset? closedEnd) => log.Recovery switch
+    {
+        _ when actor.HasPeers && Contradicts(identity.State!, log) => LogEvidence.Unusable,
+        { End: var end } when end < closedEnd => LogEvidence.Shortened,
+        { End: var end } when end > closedEnd && actor.HasPeers => LogEvidence.BadTail,
+        var report when report.MayLackTail || ReachesPast(identity.State!, report) => LogEvidence.BadTail,
+        { End: var end } when end == closedEnd || (end == Offset.Zero && stored is null) => LogEvidence.Intact,
+        { WasClean: false } report when AcknowledgedUnflushed && (MayHaveRebooted || report.HadFailedFlush) => LogEvidence.Unflushed,
+        _ => LogEvidence.Intact,
+    };
+
+    /// <summary>Only a replica that begins passivated creates its log before it stores its first state, so any other may have crashed in
+    /// between.</summary>
+    private bool ShowsLog(HardState state) => state.CommitHint > 0
+        || (!state.Power.MayLackTail && Context.Settings.IdleTimeout is not null && !TopicNames.IsInternal(Context.Name.Topic));
+
+    /// <summary>The journal's write, which all activations share, is the only fsync that an activation's first records wait for. With
+    /// <c>before-ack</c>, they need those of the log anyway.</summary>
+    private PartitionLog Open(ReplicaIdentity identity, Offset? closedStart)
+    {
+        var isActivation = actor.HasPeers && summary is not null;
+        Deferred = isActivation && actor.Topic.FlushPolicy != FlushPolicy.BeforeAck ? new DeferredFlush(Files) : null;
+
+        // The state of a replica that is still catching up says nothing about its log.
+        var isCurrent = stored is { IsLost: false, Power: not { MayLackTail: true } };
+        var options = new RecoveryOptions(isCurrent && !MayHaveRebooted, isCurrent && actor.HasPeers ? identity.State!.Epoch : int.MaxValue)
+        {
+            Deferred = Deferred,
+            KeepsLostOffsets = !actor.HasPeers,
+            Facts = actor.Facts?.Log,
+            KnownStart = closedStart is { } start ? (start, new Offset(summary?.RaftLog.Start ?? start.Value)) : default,
+        };
+        return Open(options, isKnown: HasFiles);
+    }
+
+    /// <param name="isKnown">False if a note of the log's end can only be that of an earlier log.</param>
+    private PartitionLog Open(RecoveryOptions options, bool isKnown)
+    {
+        var (notes, number) = (new WrittenEnds(Files, Context.Storage.DataFolder), Context.Name.Partition);
+        if (!isKnown)
+        {
+            notes.Delete(Context.TopicId, number);
+        }
+
+        ClaimFolder();
+        var settings = actor.Topic.ToLogSettings() with { TracksWrittenEnd = true };
+        Log = PartitionLog.Open(Files, Context.Folder, settings, Context.Storage.Clock, options with
+        {
+            DistrustsCleanClose = actor.Unflushed != UnflushedLog.None,
+            BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId),
+            WrittenEndPath = Context.Peers.Supports(ClusterFeature.ReplicaFacts) ? notes.Prepare(Context.TopicId, number) : null,
+        });
+        Report(Log, Log.Recovery);
+        return Log;
+    }
+
+    private void ClaimFolder()
+    {
+        // An earlier activation may have created the folder without flushing it.
+        var flush = summary is { IsEmpty: true } || actor.Unflushed == UnflushedLog.Folder ? Deferred ?? new DeferredFlush(Files) : null;
+        if (FolderIdentity.Claim(Context.Storage, Context.Folder, Context.TopicId, stored is not null || actor.DurableTerm > 0, flush))
+        {
+            actor.Logger.Warning("{0}: the file that names its topic was damaged, and is written again", Context.Name);
+        }
+
+        if (Deferred is null)
+        {
+            flush?.Run();
+        }
+    }
+
+    private void Report(PartitionLog log, RecoveryReport report)
+    {
+        if (report.HasCutDamage)
+        {
+            CutTailAlarm.ReportFound(Context, report);
+        }
+
+        if (report.LostEnd is { } lostEnd)
+        {
+            actor.Logger.Warning(
+                "{0}: the end of the log is damaged or missing: it had reached offset {1}, and now ends at {2}",
+                Context.Name, lostEnd, report.End);
+        }
+        else if (report.CutBytes > 0)
+        {
+            actor.Logger.Warning("{0}: cut {1} bytes from offset {2} on, in {3} at byte {4}: {5}. Every batch before it is whole.",
+                Context.Name, report.CutBytes, report.End, report.File, report.Position, report.Reason);
+        }
+        else if (!report.WasClean && report.BytesScanned > 0 && log.Damage.Ranges.Count == 0)
+        {
+            actor.Logger.Info("{0}: was not closed cleanly; checked {1} bytes and found no damage, log end {2}",
+                Context.Name, report.BytesScanned, report.End);
+        }
+    }
+}

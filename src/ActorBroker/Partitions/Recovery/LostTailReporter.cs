@@ -1,0 +1,74 @@
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using ActorBroker.Storage.Disposal;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Recovery;
+
+/// <summary>Follows an <see cref="RecoveryVerdict.Unsure"/> replica, and raises an alarm if its partition continues although no majority
+/// has vouched for the end of the log.</summary>
+/// <remarks>Owner: <see cref="Replica"/>. Such an election raises <see cref="PowerLoss.Epoch"/>.</remarks>
+internal sealed class LostTailReporter(PartitionActor actor, Replica replica, ReplicaStart start)
+{
+    private readonly int _lossEpochAtStart = start.State.Power.Epoch;
+    private readonly bool _mayLackUnflushed = start.MayLackUnflushed;
+
+    /// <summary>See <see cref="Flushing.Interrupted"/>.</summary>
+    public bool IsInterrupted { get; private set; } = actor.Facts?.Flushing == Flushing.Interrupted;
+
+    /// <summary>The alarm has to be durable before the state that ends the doubt.</summary>
+    public void BeforePersist(PowerLoss power)
+    {
+        // Each of two voters has every committed record, so only the winner's own loss counts.
+        if (power.Epoch > _lossEpochAtStart && (replica.Raft.IsLeader || replica.Raft.Membership.Voters.Length > 2))
+        {
+            RaiseIfInterrupted();
+        }
+
+        IsInterrupted &= power.MayLackTail;
+    }
+
+    public void AfterPersist(PowerLoss power)
+    {
+        if (replica.Log.Recovery.LostEnd is not null && actor.HasPeers && !power.MayLackTail)
+        {
+            replica.Repair.CutTail.OnCaughtUp(power.Epoch > _lossEpochAtStart ? power.Epoch : null);
+        }
+    }
+
+    public void OnElected()
+    {
+        var recovery = replica.Log.Recovery;
+        if ((actor.HasPeers && replica.Raft.HardState.Power.Epoch != replica.Raft.Epoch) || replica.Log.Offsets.End != recovery.End)
+        {
+            return;
+        }
+
+        if (recovery.HasCutDamage || (recovery.HasLostWrites && _mayLackUnflushed))
+        {
+            replica.Repair.CutTail.Raise(recovery.End);
+            IsInterrupted = false;
+        }
+        else if (_mayLackUnflushed)
+        {
+            actor.Logger.Warning(
+                "{0}: continues at offset {1} after a reboot, a failed flush or damage, and no replica is sure to have the last records. "
+                + "If there were later ones, new records take their offsets: reset the groups that had read past that offset",
+                actor.PartitionContext.Name, recovery.End);
+        }
+
+        RaiseIfInterrupted();
+    }
+
+    private void RaiseIfInterrupted()
+    {
+        if (IsInterrupted)
+        {
+            var name = actor.PartitionContext.Name;
+            actor.PartitionContext.Storage.Disposal.SetAside.Add(SetAsideKind.Unflushed, name.Topic,
+                $"a reboot or a failed flush may have taken acknowledged records of {name}, from offset {replica.Log.Recovery.End} on");
+            IsInterrupted = false;
+        }
+    }
+}

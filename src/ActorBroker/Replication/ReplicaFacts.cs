@@ -1,0 +1,25 @@
+using System.Text.Json.Serialization;
+
+namespace ActorBroker.Replication;
+
+/// <summary>What the journal holds of a replica besides its Raft state, so that no small file of its directory is the only copy of a
+/// fact.</summary>
+/// <remarks>The arrays are compared by reference. Their owners replace them only when their content changes.</remarks>
+/// <param name="Log">See <see cref="ActorBroker.Log.PartitionLog.Facts"/>.</param>
+/// <param name="Root">The encoded root of the remote tier; null if the log was never tiered.</param>
+/// <param name="Flushing">Unlike the others, this fact is durable before it applies.</param>
+internal readonly record struct ReplicaFacts(
+    [property: JsonPropertyName("Log")] byte[]? Log,
+    [property: JsonPropertyName("Root")] byte[]? Root,
+    [property: JsonPropertyName("Flushing")] Flushing Flushing);
+
+/// <summary>Whether a power failure can take records that a replica has acknowledged. Stored by number.</summary>
+internal enum Flushing
+{
+    AfterAck = 0,
+
+    BeforeAck = 1,
+
+    /// <summary>One may have done so, and the replica has not caught up since.</summary>
+    Interrupted = 2,
+}
