@@ -26,4 +26,7 @@ public enum ControlType : short
 
     /// <summary>Preserves the versions of keys (see <see cref="VersionBatch"/>).</summary>
     KeyVersions = 1002,
+
+    /// <summary>Names earlier offsets whose loss an operator has accepted, so that every replica drops them.</summary>
+    AcceptedLoss = 1003,
 }

@@ -78,6 +78,36 @@ public sealed class LogDamage
         return Find(offset + -1, offset + 1) is not null;
     }
 
+    /// <summary>The intact batches of [from, end) in the first segment in which they hold a record other than a transaction marker.
+    /// Any damage on the way is listed.</summary>
+    /// <returns>Null if there are none.</returns>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
+    public DamagedRange? FindRecords(Offset from, Offset end, string reason)
+    {
+        for (from = Offset.Max(from, _log.Offsets.Start); from < end;)
+        {
+            var segment = _log.Segments.ForReading(_log.Segments.IndexOf(from));
+            using var walk = new VerifiedWalk(segment, segment.Locate(from), BatchWalk.NearbyChunkBytes);
+            (DamagedRange? range, var hasRecords) = (null, false);
+            while (walk.NextOffset < end && walk.TryMoveNext())
+            {
+                // Compaction may have extended an earlier batch over these offsets.
+                if (walk.Current.BaseOffset < from && from > _log.Offsets.Start) continue;
+                range ??= new DamagedRange(walk.Current.BaseOffset, default, segment.Path, walk.Position, 0, reason);
+                range = range with { End = walk.NextOffset, Bytes = range.Bytes + walk.Current.SizeInBytes };
+                hasRecords |= walk.Current is { RecordCount: > 0 } and not { IsControl: true, IsTransactional: true };
+            }
+
+            if (hasRecords) return range;
+            from = segment.End;
+        }
+
+        return null;
+    }
+
+    /// <summary>Lists a result of <see cref="FindRecords"/>, so that a repair can replace it.</summary>
+    public void Add(DamagedRange range) => List.Add(range);
+
     /// <summary>Starts replacing a range.</summary>
     /// <param name="range">One of <see cref="Ranges"/>.</param>
     public RangeRepair BeginRepair(DamagedRange range)

@@ -73,6 +73,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["disk-speed"] = typeof(DiskSpeedReport),
         ["copy-request"] = typeof(CopyRequest),
         ["copy-response"] = typeof(CopyResponse),
+        ["announce-losses"] = typeof(AnnounceLosses),
         ["check-leader"] = typeof(CheckLeader),
         ["activate-replica"] = typeof(ActivateReplica),
         ["leader-confirmed"] = typeof(LeaderConfirmed),

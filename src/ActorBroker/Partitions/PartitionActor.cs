@@ -327,7 +327,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
             return;
         }
 
-        if (facts.Flushing != Facts?.Flushing)
+        if (facts.Flushing != Facts?.Flushing || facts.Losses != Facts?.Losses)
         {
             PersistThen(last, static () => { });
         }

@@ -31,6 +31,11 @@ internal interface IReplicatedLogHost
     /// <summary>The commit offset has advanced.</summary>
     void Committed(long end);
 
+    /// <summary>The leader has sent a control batch that is no transaction marker.</summary>
+    void ControlReceived(BatchView batch)
+    {
+    }
+
     void RoleChanged(RaftRole role, int epoch, ReplicaId? leader);
 
     /// <summary>Fetches the snapshot, if the log has one, resets the <see cref="PartitionLog"/> to the offset, and calls

@@ -38,6 +38,13 @@ internal sealed record CopyResponse(
     public byte[] Bytes { get; init; } = [];
 }
 
+/// <summary>Command to the leader: append the losses that an operator has accepted on the sender. It is repeated until the sender finds
+/// them in its log.</summary>
+internal sealed record AnnounceLosses(
+    [property: JsonPropertyName("TopicId")] Guid TopicId,
+    [property: JsonPropertyName("Partition")] int Partition,
+    [property: JsonPropertyName("Losses")] LostRange[] Losses) : IRepairRpc;
+
 /// <summary>The numbers are on the wire.</summary>
 internal enum CopyStatus
 {

@@ -8,10 +8,12 @@ namespace ActorBroker.Replication;
 /// <param name="Log">See <see cref="ActorBroker.Log.PartitionLog.Facts"/>.</param>
 /// <param name="Root">The encoded root of the remote tier; null if the log was never tiered.</param>
 /// <param name="Flushing">Unlike the others, this fact is durable before it applies.</param>
+/// <param name="Losses">The accepted losses that the replica has yet to announce or apply.</param>
 internal readonly record struct ReplicaFacts(
     [property: JsonPropertyName("Log")] byte[]? Log,
     [property: JsonPropertyName("Root")] byte[]? Root,
-    [property: JsonPropertyName("Flushing")] Flushing Flushing);
+    [property: JsonPropertyName("Flushing")] Flushing Flushing,
+    [property: JsonPropertyName("Losses")] LostRange[]? Losses = null);
 
 /// <summary>Whether a power failure can take records that a replica has acknowledged. Stored by number.</summary>
 internal enum Flushing

@@ -506,6 +506,10 @@ internal sealed class ReplicatedLog
             if (batch.BaseOffset.Value >= from)
             {
                 Check.That(_log.StageReplicated(rest[..size]).Verdict == AppendVerdict.Appended);
+                if (batch is { IsControl: true, IsTransactional: false })
+                {
+                    _host.ControlReceived(batch);
+                }
             }
 
             rest = rest[size..];

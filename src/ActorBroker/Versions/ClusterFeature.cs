@@ -38,6 +38,7 @@ internal sealed record ClusterFeature(int Version, string Name)
     public static readonly ClusterFeature AgreedSettings = Add(12, "agreement on the node settings that delete");
     public static readonly ClusterFeature Trash = Add(12, "the trash");
     public static readonly ClusterFeature ReplicaFacts = Add(12, "the protection of a partition's small files by the journal");
+    public static readonly ClusterFeature ReplicatedLosses = Add(12, "accepted losses that all replicas apply");
 
     public static IReadOnlyList<ClusterFeature> All => Table;
 

@@ -44,6 +44,29 @@ public sealed class RepairCommandTests
     }
 
     [Fact]
+    public async Task A_key_whose_last_record_is_given_up_keeps_its_version_and_has_no_value()
+    {
+        using var folder = new TemporaryFolder();
+        var options = new BrokerNodeOptions { DataFolder = folder["data"] };
+        await using (var before = await BrokerNode.StartAsync(options))
+        {
+            (await RunAsync(before, "topics", "create", "orders", "--partitions", "1", "--config", "key.index=true")).Ok();
+            await ProduceAsync(before, "--key", "ann");
+            Flip(before, Values[^1]);
+            (await RunAsync(before, "cluster", "scrub", "--wait")).FailedWith(1);
+            (await RunAsync(before, "topics", "repair", "orders", "--accept-loss")).Ok();
+            await CheckAsync(before);
+        }
+
+        Directory.GetDirectories(folder["data"], "keys", SearchOption.AllDirectories).ToList().ForEach(it => Directory.Delete(it, true));
+        await using var node = await BrokerNode.StartAsync(options);
+        await CheckAsync(node);
+
+        static async Task CheckAsync(BrokerNode node) =>
+            Assert.Contains("version 4", (await RunAsync(node, "get", "orders", "ann")).FailedWith(1).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_single_node_remembers_its_damage_across_a_restart()
     {
         using var folder = new TemporaryFolder();
@@ -68,11 +91,11 @@ public sealed class RepairCommandTests
     private static Task<CliRun> RunAsync(BrokerNode node, params string[] args) => CliRun.OfAsync([.. args, "--bootstrap", node.Bootstrap]);
 
     /// <summary>One batch for each value.</summary>
-    private static async Task ProduceAsync(BrokerNode node)
+    private static async Task ProduceAsync(BrokerNode node, params string[] options)
     {
         foreach (var value in Values)
         {
-            (await CliRun.WithInputAsync(value, "produce", "orders", "--bootstrap", node.Bootstrap)).Ok();
+            (await CliRun.WithInputAsync(value, ["produce", "orders", "--bootstrap", node.Bootstrap, .. options])).Ok();
         }
     }
 

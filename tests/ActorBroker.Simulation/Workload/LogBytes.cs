@@ -84,7 +84,7 @@ internal static class LogBytes
             using var records = new RecordReader(batch);
             if (batch.IsControl && records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type)
                 && type is not (ControlType.Commit or ControlType.Abort or ControlType.Held or ControlType.Released)
-                && type != ControlType.KeyVersions)
+                && type is not (ControlType.KeyVersions or ControlType.AcceptedLoss))
             {
                 return true;
             }

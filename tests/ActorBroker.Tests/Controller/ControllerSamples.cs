@@ -77,6 +77,7 @@ internal static class ControllerSamples
         new RelayProbe(7),
         new RelayProbeResponse(7, "akka.tcp://x@h:1"),
         new RelayedHeartbeat(1, 2, 0),
+        new AnnounceLosses(Id, 3, [new LostRange(10, 12, Epoch: 4)]),
         new CopyRequest(Id, 3, From: 2, CorrelationId: 7, Offset: 10, End: 12, Anchor: 11, AnchorEpoch: 4, CommittedIn: 5),
         new CopyResponse(Id, 3, CorrelationId: 7, CopyStatus.Copied, CleanedTo: 0, Resumes: 12) { Bytes = [7, 8, 9] },
         new ActivateReplica(Id, 3),

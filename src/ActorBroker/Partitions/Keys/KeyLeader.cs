@@ -124,6 +124,9 @@ internal sealed class KeyLeader(PartitionActor actor, LeaderState leader, KeyedL
     /// <inheritdoc cref="VersionCarrier.TryHold"/>
     public bool TryHold(DeleteRecords command, IActorRef client) => _carrier.TryHold(command, client);
 
+    /// <inheritdoc cref="VersionCarrier.CarryVersionsOf"/>
+    public LostRange[] CarryVersionsOf(LostRange[] losses) => _carrier.CarryVersionsOf(losses);
+
     public void OnCarried() => _carrier.OnCarried();
 
     public void AfterMessage(object message)

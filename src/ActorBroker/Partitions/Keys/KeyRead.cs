@@ -159,8 +159,11 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
 
     private void PlanLatest(Lookup lookup, KeyEntry last)
     {
+        // A carried version above its record's own is that of a later record, which is gone.
         var record = last;
-        if (!last.Is(KeyEntryKind.Carried) || Index.TryFindLast(lookup.Hash, EntryFilter.Committed with { OnlyRecords = true }, out record))
+        if (!last.Is(KeyEntryKind.Carried)
+            || (Index.TryFindLast(lookup.Hash, EntryFilter.Committed with { OnlyRecords = true }, out record)
+                && (record.Is(KeyEntryKind.Counted) || record.Version >= last.Version)))
         {
             lookup.Wanted.Add((record.Offset, last.Version));
             lookup.IsLatestValue = !record.Is(KeyEntryKind.Tombstone) && record.Offset >= replica.Tier.Start.Value;

@@ -3,6 +3,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Keys.Index;
 using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Tiering;
+using ActorBroker.Replication;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Keys;
@@ -20,6 +21,7 @@ internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, K
 
     private readonly List<(DeleteRecords Command, IActorRef Client)> _deletions = [];
     private Pass? _pass;
+    private LostRange[] _losses = [], _carriedLosses = [];
     private long _expiredEnd;
     private bool _isRetentionHeld;
 
@@ -37,7 +39,7 @@ internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, K
         actor.Topic.Tiering.DeletesAll ? Tier.Active?.End.Value ?? 0 : 0);
 
     private bool IsDue => !actor.Topic.Link.IsLinked && State is var state && state.Carried is var (start, finalEnd)
-        && (WantedStart > Math.Max(start, Tier.Start.Value) || (state.CountedEnd > finalEnd && keys.FinalizesCounts)
+        && (_losses.Length > 0 || WantedStart > Math.Max(start, Tier.Start.Value) || (state.CountedEnd > finalEnd && keys.FinalizesCounts)
             || (actor.Topic.IsCompacted && Math.Min(state.ExpiringEnd, keys.CleanedTo) > finalEnd));
 
     /// <summary>Holds a deletion until the versions that it would lose are carried, and then sends it again.</summary>
@@ -60,6 +62,14 @@ internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, K
         }
 
         return true;
+    }
+
+    /// <summary>Keeps the versions of the keys whose last record is lost, as far as the index has seen those records.</summary>
+    /// <returns>The losses for which that is done. Ask again for the others.</returns>
+    public LostRange[] CarryVersionsOf(LostRange[] losses)
+    {
+        _losses = [.. losses.Except(_carriedLosses)];
+        return [.. losses.Intersect(_carriedLosses)];
     }
 
     /// <summary>Continues the deletions that have waited.</summary>
@@ -94,7 +104,8 @@ internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, K
             return;
         }
 
-        _pass ??= new Pass(new CarriedRange(WantedStart, State.End), (keys.Index.StoredEntries / SliceEntries) + 1, keys.Generation);
+        _pass ??= new Pass(
+            new CarriedRange(WantedStart, State.End), (keys.Index.StoredEntries / SliceEntries) + 1, keys.Generation, _losses);
         Advance(_pass);
     }
 
@@ -189,11 +200,15 @@ internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, K
             pass.WrittenEnd = Log.Offsets.End;
         }
 
-        _pass = isLast ? null : pass;
+        if (isLast)
+        {
+            (_pass, _losses, _carriedLosses) = (null, [.. _losses.Except(pass.Losses)], pass.Losses);
+        }
+
         keys.CatchUp(leader);
     }
 
-    private sealed record Pass(CarriedRange Range, long Slices, int Generation)
+    private sealed record Pass(CarriedRange Range, long Slices, int Generation, LostRange[] Losses)
     {
         public long Slice { get; set; }
 
@@ -208,6 +223,9 @@ internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, K
         public ulong FirstOf(long slice) => unchecked((ulong)(((UInt128)(ulong)slice << 64) / (ulong)Slices));
 
         public bool Needs(in KeyEntry last) =>
-            last.Offset < Range.Start || (last.Offset < Range.FinalEnd && last.Is(KeyEntryKind.Tombstone | KeyEntryKind.Counted));
+            last.Offset < Range.Start || (last.Offset < Range.FinalEnd && last.Is(KeyEntryKind.Tombstone | KeyEntryKind.Counted))
+            || (Losses.Length > 0 && IsLost(last.Offset));
+
+        private bool IsLost(long offset) => Array.Exists(Losses, loss => loss.Contains(offset));
     }
 }

@@ -11,10 +11,13 @@ namespace ActorBroker.Partitions.Repair;
 /// <remarks>Owner: <see cref="ReplicaRepair"/>.</remarks>
 internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter logger, IActorRef self)
 {
-    private const int WaitersMax = 16;
+    private const int WaitersMax = 16, UnreportedLossesMax = 1024;
 
     private readonly SortedDictionary<Offset, DamageEntry> _entries = [];
     private readonly List<Waiter> _waiters = [];
+
+    /// <summary>Losses that came through the log. The operator's command reaches the replicas in turn, and is told of them too.</summary>
+    private readonly List<DamageEvent> _unreportedLosses = [];
 
     public IReadOnlyCollection<DamageEntry> Entries => _entries.Values;
 
@@ -60,7 +63,8 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
     public void Await(RequestId id, IActorRef client, LossPolicy loss, DamageEvent[] known)
     {
         _waiters.Add(new Waiter(id, client, loss, [.. _entries.Values]));
-        _waiters[^1].Outcomes.AddRange(known);
+        _waiters[^1].Outcomes.AddRange(loss == LossPolicy.Keep ? known : [.. known, .. _unreportedLosses]);
+        _unreportedLosses.RemoveAll(_ => loss != LossPolicy.Keep);
         NotifyWaiters(entry: null, [], LossPolicy.Keep);
     }
 
@@ -127,6 +131,11 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
         _entries.Remove(entry.Range.From);
         Registry.Remove(context.Name, entry.Range);
         Array.ForEach(outcomes, Registry.Report);
+        if (!IsAwaited(entry) && _unreportedLosses.Count < UnreportedLossesMax)
+        {
+            _unreportedLosses.AddRange(outcomes.Where(each => each.Kind == DamageEventKind.LossAccepted));
+        }
+
         NotifyWaiters(entry, outcomes, LossPolicy.Force);
     }
 

@@ -195,6 +195,12 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
             return;
         }
 
+        if ((Range.Reason == LossLedger.Reason ? Range.End : replica.Repair.Losses.CommittedEndAt(NextNeededOffset)) is { } lostEnd)
+        {
+            Lose(Offset.Min(lostEnd, Range.End));
+            return;
+        }
+
         var leader = replica.Raft.Leader?.Node;
         var sources = Peers().OrderBy(node => node != leader).Concat(HasRemoteCopy() ? [ObjectStore] : []);
         foreach (var source in sources.Where(source => !_refusals.ContainsKey(source)).OrderBy(source => source != _preferred).ToArray())
@@ -262,6 +268,13 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
             Log.EpochAt(anchor).Value, Range.End <= Log.Offsets.HighWatermark ? replica.Raft.Epoch : -1));
     }
 
+    private void Lose(Offset end)
+    {
+        _lost.Add((NextNeededOffset, end));
+        repair.AddLoss(end);
+        ForgetRefusals();
+    }
+
     private void GiveUp()
     {
         var isUnrepairable = _refusals.Values.All(refusal => refusal.Resumes is not null);
@@ -271,9 +284,7 @@ internal sealed class RepairAttempt(PartitionActor actor, Replica replica, Range
         var risksMarker = loss == LossPolicy.Accept && isUnrepairable && repair.MayLoseMarker(end);
         if (loss == LossPolicy.Force || (loss == LossPolicy.Accept && isUnrepairable && !risksMarker))
         {
-            repair.AddLoss(end);
-            _lost.Add((from, end));
-            ForgetRefusals();
+            Lose(end);
             return;
         }
 

@@ -28,7 +28,9 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
 
     public CutTailAlarm CutTail { get; } = new(actor.PartitionContext, replica.Log, actor.Logger);
 
-    public bool IsIdle => _tracker.Entries.Count == 0 && _objects is not { IsRunning: true } && !CutTail.IsRaised;
+    public LossLedger Losses { get; } = new(actor, replica);
+
+    public bool IsIdle => _tracker.Entries.Count == 0 && _objects is not { IsRunning: true } && !CutTail.IsRaised && Losses.Pending is null;
 
     /// <summary>A leader sends no heartbeats for a while, so that the others elect a new one. It has a damaged entry that no majority has
     /// received, which it can neither replicate nor truncate, and which the next leader's log replaces.</summary>
@@ -52,6 +54,9 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
         {
             case CopyRequest request:
                 actor.PartitionContext.Peers.Send(request.From, CopyServer.Respond(request, Log, replica.Raft.Epoch));
+                break;
+            case AnnounceLosses announced:
+                Array.ForEach(announced.Losses, loss => Losses.Add(loss with { At = -1 }));
                 break;
             case CopyResponse response:
                 _current?.Attempt.OnResponse(response);
@@ -137,6 +142,11 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
 
     private void Advance()
     {
+        if (_current is null)
+        {
+            Losses.Advance();
+        }
+
         Update();
         if (_current is null && _tracker.Entries.FirstOrDefault(entry => RemainingBackoffOf(entry) <= TimeSpan.Zero) is { } due)
         {
@@ -156,6 +166,7 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
         _timer?.Cancel();
         var (context, wait) =
             (actor.ActorContext, _current is { } current ? current.Attempt.TimeLeft : _tracker.Entries.Min(RemainingBackoffOf));
+        wait = Losses.Pending is null || wait < LossLedger.Interval ? wait : LossLedger.Interval;
         if (wait <= TimeSpan.Zero)
         {
             context.Self.Tell(RepairTick.Instance, ActorRefs.NoSender);
@@ -174,7 +185,11 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
     private void Begin(DamageEntry entry)
     {
         // The read error may have been transient, or an operator may have restored the file.
-        Log.Damage.Verify(entry.Range.From, entry.Range.End);
+        if (entry.Range.Reason != LossLedger.Reason)
+        {
+            Log.Damage.Verify(entry.Range.From, entry.Range.End);
+        }
+
         Update();
         if (_tracker.Entries.Contains(entry))
         {
@@ -191,6 +206,11 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
         entry.Range = attempt.IsRepaired ? attempt.Range with { End = attempt.RepairedEnd } : entry.Range;
         if (attempt is { IsRepaired: true, LostRanges.Count: > 0 })
         {
+            foreach (var (from, end) in attempt.LostRanges)
+            {
+                Losses.OnGivenUp(from, end);
+            }
+
             _tracker.OnLossAccepted(entry, attempt.LostRanges);
         }
         else if (attempt.IsRepaired)

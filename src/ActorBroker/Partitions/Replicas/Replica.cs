@@ -68,7 +68,8 @@ internal sealed class Replica : IReplicatedLogHost
 
     public LostTailReporter LostTail { get; }
 
-    public ReplicaFacts Facts => new(Log.Facts, Tier.Encoded, LostTail.IsInterrupted ? Flushing.Interrupted : FlushingOf(_actor.Topic));
+    public ReplicaFacts Facts => new(
+        Log.Facts, Tier.Encoded, LostTail.IsInterrupted ? Flushing.Interrupted : FlushingOf(_actor.Topic), _repair?.Losses.Pending);
 
     /// <summary>The log is empty, and has yet to adopt its records in the object store.</summary>
     public bool AwaitsRestore => _actor.Topic.Tiering.Restores && Tier.Root is null && Log.Offsets.End == Offset.Zero;
@@ -118,6 +119,11 @@ internal sealed class Replica : IReplicatedLogHost
         if (Log.Damage.CutTail is not null)
         {
             Repair.CutTail.Restore();
+        }
+
+        foreach (var loss in _actor.Facts?.Losses ?? [])
+        {
+            Repair.Losses.Add(loss);
         }
 
         foreach (var (node, _) in _actor.Peers.Sessions.Where(each => each.Value == PeerSession.None))
@@ -426,6 +432,14 @@ internal sealed class Replica : IReplicatedLogHost
                 Log.NoteOffsets();
                 return;
             }
+        }
+    }
+
+    void IReplicatedLogHost.ControlReceived(BatchView batch)
+    {
+        if (LostRange.Read(batch, PartitionContext.TopicId) is { } loss)
+        {
+            Repair.Losses.Add(loss);
         }
     }
 

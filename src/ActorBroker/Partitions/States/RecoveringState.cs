@@ -167,7 +167,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
         // A member without a log gets the root from its leader. A sole voter has no other way to its records in the object store.
         var (before, root) = (actor.Facts?.Flushing, log is null && actor.HasPeers ? null : actor.Facts?.Root);
-        actor.Facts = new ReplicaFacts(log?.Facts, root, isInterrupted ? Flushing.Interrupted : Replica.FlushingOf(actor.Topic));
+        actor.Facts = new ReplicaFacts(
+            log?.Facts, root, isInterrupted ? Flushing.Interrupted : Replica.FlushingOf(actor.Topic), actor.Facts?.Losses);
         if (!actor.HasPeers)
         {
             Lead(assignment, start, log ?? _inspection.Create());

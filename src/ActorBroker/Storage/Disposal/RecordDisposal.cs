@@ -104,6 +104,14 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         log.TruncateTo(end);
     }
 
+    /// <summary>Has a repair drop intact records that an operator gave up while this replica was away. They may be the last copy.</summary>
+    public void GiveUp(PartitionLog log, DamagedRange range)
+    {
+        var what = $"offsets {range.From} to {range.End.Value - 1} of {Path.GetFileName(log.Folder)}, because {range.Reason}";
+        Copy(log, Offset.Max(range.From, log.Offsets.Start), range.End, Begin(SetAsideKind.Records, log.Folder, what));
+        log.Damage.Add(range);
+    }
+
     /// <summary>Empties the log of a follower that is behind its leader's log start.</summary>
     public void Reset(PartitionLog log, Offset start, LeaderEpoch epochBefore, byte[]? producers)
     {
@@ -165,7 +173,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         if (from < log.Offsets.End && (isAlarm || isPrecaution))
         {
             var what = $"offsets {from} to {log.Offsets.End.Value - 1} of {Path.GetFileName(log.Folder)}, because the leader lacks them";
-            CopyTail(log, Offset.Max(from, log.Offsets.Start), Begin(isAlarm ? SetAsideKind.Records : SetAsideKind.Tail, log.Folder, what));
+            var target = Begin(isAlarm ? SetAsideKind.Records : SetAsideKind.Tail, log.Folder, what);
+            Copy(log, Offset.Max(from, log.Offsets.Start), log.Offsets.End, target);
         }
     }
 
@@ -178,7 +187,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         return path;
     }
 
-    private void CopyTail(PartitionLog log, Offset from, string target)
+    private void Copy(PartitionLog log, Offset from, Offset end, string target)
     {
         // The copy gets its directory only when it is complete, so a failed attempt is overwritten by the next one.
         var (name, temporary) = (TrashFolder.NameOf(from.Value, TrashFolder.SegmentSuffix), Path.Combine(
@@ -186,11 +195,11 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         using (var copy = files.Open(temporary))
         {
             copy.SetLength(0);
-            for (var position = 0L; from < log.Offsets.End;)
+            for (var position = 0L; from < end;)
             {
                 try
                 {
-                    var read = log.Read(from, log.Offsets.End, ByteSizes.MiB, firstBatchWhole: true);
+                    var read = log.Read(from, end, ByteSizes.MiB, firstBatchWhole: true);
                     using var batches = read.Batches;
                     if (batches is null) break;
                     copy.Write(batches.Bytes.Span, position);
