@@ -153,7 +153,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Security = security,
             Transactions = _transactions,
             Shares = shares,
-            Scrubber = StartScrubber(storage),
+            Scrubber = StartScrubber(storage, peers),
             Scrubs = _scrubReadings,
             Trash = Context.ActorOf(TrashActor.Props(self, storage, image), "trash"),
             BuiltInDefaults = settings.BuiltInTopicDefaults,
@@ -249,6 +249,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<MajorityReachabilityChanged>(reach => _events?.AddOutage(reach.Lost));
         Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);
+        Receive<IDigestRpc>(_services.Scrubber.Forward);
         Receive<IReplicaRpc>(request => InboundReplicaRouter.Deliver(request, _image.Current, _services.Partitions));
         Receive<IClockRpc>(_clock.Forward);
         Receive<DiskSpeedReport>(_diskSpeed.Forward);
@@ -358,11 +359,11 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private static IActorRef StartShares(ShareServices node) => Context.ActorOf(Props.Create(() => new SharesActor(node)), "shares");
 
-    private IActorRef StartScrubber(NodeStorage storage)
+    private IActorRef StartScrubber(NodeStorage storage, IReplicaPeers peers)
     {
         DamageEvents.Subscribe(storage, _events);
         var node = new ScrubContext(
-            _settings.NodeId, _settings.Scrub, storage, _image, _views.Directory, _controller, _events, _scrubReadings);
+            _settings.NodeId, _settings.Scrub, storage, _image, _views.Directory, _controller, _events, _scrubReadings, peers);
         return Context.ActorOf(ScrubberActor.Props(node), "scrubber");
     }
 

@@ -26,6 +26,13 @@ public sealed class SegmentCheck : IDisposable
 
     public IReadOnlyList<DamagedRange> Damaged => _damaged;
 
+    /// <summary>The batches whose last offset is in [From, End) count for <see cref="Digest"/>. Set it before the first step.</summary>
+    public (Offset From, Offset End) DigestRange { get; set; }
+
+    /// <summary>A sum over the offsets and CRCs of the batches with users' records. Equal logs have equal totals, wherever their
+    /// segments end.</summary>
+    public long Digest { get; private set; }
+
     /// <summary>Checks from the batch that holds an offset to the current end of its segment. Must be called by the log's owner.</summary>
     /// <param name="from">From <see cref="LogOffsets.Start"/>, below <see cref="LogOffsets.End"/>.</param>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
@@ -80,6 +87,12 @@ public sealed class SegmentCheck : IDisposable
         while (_next.BaseOffset < End && _next.Position - first < Math.Max(bytes, 1) && walk.MoveNextVerified(End, _epochs))
         {
             if (decodesRecords) _damaged.AddIfUndecodable(walk.Current, Path, walk.Position);
+            if (walk.Current is { IsControl: false, RecordCount: > 0 } batch
+                && DigestRange.From <= batch.LastOffset && batch.LastOffset < DigestRange.End)
+            {
+                Digest = unchecked(Digest + (((2 * batch.BaseOffset.Value) + 1) * (batch.Crc + 1L)));
+            }
+
             _next = new BatchPosition(walk.Position + walk.Current.SizeInBytes, walk.NextOffset);
         }
 

@@ -73,6 +73,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["disk-speed"] = typeof(DiskSpeedReport),
         ["copy-request"] = typeof(CopyRequest),
         ["copy-response"] = typeof(CopyResponse),
+        ["digest-request"] = typeof(Scrubbing.DigestRequest),
+        ["digest-response"] = typeof(Scrubbing.DigestResponse),
         ["announce-losses"] = typeof(AnnounceLosses),
         ["check-leader"] = typeof(CheckLeader),
         ["activate-replica"] = typeof(ActivateReplica),

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
@@ -15,10 +14,10 @@ namespace ActorBroker.Scrubbing;
 /// each finding again before it repairs it, so a race with truncation, compaction or activation can only cause a needless
 /// request.</summary>
 /// <remarks>Owner: <see cref="ScrubberActor"/>.</remarks>
-internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offset from, bool decodesRecords) : IDisposable
+internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offset from, bool decodesRecords, bool compares) : IDisposable
 {
     /// <summary>Small enough that a flush behind it on the same disk or thread hardly waits.</summary>
-    private const int SliceBytes = 256 * ByteSizes.KiB;
+    public const int SliceBytes = 256 * ByteSizes.KiB;
     private const int FailuresMax = 10;
 
     /// <summary>All replicas have the same undecodable batches, so reporting too many at once would take the partition offline.</summary>
@@ -34,7 +33,11 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     private Offset? _reindexFrom;
     private bool _hasLed;
     private Queue<(Offset From, Offset End)>? _lostObjects;
-    private (Offset Start, Offset End, Offset[] Bases)? _files;
+    private ClosedSegments? _files;
+
+    /// <summary>The segment that was checked last, until it is compared with another replica.</summary>
+    private SegmentCheck? _uncompared;
+    private NodeId _peer;
     private SegmentCheck? _check;
     private RunCheck? _keyIndex;
 
@@ -59,6 +62,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         {
             return CheckKeyIndex() is { } step ? step
                 : _check is { } check ? Advance(check)
+                : _uncompared is { } segment && node.PeerToCompare(name) is { } peer ? Compare(segment, peer)
                 : _damaged is { } damaged ? Ask(id => new RepairDamage(id, damaged.Ranges), WorkTimeout)
                 : _reindexFrom is { } offset ? Ask(id => new RepairDamage(id, []) { ReindexFrom = offset }, WorkTimeout)
                 : _undecodableRanges >= UndecodableRangesMax
@@ -81,6 +85,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
             return reply switch
             {
                 ScrubTarget target => OnTarget(target),
+                DigestResponse response => OnCompared(response),
                 DamageRepaired repaired => OnRepaired(repaired),
                 ObjectsAudited { Failure: { } failure } => new ScrubStep.Done($"its objects cannot be listed: {failure}"),
                 ObjectsAudited audited => OnAudited([.. audited.Lost.UnionBy(_unreadable, each => each.Id).OrderBy(each => each.Base)]),
@@ -169,7 +174,8 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         (_end, Checked) = (Offset.Min(_end ?? target.End, target.End), Offset.Max(Checked, target.Start));
         if (Checked < _end.Value)
         {
-            _check = target.Check ?? OpenClosedSegment(target);
+            _check = target.Check ?? (_files ??= new(node, name)).Open(target, Checked);
+            _check?.DigestRange = (Offset.Max(Checked, target.ServedFrom), Offset.Min(_check.End, target.Committed));
             return _check is null ? RequestRepairOfMissingSegments(target) : new ScrubStep.Continue();
         }
 
@@ -189,23 +195,6 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
             : new ScrubStep.Done();
     }
 
-    /// <returns>Null if no file holds the next offset.</returns>
-    private SegmentCheck? OpenClosedSegment(ScrubTarget log)
-    {
-        var (files, folder) = (node.Storage.Files, node.Storage.FolderOf(name));
-        if (_files is not { } known || (known.Start, known.End) != (log.Start, log.End))
-        {
-            _files = known = (log.Start, log.End, [.. files.ListFiles(folder).Select(BaseOffsetOf).OfType<Offset>()]);
-        }
-
-        var at = Array.FindLastIndex(known.Bases, each => each <= Checked);
-        var end = at + 1 < known.Bases.Length ? known.Bases[at + 1] : log.End;
-        return at < 0 ? null : SegmentCheck.OfFile(files, folder, known.Bases[at], end);
-    }
-
-    private static Offset? BaseOffsetOf(string file) => file.Length == 24 && file.EndsWith(".log", StringComparison.Ordinal)
-        && long.TryParse(file.AsSpan(..20), NumberStyles.None, CultureInfo.InvariantCulture, out var offset) ? new Offset(offset) : null;
-
     /// <summary>Opening the log finds and lists the gap. The check then continues in the open log.</summary>
     private ScrubStep RequestRepairOfMissingSegments(ScrubTarget log)
     {
@@ -224,12 +213,26 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         {
             ImmutableArray<DamagedRange> found =
                 [.. check.Damaged.Where(range => !range.IsUndecodable || ++_undecodableRanges <= UndecodableRangesMax)];
+            var isComparable = compares && found.IsEmpty && check.DigestRange.From < check.DigestRange.End && node.IsComparable(name);
+            _uncompared = isComparable ? check : null;
             _damaged = found.Length > 0 ? (found, check.End) : null;
             (Checked, _failures) = _damaged is null ? (check.End, 0) : (Checked, _failures);
             Dispose();
         }
 
         return new(check.BytesChecked - before);
+    }
+
+    private ScrubStep.AskPeer Compare(SegmentCheck segment, NodeId peer) => new(
+        _peer = peer, new DigestRequest(
+            _topicId, name.Partition, node.Node.Value, 0, segment.DigestRange.From.Value, segment.DigestRange.End.Value),
+        RequestTimeout + TimeSpan.FromSeconds(segment.BytesChecked / ByteSizes.MiB));
+
+    private ScrubStep.Continue OnCompared(DigestResponse response)
+    {
+        var ((first, end), isEqual) = (_uncompared!.DigestRange, (response.Digest ?? _uncompared.Digest) == _uncompared.Digest);
+        _uncompared = null;
+        return new() { Difference = isEqual ? null : $"{name}, offsets {first}..{end + -1}: node {_peer} has other records" };
     }
 
     private ScrubStep.Continue OnRepaired(DamageRepaired reply)

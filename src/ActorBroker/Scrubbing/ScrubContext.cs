@@ -1,9 +1,12 @@
 using ActorBroker.Cluster;
 using ActorBroker.History;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
+using ActorBroker.Replication;
 using ActorBroker.Storage;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Scrubbing;
@@ -12,7 +15,7 @@ namespace ActorBroker.Scrubbing;
 /// <param name="Controller">Scrubs the metadata log and the hard states.</param>
 internal sealed record ScrubContext(
     NodeId Node, ScrubSettings Settings, NodeStorage Storage, PublishedImage Image, PartitionDirectory Partitions, IActorRef Controller,
-    EventRecorder? Events, ScrubReadings Readings)
+    EventRecorder? Events, ScrubReadings Readings, IReplicaPeers Peers)
 {
     /// <summary>The partitions with a replica on this node. They come from the metadata, because a replica that is starting is not in the
     /// partition directory yet, and must not be skipped.</summary>
@@ -20,6 +23,18 @@ internal sealed record ScrubContext(
         // IsWith: the node is a replica, or the source or target of a reassignment.
         topic => topic.Partitions.Where(partition => partition.IsWith(Node)),
         (topic, partition) => new TopicPartition(topic.Name, partition.Number));
+
+    /// <summary>Each replica compacts by itself, so compacted logs have different batches.</summary>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
+    public bool IsComparable(TopicPartition name) =>
+        Partitions.Find(name) is { Settings.IsCompacted: false } && !LogFolders.WasCompacted(Storage.Files, Storage.FolderOf(name));
+
+    /// <summary>The next replica in sync. Each one is compared with its successor, so the nodes together compare all.</summary>
+    public NodeId? PeerToCompare(TopicPartition name) =>
+        Image.Current is var image && image.Supports(ClusterFeature.ReplicaComparison) && image.Partition(name) is { } partition
+            ? partition.Replicas.Where(other => other != Node && image.IsInSync(partition, other))
+                .Cast<NodeId?>().MinBy(other => (other?.Value < Node.Value, other?.Value))
+            : null;
 
     public bool Holds(TopicPartition name) => Image.Current.Partition(name)?.IsWith(Node) == true;
 }

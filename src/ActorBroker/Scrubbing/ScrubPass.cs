@@ -38,7 +38,7 @@ internal sealed record ScrubPass(Guid Id, string? Topic, long BytesPerSecond, lo
 
     public int Repaired { get; init; }
 
-    /// <summary>Objects that are missing and could not be uploaded again. The damage registry lists only local ranges.</summary>
+    /// <summary>Missing objects that could not be uploaded again, and differences between replicas: what no registry lists.</summary>
     public int Lost { get; init; }
 
     public string? FirstLost { get; init; }

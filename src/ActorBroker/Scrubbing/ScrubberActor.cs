@@ -26,6 +26,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
     private readonly ScrubContext _node;
     private readonly ScrubSchedule _schedule;
     private readonly ScrubThrottle _throttle = new();
+    private readonly DigestServer _digests;
     private readonly long _createdAt;
 
     /// <summary>The replicas that the current pass has yet to begin; null until it has listed them.</summary>
@@ -41,7 +42,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
     {
         (_node, _createdAt) = (node, node.Storage.Clock.GetTimestamp());
         _requests = _createdAt;    // a reply to the previous incarnation matches no request
-        _schedule = Load();
+        (_schedule, _digests) = (Load(), new DigestServer(node, Self));
         node.Readings.LastEndedMs = _schedule.LastEndedMs;
         Receive<ResumeScrubbing>(_ => Resume());
         Receive<Tick>(_ => OnTick());
@@ -51,6 +52,9 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
         Receive<MetadataScrubbed>(OnMetadataScrubbed);
         Receive<ResendMetadataScrub>(resend => ResendMetadataScrubIfAwaited(resend.Id));
         Receive<TimedOut>(timeout => OnReply(timeout.Id, null));
+        Receive<DigestRequest>(_digests.OnRequest);
+        Receive<DigestServer.Job>(_digests.Advance);
+        Receive<IReply>(DigestServer.IsReplyToIt, _digests.OnReply);
         Receive<IReply>(reply => OnReply(reply.Id, reply));
     }
 
@@ -71,6 +75,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
 
     protected override void PostStop()
     {
+        _digests.Dispose();
         Interrupt();
         if (_schedule.Current is not null)
         {
@@ -160,7 +165,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
         if (_replica is null && _remainingReplicas.TryDequeue(out var next))
         {
             _schedule.Put(Pass with { Partition = next, Offset = next == Pass.Partition ? Pass.Offset : 0 });
-            _replica = new ReplicaScrub(_node, next, new Offset(Pass.Offset), Pass.DecodesRecords);
+            _replica = new ReplicaScrub(_node, next, new Offset(Pass.Offset), Pass.DecodesRecords, compares: !Pass.IsBackground);
         }
 
         if (_replica is not null)
@@ -252,6 +257,14 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
     {
         switch (step)
         {
+            case ScrubStep.Continue { Difference: { } difference }:
+                _schedule.Put(Pass with { Found = Pass.Found + 1, Lost = Pass.Lost + 1, FirstLost = Pass.FirstLost ?? difference });
+                Self.Tell(new Tick());
+                break;
+            case ScrubStep.AskPeer ask:
+                BeginWait(ask.Timeout);
+                _node.Peers.Send(ask.Node.Value, ask.Request with { CorrelationId = _requests });
+                break;
             case ScrubStep.Continue(var bytes) { Rebuilt: var rebuilt }:
                 _schedule.Put(Pass with { Found = Pass.Found + rebuilt, Repaired = Pass.Repaired + rebuilt });
                 _node.Readings.Checked(bytes);

@@ -67,6 +67,26 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_valid_batch_that_only_one_replica_has_fails_the_scrub()
+    {
+        await StartAsync(1);
+        await Task.WhenAll(StartAsync(2), StartAsync(3));
+        var log = await WriteAsync(100, "--replication-factor 3 --config segment.bytes=20000");
+        (await RunAsync("cluster scrub t --wait")).Ok();
+
+        // The CRC does not cover a batch's offset, so the first batch can take the content of the second.
+        using (var file = File.OpenHandle(
+            _folder["2", "partitions", "t-0", $"{0:D20}.log"], FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
+        {
+            var second = new byte[log.BatchBytes];
+            Assert.Equal(second.Length, await RandomAccess.ReadAsync(file, second, second.Length));
+            await RandomAccess.WriteAsync(file, second.AsMemory(sizeof(long)), sizeof(long));
+        }
+
+        Assert.Matches(@"t-0, offsets 0\.\.\d+: node 2 has other records", (await FailsAsync("cluster scrub t --wait")).Output);
+    }
+
+    [Fact]
     public async Task A_first_segment_that_is_deleted_on_the_leader_is_restored_and_stays_on_the_followers()
     {
         await StartAsync(1);

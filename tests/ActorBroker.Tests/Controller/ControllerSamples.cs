@@ -12,6 +12,7 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Scrubbing;
 using ActorBroker.Security.Login;
 using ActorBroker.Topics;
 
@@ -78,6 +79,8 @@ internal static class ControllerSamples
         new RelayProbeResponse(7, "akka.tcp://x@h:1"),
         new RelayedHeartbeat(1, 2, 0),
         new AnnounceLosses(Id, 3, [new LostRange(10, 12, Epoch: 4)]),
+        new DigestRequest(Id, 3, Node: 2, CorrelationId: 7, From: 10, End: 12),
+        new DigestResponse(Id, 3, CorrelationId: 7, Digest: -5),
         new CopyRequest(Id, 3, From: 2, CorrelationId: 7, Offset: 10, End: 12, Anchor: 11, AnchorEpoch: 4, CommittedIn: 5),
         new CopyResponse(Id, 3, CorrelationId: 7, CopyStatus.Copied, CleanedTo: 0, Resumes: 12) { Bytes = [7, 8, 9] },
         new ActivateReplica(Id, 3),

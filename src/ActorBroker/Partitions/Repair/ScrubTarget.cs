@@ -16,6 +16,12 @@ internal sealed record FindScrubTarget(RequestId Id, Offset From) : IPartitionMe
 /// <param name="Root">The pointer to the manifest in the object store; null unless the partition is tiered.</param>
 internal sealed record ScrubTarget(RequestId Id, Offset Start, Offset End, SegmentCheck? Check, RemoteRoot? Root, bool IsLeader) : IReply
 {
+    /// <summary>The end of the records that every replica must agree on.</summary>
+    public Offset Committed { get; init; } = End;
+
+    /// <summary>Below it, the local log has records that nobody reads, and that a repair may have dropped.</summary>
+    public Offset ServedFrom => Offset.Max(Start, new Offset(Math.Max(Root?.Start ?? 0, Root?.PlaceholdersEnd ?? 0)));
+
     public static ScrubTarget Of(FindScrubTarget request, PassivatedLog log) => new(
         request.Id, log.Start, log.End, null, log is { Remote.IsDisabled: false } ? log.Remote : null, log.Epoch != LeaderEpoch.None);
 
@@ -30,6 +36,9 @@ internal sealed record ScrubTarget(RequestId Id, Offset Start, Offset End, Segme
         {
             return check is null || state.Replica.Maintenance.IsCompacting || files.FileExists(check.Path)
                 ? new(request.Id, log.Offsets.Start, log.Offsets.End, check, root, state is LeaderState)
+                {
+                    Committed = state.Replica.IsRepairing ? log.Offsets.Start : log.Offsets.HighWatermark,
+                }
                 : throw new LogIOException($"{check.Path}: the file has been deleted", check.Path);
         }
         catch (LogIOException)
