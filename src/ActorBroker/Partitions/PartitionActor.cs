@@ -27,7 +27,7 @@ namespace ActorBroker.Partitions;
 /// <remarks>The actor persists the Raft hard state and passes each message to its current <see cref="IPartitionState"/>. Its public members
 /// are for those states. A storage error leads to <see cref="FailedState"/>. Any other exception is a bug: the supervisor restarts the
 /// actor, which recovers as after a crash.</remarks>
-internal sealed class PartitionActor : UntypedPersistentActor
+internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
 {
     private static readonly OneForOneStrategy Escalation = new(static _ => Directive.Escalate);
 
@@ -60,6 +60,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
     public IPartitionState State { get; private set; }
 
+    public LeaderState? Leader => State as LeaderState;
+
     /// <summary>The topic's current settings.</summary>
     public TopicSettings Topic { get; set; }
 
@@ -83,6 +85,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     public T Enter<T>(T state)
         where T : IPartitionState
     {
+        StateInvariants.Verify(State, state, DurableTerm);
         State = state;
         return state;
     }

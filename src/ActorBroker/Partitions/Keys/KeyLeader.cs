@@ -11,7 +11,7 @@ namespace ActorBroker.Partitions.Keys;
 /// <summary>The leader's part of a key index, for one epoch: conditional appends, reads, and carried versions.</summary>
 /// <remarks>A read or a conflict is decided at once, against everything that was written. Its reply waits until all of that is committed
 /// and a majority has confirmed this leader, which makes it linearizable. Owner: <see cref="KeyedLog"/>.</remarks>
-internal sealed class KeyLeader(PartitionActor actor, LeaderState leader, KeyedLog keys)
+internal sealed class KeyLeader(IPartitionView actor, LeaderState leader, KeyedLog keys)
 {
     private readonly Queue<Unconfirmed> _unconfirmed = new();
     private readonly TurnBudget _reads = new(8 * ByteSizes.MiB);

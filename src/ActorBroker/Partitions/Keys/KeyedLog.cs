@@ -18,7 +18,7 @@ internal sealed class KeyedLog
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    private readonly PartitionActor _actor;
+    private readonly IReplicaView _actor;
     private readonly Replica _replica;
     private readonly IActorRef _self;
     private readonly TurnBudget _turn = new(TurnBytes);
@@ -35,7 +35,7 @@ internal sealed class KeyedLog
     private bool _mustSave;
     private bool _hasFailedJob;
 
-    public KeyedLog(PartitionActor actor, Replica replica)
+    public KeyedLog(IReplicaView actor, Replica replica)
     {
         (_actor, _replica, _self) = (actor, replica, actor.ActorContext.Self);
         Index = KeyIndex.Open(Context.Storage.Files, Log.Folder, Context.KeyMemory, Report);
@@ -102,7 +102,7 @@ internal sealed class KeyedLog
     private PartitionContext Context => _actor.PartitionContext;
 
     /// <summary>Opens or deletes the index as the topic's settings demand.</summary>
-    public static KeyedLog? Reconfigure(KeyedLog? current, PartitionActor actor, Replica replica)
+    public static KeyedLog? Reconfigure(KeyedLog? current, IReplicaView actor, Replica replica)
     {
         if (actor.Topic.Keys.IsIndexed)
         {
@@ -367,7 +367,7 @@ internal sealed class KeyedLog
     private long? FirstUndecodable()
     {
         var ranges = Log.Damage.Ranges;
-        var remote = _actor.State is LeaderState { Tiering: not null } ? Tier.Undecodable.FirstFrom(Tier.Start) : null;
+        var remote = _actor.Leader is { Tiering: not null } ? Tier.Undecodable.FirstFrom(Tier.Start) : null;
         for (var i = 0; i < ranges.Count && !(remote <= ranges[i].From); i++)
         {
             if (ranges[i].IsUndecodable && ranges[i].End > Tier.Start) return Offset.Max(ranges[i].From, Tier.Start).Value;

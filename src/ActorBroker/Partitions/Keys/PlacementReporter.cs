@@ -23,7 +23,7 @@ internal sealed record KeyPlacementChecked(
 /// <summary>Reports a partition's <see cref="KeyPlacement"/> to the controller while the topic is being checked, and whenever it has a
 /// misplaced record. It repeats the report until the topic's status changes, so neither side has to store it.</summary>
 /// <remarks>Owner: <see cref="KeyLeader"/>.</remarks>
-internal sealed class PlacementReporter(PartitionActor actor, Replica replica, KeyedLog keys)
+internal sealed class PlacementReporter(IPartitionView actor, Replica replica, KeyedLog keys)
 {
     private static readonly ExponentialBackoff Pauses = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(8));
 

@@ -12,7 +12,7 @@ namespace ActorBroker.Partitions.Keys;
 /// new replica, a linked cluster or a restore.</summary>
 /// <remarks>A pass goes through the index in slices, and its last batch states what may be deleted. A new leader begins the pass again.
 /// Owner: <see cref="KeyLeader"/>.</remarks>
-internal sealed class VersionCarrier(PartitionActor actor, LeaderState leader, KeyedLog keys)
+internal sealed class VersionCarrier(IPartitionView actor, LeaderState leader, KeyedLog keys)
 {
     private const int SliceEntries = 8192;
 

@@ -1,6 +1,5 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
-using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
 using ActorBroker.Versions;
 using Akka.Actor;
@@ -11,7 +10,7 @@ namespace ActorBroker.Partitions.Repair;
 /// <remarks>The replica that gives records up tells its leader. The leader appends the versions of their keys, and then the loss. When
 /// that is committed, each replica drops what it still has of the range, and indexes it again. Owner: <see cref="ReplicaRepair"/>.
 /// </remarks>
-internal sealed class LossLedger(PartitionActor actor, Replica replica)
+internal sealed class LossLedger(IReplicaView actor, Replica replica)
 {
     public const string Reason = "an operator has accepted their loss on another replica";
 
@@ -84,7 +83,7 @@ internal sealed class LossLedger(PartitionActor actor, Replica replica)
     private void Announce(LostRange[] losses)
     {
         var clock = Context.Storage.Clock;
-        if (actor.State is LeaderState { CanCarryVersions: true } leader)
+        if (actor.Leader is { CanCarryVersions: true } leader)
         {
             foreach (var loss in replica.Keys?.LeaderOf(leader).CarryVersionsOf(losses) ?? losses)
             {

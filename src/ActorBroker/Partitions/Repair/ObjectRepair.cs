@@ -1,7 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Objects;
 using ActorBroker.Partitions.Replicas;
-using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Storage;
 using Akka.Actor;
@@ -14,7 +13,7 @@ namespace ActorBroker.Partitions.Repair;
 /// to the manifest) stays valid. The work runs on the thread pool, and asks the partition's actor only for slices of the log. Owner:
 /// <see cref="ReplicaRepair"/>.
 /// </remarks>
-internal sealed class ObjectRepair(PartitionActor actor, Replica replica) : IDisposable
+internal sealed class ObjectRepair(IReplicaView actor, Replica replica) : IDisposable
 {
     private const int RequestsMax = 64;
 
@@ -36,9 +35,9 @@ internal sealed class ObjectRepair(PartitionActor actor, Replica replica) : IDis
         }
         else if (message is RepairObjects command)
         {
-            if (actor.State is not LeaderState || Volatile.Read(ref _running) >= RequestsMax)
+            if (actor.Leader is null || Volatile.Read(ref _running) >= RequestsMax)
             {
-                var error = actor.State is LeaderState ? FetchError.Overloaded : FetchError.NotLeader;
+                var error = actor.Leader is not null ? FetchError.Overloaded : FetchError.NotLeader;
                 sender.Tell(new FetchRefused(command.Id, error, Offset.None, Offset.None), _self);
                 return;
             }

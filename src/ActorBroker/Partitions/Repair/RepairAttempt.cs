@@ -11,7 +11,7 @@ namespace ActorBroker.Partitions.Repair;
 /// done on the partition's flusher.</summary>
 /// <remarks>Owner: <see cref="ReplicaRepair"/>. It has one request or one step under way at a time.</remarks>
 /// <param name="timeout">For one replica's response.</param>
-internal sealed class RepairAttempt(PartitionActor actor, Replica replica, RangeRepair repair, LossPolicy loss, TimeSpan timeout)
+internal sealed class RepairAttempt(IReplicaView actor, Replica replica, RangeRepair repair, LossPolicy loss, TimeSpan timeout)
 {
     /// <summary>Stands for the object store among the nodes.</summary>
     private const int ObjectStore = -1;

@@ -1,6 +1,5 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
-using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
 using ActorBroker.Scheduling;
 using Akka.Actor;
@@ -11,7 +10,7 @@ namespace ActorBroker.Partitions.Repair;
 /// <summary>Repairs the damaged ranges of a replica's log, one at a time and in any role, and retries with a backoff.</summary>
 /// <remarks>Repair needs no leader, so replicas that are damaged in different places heal each other. Owner: <see cref="Replica"/>, which
 /// creates it with the first damage or request.</remarks>
-internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
+internal sealed class ReplicaRepair(IReplicaView actor, Replica replica)
 {
     private static readonly ExponentialBackoff Pauses = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(30));
     private static readonly ExponentialBackoff Timeouts = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(16));
@@ -71,7 +70,7 @@ internal sealed class ReplicaRepair(PartitionActor actor, Replica replica)
                 Log.Damage.Locate(failed.Cause);
                 break;
             case RepairDamage { Ranges.IsEmpty: true, ObjectOutcomes: null } command
-                when actor.State is LeaderState { Tiering: { } tiering } && !replica.Tier.Undecodable.Ranges.IsEmpty:
+                when actor.Leader is { Tiering: { } tiering } && !replica.Tier.Undecodable.Ranges.IsEmpty:
                 Objects.RepairUndecodable(command, tiering, sender);
                 break;
             case RepairDamage command:

@@ -7,7 +7,7 @@ namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>One kind of a leader's work on the object store: at most one run at a time, with a backoff after failures.</summary>
 /// <remarks>Owner: the partition's actor, which gets a <see cref="TierTick"/> when a run has ended.</remarks>
-internal sealed class BackgroundTask<T>(string what, PartitionActor actor)
+internal sealed class BackgroundTask<T>(string what, IPartitionView actor)
     where T : class
 {
     private static readonly ExponentialBackoff Pauses = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(8));

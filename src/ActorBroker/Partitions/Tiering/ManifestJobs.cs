@@ -10,7 +10,7 @@ namespace ActorBroker.Partitions.Tiering;
 /// <remarks>The kinds take turns, so that a backlog or a failure of one does not stop the others. A compaction step runs beside
 /// uploads, and takes a turn only to add its result to the manifest; retention runs between steps. Owner:
 /// <see cref="TieringLeader"/>.</remarks>
-internal sealed class ManifestJobs(PartitionActor actor, Replica replica, UploadSchedule schedule, CancellationToken cancel)
+internal sealed class ManifestJobs(IPartitionView actor, Replica replica, UploadSchedule schedule, CancellationToken cancel)
 {
     private const int Upload = 0, Expiry = 1, Repair = 2, Compaction = 3;
     private const int SlicesMax = 32;

@@ -6,7 +6,7 @@ namespace ActorBroker.Partitions.Tiering;
 /// find them.</summary>
 /// <remarks>Only objects that are older than that manifest are deleted. Uploads and later leaders add only newer
 /// objects, so this is safe beside an upload, and even on a deposed leader. Owner: <see cref="TieringLeader"/>.</remarks>
-internal sealed class ObjectCollector(PartitionActor actor, RemoteObjects objects, bool needsSweep, CancellationToken cancel)
+internal sealed class ObjectCollector(IPartitionView actor, RemoteObjects objects, bool needsSweep, CancellationToken cancel)
 {
     private const int NamesMax = 1000;
 

@@ -22,7 +22,7 @@ internal sealed class TieringLeader : IDisposable
 
     private static readonly TimeSpan TickMax = TimeSpan.FromSeconds(1);
 
-    private readonly PartitionActor _actor;
+    private readonly IPartitionView _actor;
     private readonly Replica _replica;
     private readonly LeaderState _leader;
     private readonly CancellationTokenSource _stopped = new();
@@ -35,7 +35,7 @@ internal sealed class TieringLeader : IDisposable
     private Offset _wantedStart;
     private ICancelable? _tick;
 
-    public TieringLeader(PartitionActor actor, Replica replica, LeaderState leader)
+    public TieringLeader(IPartitionView actor, Replica replica, LeaderState leader)
     {
         (_actor, _replica, _leader) = (actor, replica, leader);
         _schedule = new UploadSchedule(Log, actor.PartitionContext.Storage.Clock, isUrgent: Log.LastStable > Uploaded);
