@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorBroker.Messages;
 using ActorBroker.Replication;
 
 namespace ActorBroker.Scrubbing;

@@ -46,7 +46,7 @@ internal sealed class DigestServer(ScrubContext node, IActorRef scrubber) : IDis
                 return;
             }
 
-            job.Check.DigestRange = (job.Next, end);
+            job.Check!.DigestRange = (job.Next, end);
             scrubber.Tell(job, scrubber);
         });
     }
