@@ -54,11 +54,14 @@ public sealed class LogDamage
             var segment = segments.ForReading(segments.IndexOf(from));
             using var walk = new VerifiedWalk(segment, segment.Locate(from), BatchWalk.NearbyChunkBytes);
             List<DamagedRange> undecodable = [];
+            var lacksTimestamps = false;
             while ((walk.NextOffset < end || MayContinue(undecodable, walk.NextOffset)) && (walk.TryMoveNext() || walk.Damage is not null))
             {
                 if (walk.Damage is null && List.IsKept) undecodable.AddIfUndecodable(walk.Current, segment.Path, walk.Position);
+                lacksTimestamps |= before.Length > 0 && walk.Damage is null && !segment.HasInTimeIndex(walk.Current);
             }
 
+            if (lacksTimestamps) _log.Repair(segment.RebuildIndexes);    // the index was built while the batches were damaged
             undecodable.ForEach(List.Add);
             from = segment.End;
         }
