@@ -10,10 +10,10 @@ namespace ActorBroker.Replication;
 /// <param name="Flushing">Unlike the others, this fact is durable before it applies.</param>
 /// <param name="Losses">The accepted losses that the replica has yet to announce or apply.</param>
 internal readonly record struct ReplicaFacts(
-    [property: JsonPropertyName("Log")] byte[]? Log,
-    [property: JsonPropertyName("Root")] byte[]? Root,
-    [property: JsonPropertyName("Flushing")] Flushing Flushing,
-    [property: JsonPropertyName("Losses")] LostRange[]? Losses = null);
+    [property: JsonPropertyName("Log"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Log = null,
+    [property: JsonPropertyName("Root"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Root = null,
+    [property: JsonPropertyName("Flushing")] Flushing Flushing = Flushing.AfterAck,
+    [property: JsonPropertyName("Losses"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LostRange[]? Losses = null);
 
 /// <summary>Whether a power failure can take records that a replica has acknowledged. Stored by number.</summary>
 internal enum Flushing
