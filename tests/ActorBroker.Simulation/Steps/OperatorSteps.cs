@@ -39,6 +39,11 @@ internal sealed class OperatorSteps(ScriptContext run)
         Add("undrain NODES", step => Task.WhenAll(run.NodesOf(step).Select(node => Admin.DrainNodeAsync(node.Id, isDraining: false))));
         Add("elect", _ => Admin.ElectLeadersAsync());
         Add("scrub", _ => ScrubAllAsync());
+        Add("purge-set-aside", step =>
+        {
+            run.SkipIf(run.Cluster.Running.Sum(node => node.PurgeAlarms()) == 0, step, "nothing is set aside");
+            return Task.CompletedTask;
+        });
         Add("reassign TOPIC NODES", step => Admin.MovePartitionsAsync([new(step[0], 0)], [.. run.NodesOf(step, 1).Select(it => it.Id)]));
         verbs.Add("accept-loss TOPIC", async step =>
         {

@@ -192,6 +192,14 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public IEnumerable<SetAside> Alarms =>
         Machine?.System.GetExtension<NodeStorage>()?.Disposal.SetAside.Entries.Where(entry => entry.Kind != SetAsideKind.Tail) ?? [];
 
+    /// <returns>How many there were.</returns>
+    public int PurgeAlarms()
+    {
+        var alarms = Alarms.ToList();
+        alarms.ForEach(alarm => NodeStorage.Of(Machine!.System).Disposal.Purge(alarm));
+        return alarms.Count;
+    }
+
     /// <summary>The folders of its replicas.</summary>
     public IReadOnlyList<string> Folders => Disk.ListFolders(PartitionsFolder);
 
