@@ -30,11 +30,11 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
             : null;
 
     /// <summary>Continues from a recovered log. After a reboot the note may claim too much, and the next opening would trust it.</summary>
-    public void Resume(Note? found, LogOffsets offsets, LeaderEpoch epoch)
+    public void Resume(Note? found, LogOffsets offsets, LeaderEpoch epoch, Offset committed)
     {
-        _committed = Offset.Min(found?.Committed ?? Offset.Zero, offsets.End);
-        var (written, flushed) = (found?.Written.EndOffset ?? Offset.Zero, found?.Flushed ?? Offset.Zero);
-        if (outside is not null && (written != offsets.End || flushed != offsets.End))
+        _committed = committed;
+        var noted = found is null ? default : (found.Written.EndOffset, found.Flushed, found.Committed);
+        if (outside is not null && noted != (offsets.End, offsets.End, committed))
         {
             using (this) Write(offsets, epoch);
         }
