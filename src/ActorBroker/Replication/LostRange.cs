@@ -21,13 +21,20 @@ internal sealed record LostRange(
     /// <returns>Null for any other batch, and for one that was copied from another topic.</returns>
     public static LostRange? Read(BatchView batch, Guid topicId)
     {
+        if (!BatchCheck.IsDecodable(batch)) return null;    // a scrub reports it
         using var records = new RecordReader(batch);
-        return records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type) && type == ControlType.AcceptedLoss
-            && records.Current.Value.Span is [0, 0, ..] and { Length: ValueBytes } value && new Guid(value[2..18], true) == topicId
-                ? new(
+        foreach (var record in records)
+        {
+            if (ControlRecord.TryReadType(record, out var type) && type == ControlType.AcceptedLoss
+                && record.Value.Span is [0, 0, ..] and { Length: ValueBytes } value && new Guid(value[2..18], bigEndian: true) == topicId)
+            {
+                return new(
                     BinaryPrimitives.ReadInt64BigEndian(value[18..]), BinaryPrimitives.ReadInt64BigEndian(value[26..]),
-                    BinaryPrimitives.ReadInt32BigEndian(value[34..]), batch.BaseOffset.Value, batch.Epoch.Value)
-                : null;
+                    BinaryPrimitives.ReadInt32BigEndian(value[34..]), batch.BaseOffset.Value, batch.Epoch.Value);
+            }
+        }
+
+        return null;
     }
 
     public bool Contains(long offset) => From <= offset && offset < End;

@@ -63,7 +63,7 @@ public sealed class RepairCommandTests
         await CheckAsync(node);
 
         static async Task CheckAsync(BrokerNode node) =>
-            Assert.Contains("version 4", (await RunAsync(node, "get", "orders", "ann")).FailedWith(1).Error, StringComparison.Ordinal);
+            Assert.Contains("version is 4", (await RunAsync(node, "get", "orders", "ann")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]

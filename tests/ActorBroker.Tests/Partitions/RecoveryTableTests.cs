@@ -21,20 +21,20 @@ public sealed class RecoveryTableTests
     ];
 
     [Fact]
-    public void A_worse_log_never_gives_more_trust() => AssertTrustNeverRises(
+    public void A_worse_log_never_gives_more_trust() => AssertTrustNeverIncreases(
         [.. Enum.GetValues<LogEvidence>().Except([LogEvidence.Absent])], (found, log) => found with { Log = log });
 
     [Fact]
     public void Less_of_a_state_never_gives_more_trust()
     {
-        AssertTrustNeverRises([Origin.Stored, Origin.Trimmed, Origin.Lost], (found, origin) => found with { Origin = origin });
-        AssertTrustNeverRises([Origin.Stored, Origin.Blank, Origin.Lost], (found, origin) => found with { Origin = origin });
-        AssertTrustNeverRises([Origin.Added, Origin.AddedAgain], (found, origin) => found with { Origin = origin });
+        AssertTrustNeverIncreases([Origin.Stored, Origin.Trimmed, Origin.Lost], (found, origin) => found with { Origin = origin });
+        AssertTrustNeverIncreases([Origin.Stored, Origin.Blank, Origin.Lost], (found, origin) => found with { Origin = origin });
+        AssertTrustNeverIncreases([Origin.Added, Origin.AddedAgain], (found, origin) => found with { Origin = origin });
     }
 
     [Fact]
     public void Worse_news_in_the_metadata_never_gives_more_trust() =>
-        AssertTrustNeverRises(Enum.GetValues<LossRecord>(), (found, loss) => found with { Loss = loss });
+        AssertTrustNeverIncreases(Enum.GetValues<LossRecord>(), (found, loss) => found with { Loss = loss });
 
     [Fact]
     public void Only_an_intact_log_with_its_state_or_a_new_partition_is_complete() => Assert.Equal(
@@ -45,9 +45,9 @@ public sealed class RecoveryTableTests
         Cases.Where(found => TrustIn(found) == 2).Select(found => (found.Origin, found.Log)).Distinct());
 
     [Fact]
-    public void A_replica_with_a_proven_loss_starts_only_when_the_metadata_has_settled_it() => Assert.All(
+    public void A_replica_with_a_proven_loss_starts_only_when_the_metadata_has_acknowledged_it() => Assert.All(
         Cases.Where(found => found.Log >= LogEvidence.Shortened && TrustIn(found) > 0),
-        found => Assert.Equal(LossRecord.Settled, found.Loss));
+        found => Assert.Equal(LossRecord.Acknowledged, found.Loss));
 
     [Theory]
     [InlineData(true)]
@@ -81,7 +81,7 @@ public sealed class RecoveryTableTests
         _ => 0,
     };
 
-    private static void AssertTrustNeverRises<T>(T[] bestToWorst, Func<RecoveryCase, T, RecoveryCase> vary) => Assert.All(Cases, found =>
+    private static void AssertTrustNeverIncreases<T>(T[] bestToWorst, Func<RecoveryCase, T, RecoveryCase> vary) => Assert.All(Cases, found =>
     {
         var trust = Array.ConvertAll(bestToWorst, each => TrustIn(vary(found, each)));
         Assert.Equal(trust.OrderDescending(), trust);

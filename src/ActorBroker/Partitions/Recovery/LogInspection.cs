@@ -6,7 +6,7 @@ using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
-using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using ActorBroker.Versions;
 using Akka.Event;

@@ -69,7 +69,7 @@ internal enum Voters
 internal enum LossRecord
 {
     /// <summary>It knows of this replica's loss, or does not need to.</summary>
-    Settled,
+    Acknowledged,
 
     /// <summary>It takes this replica to have its log.</summary>
     Unaware,

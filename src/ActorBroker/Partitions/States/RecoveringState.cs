@@ -128,7 +128,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     private LossRecord LossRecordOf(ReplicaAssignment assignment) => assignment.MayHaveLostRecords ? LossRecord.Majority
         : assignment is { HasLostLog: false, IsLeftAlone: false } && assignment.Replicas.Contains(PartitionContext.Node)
             && PartitionContext.Peers.Supports(ClusterFeature.IsrResets) ? LossRecord.Unaware
-        : LossRecord.Settled;
+        : LossRecord.Acknowledged;
 
     private void Explain(RecoveryCase found, ReplicaAssignment assignment)
     {

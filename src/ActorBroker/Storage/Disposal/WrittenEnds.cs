@@ -1,6 +1,6 @@
 using ActorBroker.Log.Files;
 
-namespace ActorBroker.Storage;
+namespace ActorBroker.Storage.Disposal;
 
 /// <summary>The directory in which each log notes its end. It is outside the partitions' directories, so that it exposes an older copy
 /// of one of them. See <see cref="Log.RecoveryOptions.WrittenEndPath"/>.</summary>
