@@ -1,3 +1,5 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
 using ActorBroker.Client;
 using ActorBroker.Client.Links;
 using ActorBroker.Log;
@@ -17,6 +19,9 @@ internal sealed class PartitionCopy(BrokerAdmin admin, TrashItem item, TopicPart
     private readonly CopyTarget _target = new(admin, name, TrashNames.TokenOf(item.Entry.EntryId));
     private readonly List<NodeId> _nodes = [.. source.Nodes];
 
+    /// <summary>The memory of a response whose batches are written, for the next read. A read that fails never gives it back.</summary>
+    private byte[]? _spare;
+
     /// <summary>Where the restored partition ends so far.</summary>
     public long End { get; private set; }
 
@@ -34,9 +39,11 @@ internal sealed class PartitionCopy(BrokerAdmin admin, TrashItem item, TopicPart
             var reading = ReadAsync(next, ct);
             await Task.WhenAll(SendAsync(batches, next, ct), reading);
             BytesCopied += batches.Length;
+            _spare = MemoryMarshal.TryGetArray(batches, out var written) ? written.Array : null;
             (batches, next) = await reading;
         }
 
+        _spare = null;
         await _target.WriteAsync(CopySlice.None, source.Start, ct);
         var copied = End;
         End = await _target.AbortOpenAsync(End, long.MaxValue, ct);
@@ -120,8 +127,12 @@ internal sealed class PartitionCopy(BrokerAdmin admin, TrashItem item, TopicPart
     {
         var command = TrashAdmin.CommandFor(item, TrashNames.Read);
         (command.PartitionIndex, command.Offset) = (name.Partition, offset);
-        return (await admin.AskAsync(node, command, timeout: null, ct)).Trash?.Records ?? default;
+        return (await admin.AskAsync(node, command, timeout: null, ct, TakeBuffer)).Trash?.Records ?? default;
     }
+
+    private byte[] TakeBuffer(int bytes) => Interlocked.Exchange(ref _spare, null) is { } spare && spare.Length >= bytes
+        ? spare
+        : GC.AllocateUninitializedArray<byte>((int)BitOperations.RoundUpToPowerOf2((uint)bytes));
 
     private async Task SendAsync(ReadOnlyMemory<byte> batches, long emptyUntil, CancellationToken ct)
     {

@@ -77,15 +77,19 @@ internal static class TrashAdmin
         }
     }
 
+    /// <param name="buffer">Supplies the memory for the response.</param>
     public static Task<DescribeClusterResponse> AskAsync(
-        this BrokerAdmin admin, NodeId node, DescribeClusterRequest.TrashCommand command, TimeSpan? timeout, CancellationToken ct)
+        this BrokerAdmin admin, NodeId node, DescribeClusterRequest.TrashCommand command, TimeSpan? timeout, CancellationToken ct,
+        Func<int, byte[]>? buffer = null)
     {
-        var failure = $"Could not use the trash of node {node}";
+        var (failure, request, attempts) = ($"Could not use the trash of node {node}", new DescribeClusterRequest { Trash = command }, 0);
         return admin.Brokers.RetryAsync(failure, async end =>
         {
-            await admin.Brokers.MetadataAsync([], end);
-            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(
-                await admin.Brokers.ConnectToNodeAsync(node, end), new DescribeClusterRequest { Trash = command }, end, mayTakeLong: true);
+            // A broker answers a metadata request only after the earlier ones, so a read would wait for the write before it.
+            if (attempts++ > 0 || !admin.Brokers.Knows(node)) await admin.Brokers.MetadataAsync([], end);
+            var response = await admin.Brokers.RequestAsync(
+                await admin.Brokers.ConnectToNodeAsync(node, end),
+                broker => broker.RequestAsync<DescribeClusterResponse>(request, responseBuffer: buffer), end, mayTakeLong: true);
             KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
             return response;
         }, timeout, ct);

@@ -137,9 +137,10 @@ internal sealed class AdminRequestClient : IDisposable
     public async Task<KafkaConnection> ConnectToControllerAsync(CancellationToken ct)
     {
         var controller = new NodeId((await MetadataAsync([], ct).ConfigureAwait(false)).ControllerId);
-        var isKnown = Volatile.Read(ref _nodes).ContainsKey(controller);
-        return await (isKnown ? ConnectToNodeAsync(controller, ct) : ConnectToAnyAsync(ct)).ConfigureAwait(false);
+        return await (Knows(controller) ? ConnectToNodeAsync(controller, ct) : ConnectToAnyAsync(ct)).ConfigureAwait(false);
     }
+
+    public bool Knows(NodeId node) => Volatile.Read(ref _nodes).ContainsKey(node);
 
     /// <summary>Connects to a node of the latest metadata.</summary>
     /// <exception cref="BrokerException">It cannot be reached.</exception>

@@ -18,6 +18,9 @@ internal sealed class InFlightRequest(IRequest request, bool hasResponse, Action
     /// <summary>The client ID for the request header.</summary>
     public required string ClientId { get; init; }
 
+    /// <summary>As <see cref="KafkaConnection.ResponseBuffer"/>, for this request alone.</summary>
+    public Func<int, byte[]>? ResponseBuffer { get; init; }
+
     public short Version { get; set; }
 
     public int CorrelationId { get; set; }

@@ -118,9 +118,11 @@ internal sealed class KafkaConnection : IDisposable
     /// <param name="done">Called once on a connection thread, with the response or the failure. It must not block.</param>
     /// <param name="hasResponse">False for Produce with acks=0.</param>
     /// <param name="clientId">Null for the connection's client ID.</param>
-    public void Send(IRequest request, Action<IResponse?, Exception?> done, bool hasResponse = true, string? clientId = null)
+    public void Send(
+        IRequest request, Action<IResponse?, Exception?> done, bool hasResponse = true, string? clientId = null,
+        Func<int, byte[]>? responseBuffer = null)
     {
-        var pending = new InFlightRequest(request, hasResponse, done) { ClientId = clientId ?? _clientId };
+        var pending = new InFlightRequest(request, hasResponse, done) { ClientId = clientId ?? _clientId, ResponseBuffer = responseBuffer };
         if (!_toWrite.Writer.TryWrite(pending))
         {
             pending.Fail(_ended.Task.Result);
@@ -130,7 +132,7 @@ internal sealed class KafkaConnection : IDisposable
     /// <param name="clientId">Null for the connection's client ID.</param>
     /// <exception cref="ConnectionLostException">The connection closed before the response.</exception>
     /// <exception cref="NotSupportedException">The broker does not serve this API.</exception>
-    public Task<T> RequestAsync<T>(IRequest request, string? clientId = null)
+    public Task<T> RequestAsync<T>(IRequest request, string? clientId = null, Func<int, byte[]>? responseBuffer = null)
         where T : IResponse
     {
         var reply = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -144,7 +146,7 @@ internal sealed class KafkaConnection : IDisposable
             {
                 reply.TrySetException(failure);
             }
-        }, clientId: clientId);
+        }, clientId: clientId, responseBuffer: responseBuffer);
         return reply.Task;
     }
 
@@ -260,7 +262,8 @@ internal sealed class KafkaConnection : IDisposable
 
                 var length = LengthAt(buffer.AsSpan(start));
                 start += FrameReader.LengthBytes;
-                var frame = (ResponseBuffer?.Invoke(length) ?? GC.AllocateUninitializedArray<byte>(length)).AsMemory(0, length);
+                var supply = (_inFlight.TryPeek(out var next) ? next.ResponseBuffer : null) ?? ResponseBuffer;
+                var frame = (supply?.Invoke(length) ?? GC.AllocateUninitializedArray<byte>(length)).AsMemory(0, length);
                 var received = Math.Min(end - start, length);
                 buffer.AsSpan(start, received).CopyTo(frame.Span);
                 start += received;

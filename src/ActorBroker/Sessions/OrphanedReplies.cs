@@ -1,5 +1,6 @@
 using ActorBroker.Limits;
 using ActorBroker.Partitions;
+using ActorBroker.Undo;
 
 namespace ActorBroker.Sessions;
 
@@ -9,6 +10,7 @@ internal static class OrphanedReplies
     /// <param name="memory">The share that the reply was charged to.</param>
     public static void Release(IReply reply, LimitShare? memory = null)
     {
+        (reply as TrashServed)?.Lease?.Dispose();
         if (reply is Fetched { Batches: { } batches } fetched)
         {
             batches.Dispose();

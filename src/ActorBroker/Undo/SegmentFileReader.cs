@@ -8,7 +8,8 @@ namespace ActorBroker.Undo;
 /// <remarks>Owner: <see cref="TrashActor"/>.</remarks>
 internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
 {
-    public const int WindowBytes = 4 * ByteSizes.MiB;
+    /// <summary>With its headers, a response still fits a pooled buffer of 4 MiB.</summary>
+    public const int WindowBytes = (4 * ByteSizes.MiB) - (8 * ByteSizes.KiB);
 
     private const int CursorsMax = 1000;
 
@@ -16,12 +17,13 @@ internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
     private readonly Dictionary<string, (long Offset, long Position)> _cursors = [];
 
     /// <summary>Whole, verified batches from the first one that ends after the offset. Damage hides the rest of its file.</summary>
+    /// <param name="buffer">Holds the result, unless the first batch is larger.</param>
     /// <returns>Empty if there are none.</returns>
-    public ReadOnlyMemory<byte> Read(string folder, long offset)
+    public ReadOnlyMemory<byte> Read(string folder, long offset, Memory<byte> buffer)
     {
         var segments = trash.OffsetsIn(folder, TrashFolder.SegmentSuffix);
         return segments.Skip(Array.FindLastIndex(segments, each => each <= offset))
-            .Select(segment => ReadFile(Path.Combine(folder, TrashFolder.NameOf(segment, TrashFolder.SegmentSuffix)), offset))
+            .Select(segment => ReadFile(Path.Combine(folder, TrashFolder.NameOf(segment, TrashFolder.SegmentSuffix)), offset, buffer))
             .FirstOrDefault(batches => !batches.IsEmpty);
     }
 
@@ -39,31 +41,27 @@ internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
         return (batches.BytesRead, skipped, next);
     }
 
-    private ReadOnlyMemory<byte> ReadFile(string path, long offset)
+    private ReadOnlyMemory<byte> ReadFile(string path, long offset, Memory<byte> buffer)
     {
         using var file = files.OpenExisting(path);
         for (var position = _cursors.Remove(path, out var cursor) && cursor.Offset == offset ? cursor.Position : 0; ;)
         {
-            var window = ReadAt(file, position, WindowBytes);
-            if (BatchView.ReadHeader(window, Topics.TopicSetting.BatchBytesMax, out var first) == BatchError.None && !first.IsWhole)
+            var window = ReadAt(file, position, buffer);
+            if (BatchView.ReadHeader(window.Span, Topics.TopicSetting.BatchBytesMax, out var first) == BatchError.None && !first.IsWhole)
             {
-                window = ReadAt(file, position, first.SizeInBytes);
+                window = ReadAt(file, position, new byte[Math.Min(first.SizeInBytes, file.Length - position)]);
             }
 
-            var (intact, skipped, next) = Scan(window, offset);
+            var (intact, skipped, next) = Scan(window.Span, offset);
             position += intact;
             if (intact == 0 || skipped < intact)
             {
                 if (_cursors.Count == CursorsMax) _cursors.Clear();
                 _cursors[path] = (next, position);
-                return window.AsMemory(skipped..intact);
+                return window[skipped..intact];
             }
         }
     }
 
-    private static byte[] ReadAt(ILogFile file, long position, int bytesMax)
-    {
-        var bytes = GC.AllocateUninitializedArray<byte>((int)Math.Clamp(file.Length - position, 0, bytesMax));
-        return file.Read(bytes, position) is var read && read == bytes.Length ? bytes : bytes[..read];
-    }
+    private static Memory<byte> ReadAt(ILogFile file, long position, Memory<byte> buffer) => buffer[..file.Read(buffer.Span, position)];
 }

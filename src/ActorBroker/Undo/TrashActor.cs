@@ -17,7 +17,11 @@ internal sealed record ServeTrash(RequestId Id, sbyte Action, TrashEntryData Ent
 
 /// <param name="Data">Null if the request has failed.</param>
 /// <param name="IsTransient">The failure ends by itself.</param>
-internal sealed record TrashServed(RequestId Id, TrashData? Data, string? Failure = null, bool IsTransient = false) : IReply;
+internal sealed record TrashServed(RequestId Id, TrashData? Data, string? Failure = null, bool IsTransient = false) : IReply
+{
+    /// <summary>The memory of the records. The receiver disposes it.</summary>
+    public BatchLease? Lease { get; init; }
+}
 
 /// <summary>Event: the metadata's entries have changed.</summary>
 internal sealed record TrashChanged : IDeadLetterSuppression;
@@ -155,8 +159,12 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         return new(request.Id, new TrashData { Partitions = [.. Enumerable.Repeat(new TrashPartitionData(), number), copy] });
     }
 
-    private async Task<TrashServed> ReadAsync(ServeTrash request, TrashedPartition partition, long startMin) =>
-        new(request.Id, new TrashData { Records = await partition.ReadAsync(_reader, Math.Max(request.Offset, startMin), default) });
+    private async Task<TrashServed> ReadAsync(ServeTrash request, TrashedPartition partition, long startMin)
+    {
+        using var buffer = BatchLease.Rent(SegmentFileReader.WindowBytes);
+        var records = await partition.ReadAsync(_reader, Math.Max(request.Offset, startMin), buffer.Bytes, default);
+        return new(request.Id, new TrashData { Records = records }) { Lease = buffer.Share() };
+    }
 
     private bool IsTiered(string folder) => _storage.Files.FileExists(Path.Combine(folder, TieredLog.FileName));
 

@@ -36,10 +36,10 @@ internal sealed record TrashedPartition(NodeStorage Storage, string? Removed, st
     }
 
     /// <summary>Whole batches from the offset on, or the next ones that this node has; empty if there are none.</summary>
-    public async Task<ReadOnlyMemory<byte>> ReadAsync(SegmentFileReader reader, long offset, CancellationToken ct)
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(SegmentFileReader reader, long offset, Memory<byte> buffer, CancellationToken ct)
     {
-        var local = Removed is null ? default : reader.Read(Removed, offset);
-        local = local.IsEmpty ? reader.Read(Log, offset) : local;
+        var local = Removed is null ? default : reader.Read(Removed, offset, buffer);
+        local = local.IsEmpty ? reader.Read(Log, offset, buffer) : local;
 
         // The object store comes first, because a restored log has only placeholders for the uploaded records.
         var remote = Objects is null ? default : await Objects.ReadAsync(offset, ct);

@@ -57,6 +57,7 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
 
     protected override void ApplyReply(int subRequest, IReply reply)
     {
+        if (reply is TrashServed { Lease: { } lease }) Request.TakeOwnership(lease, bytesTaken: 0);
         switch (reply)
         {
             case TrashServed { Data.Records: { } batches } when !ForDelayed.IsSatisfied(Request.Authentication.Permissions)
