@@ -1,12 +1,14 @@
 using ActorBroker.Client;
 using ActorBroker.Cluster;
+using ActorBroker.Raft;
 using ActorBroker.Ranking;
+using ActorBroker.Replication;
 using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Each node becomes drained, slow or full, or stays healthy. No partition, written or passivated, may change its leader more than
+/// <summary>Each node becomes drained, slow or full, or stays healthy. No partition, written or passivated, may be transferred more than
 /// twice, and each must end on the best rank in its ISR. Any 64 consecutive seeds give all mixes of three nodes.</summary>
 internal sealed class MixedRanks(int seed, int nodeCount, Trace trace)
     : ClusterScenario(seed, nodeCount, trace, "broker.partition.idle-timeout = 2s, broker.log.flush-policy = before-ack")
@@ -32,13 +34,17 @@ internal sealed class MixedRanks(int seed, int nodeCount, Trace trace)
         await Client.Admin.CreateTopicAsync(new NewTopic(Idle, Nodes.Length, (short)Nodes.Length));
         new SteadyLoad(World, Client, Written, Nodes.Length).Start();
         await World.Pause(TimeSpan.FromSeconds(6));
-        var before = Partitions;
+        HashSet<(Guid Topic, int Partition, int Epoch)> transfers = [];
+        World.Observe += (_, message) =>
+        {
+            if (message is ReplicaEnvelope { Message: TimeoutNow } sent) transfers.Add((sent.TopicId, sent.Partition, sent.Message.Epoch));
+        };
         await Task.WhenAll(Nodes.Zip(_mix, InjectAsync));
         await World.Pause(TimeSpan.FromSeconds(75));
-        _transfers = Partitions.Zip(before, (now, then) => now.Epoch.Value - then.Epoch.Value).Max();
+        _transfers = transfers.CountBy(each => (each.Topic, each.Partition)).Select(each => each.Value).DefaultIfEmpty().Max();
         if (_transfers > TransfersMax)
         {
-            Report($"a partition changed its leader {_transfers} times");
+            Report($"a partition was transferred {_transfers} times");
         }
 
         var ranks = Nodes.ToDictionary(node => node.Id, RankOf);
