@@ -168,6 +168,11 @@ internal sealed class NodeRegistration(
 
         if (IsComplete)
         {
+            if (replica.Image.Nodes.Count == 1 && NodeRegistry.IsOtherCluster(rejected.Reason) && context.Peers.At(from) is { } member)
+            {
+                replica.StorePeers([(member.Node, member.Text)]);    // without another seed, it would restart alone and serve again
+            }
+
             context.Log.Warning("This process is no longer node {0}: {1}; restarting to register again", context.Id, rejected.Reason);
             _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
         }
