@@ -48,6 +48,7 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [InlineData("slow-disks", 2)]
     [InlineData("hung-disks", 4)]
     [InlineData("mixed-ranks", 1)]
+    [InlineData("mixed-ranks --seed 18", 2)]
     [InlineData("slow-leaders", 1)]
     [InlineData("tiered --minutes 0.5 --seed 10", 2)]
     [InlineData("tiered-links", 1)]

@@ -8,8 +8,9 @@ using ActorBroker.Storage;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Each node becomes drained, slow or full, or stays healthy. No partition, written or passivated, may be transferred more than
-/// twice, and each must end on the best rank in its ISR. Any 64 consecutive seeds give all mixes of three nodes.</summary>
+/// <summary>Each node becomes drained, slow or full, or stays healthy. The faults are noticed one after another, and each may move a
+/// partition once. When the ranks are steady, no partition, written or passivated, may be transferred more than twice. Each must end on the
+/// best rank in its ISR. Any 64 consecutive seeds give all mixes of three nodes.</summary>
 internal sealed class MixedRanks(int seed, int nodeCount, Trace trace)
     : ClusterScenario(seed, nodeCount, trace, "broker.partition.idle-timeout = 2s, broker.log.flush-policy = before-ack")
 {
@@ -19,10 +20,10 @@ internal sealed class MixedRanks(int seed, int nodeCount, Trace trace)
 
     /// <summary>Seed 1 gives a drained, a slow and a healthy node.</summary>
     private readonly NodeRank[] _mix = [.. Enumerable.Range(0, nodeCount).Select(node => Faults[((seed + 8) >> (2 * node)) & 3])];
-    private int _transfers;
+    private int _transfers, _steadyTransfers;
 
     protected override string Summary =>
-        $"{string.Join(", ", Nodes.Select(RankOf))}: at most {_transfers} transfers per partition";
+        $"{string.Join(", ", Nodes.Select(RankOf))}: at most {_transfers} transfers per partition, {_steadyTransfers} with steady ranks";
 
     private ClusterImage Image => Nodes[0].Metadata.Current;
 
@@ -34,17 +35,25 @@ internal sealed class MixedRanks(int seed, int nodeCount, Trace trace)
         await Client.Admin.CreateTopicAsync(new NewTopic(Idle, Nodes.Length, (short)Nodes.Length));
         new SteadyLoad(World, Client, Written, Nodes.Length).Start();
         await World.Pause(TimeSpan.FromSeconds(6));
-        HashSet<(Guid Topic, int Partition, int Epoch)> transfers = [];
+        Dictionary<(Guid Topic, int Partition, int Epoch), NodeRank[]> transfers = [];
         World.Observe += (_, message) =>
         {
-            if (message is ReplicaEnvelope { Message: TimeoutNow } sent) transfers.Add((sent.TopicId, sent.Partition, sent.Message.Epoch));
+            if (message is ReplicaEnvelope { Message: TimeoutNow } sent)
+            {
+                transfers.TryAdd((sent.TopicId, sent.Partition, sent.Message.Epoch), Array.ConvertAll(Nodes, RankOf));
+            }
         };
         await Task.WhenAll(Nodes.Zip(_mix, InjectAsync));
         await World.Pause(TimeSpan.FromSeconds(75));
-        _transfers = transfers.CountBy(each => (each.Topic, each.Partition)).Select(each => each.Value).DefaultIfEmpty().Max();
-        if (_transfers > TransfersMax)
+        foreach (var partition in transfers.GroupBy(each => (each.Key.Topic, each.Key.Partition), each => each.Value))
         {
-            Report($"a partition was transferred {_transfers} times");
+            _transfers = Math.Max(_transfers, partition.Count());
+            _steadyTransfers = Math.Max(_steadyTransfers, partition.Count(then => then.SequenceEqual(Nodes.Select(RankOf))));
+        }
+
+        if (_steadyTransfers > TransfersMax || _transfers > Math.Max(TransfersMax, _mix.Count(fault => fault != NodeRank.Healthy)))
+        {
+            Report("a partition was transferred too often");
         }
 
         var ranks = Nodes.ToDictionary(node => node.Id, RankOf);

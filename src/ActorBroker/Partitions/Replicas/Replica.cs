@@ -280,6 +280,11 @@ internal sealed class Replica : IReplicatedLogHost
                 PartitionContext.Name);
         }
 
+        if (received.Message is VoteResponse { IsPreVote: false, IsGranted: true } vote && vote.ForEpoch == Raft.Epoch)
+        {
+            _actor.Grace.OnVote();
+        }
+
         (_received, _receivedProducers) = (received.Records, received.Producers);
         if (!Raft.Step(received.Message, received.Records?.Bytes ?? default))
         {
@@ -446,6 +451,7 @@ internal sealed class Replica : IReplicatedLogHost
     void IReplicatedLogHost.RoleChanged(RaftRole role, int epoch, ReplicaId? leader)
     {
         _transfers.OnNewTerm();
+        _actor.Grace.OnRole(role);
         _actor.Logger.Debug("{0}: {1} in epoch {2}, led by node {3}", PartitionContext.Name, role, epoch, leader?.Node);
     }
 
