@@ -21,6 +21,9 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
 
     private readonly Dictionary<Address, (int Count, TimeSpan Round)> _denials = [];
     private readonly Dictionary<Address, (bool HasMetadata, (NodeId, Guid)? From)> _responses = [];
+
+    /// <summary>The nodes that have reported a cluster. It still exists while they restart.</summary>
+    private readonly HashSet<NodeId> _withMetadata = [];
     private TimeSpan _nextRequest;
     private TimeSpan? _upSince;
     private TimeSpan? _nextReminder;
@@ -32,7 +35,7 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
     public long Version { get; private set; }
 
     /// <summary>This member may bootstrap a cluster.</summary>
-    public bool MayBootstrap => peers.IsOldest && !peers.AwaitsSeeds
+    public bool MayBootstrap => peers.IsOldest && !peers.AwaitsSeeds && _withMetadata.Count == 0
         && peers.OtherMembers.All(other => HasMetadataAt(other) == false);
 
     /// <summary>The node is accepted, and every other member has responded or timed out.</summary>
@@ -83,7 +86,14 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
         return _denials[from].Count >= DenialsMax;
     }
 
-    public void Responded(Address from, bool hasMetadata) => _responses[from] = (hasMetadata, IdentityAt(from));
+    public void Responded(Address from, bool hasMetadata)
+    {
+        _responses[from] = (hasMetadata, IdentityAt(from));
+        if (peers.At(from) is { } member)
+        {
+            _ = hasMetadata ? _withMetadata.Add(member.Node) : _withMetadata.Remove(member.Node);
+        }
+    }
 
     public void Accepted(Address from, long version)
     {
