@@ -21,7 +21,7 @@ public sealed record RecoveryReport(
     long BytesScanned,
     IReadOnlyList<string> RebuiltIndexes)
 {
-    /// <summary>The names of unflushed segment files after the truncation point. They were renamed, not deleted.</summary>
+    /// <summary>The names of the files that keep what lay after the truncation point, unless that was only a torn write.</summary>
     public IReadOnlyList<string> SetAside { get; init; } = [];
 
     /// <summary>A flush had failed earlier, so unflushed records may be missing although the machine has kept running.</summary>

@@ -366,7 +366,11 @@ internal sealed class LogOpener
         foreach (var name in _inventory.Leftovers) _files.DeleteFile(Path.Combine(_folder, name));
         foreach (var orphan in _inventory.OrphanedIndexes) SegmentList.DeleteFiles(_files, _folder, orphan);
         var last = _segments[^1];
-        if (last.SizeInBytes < _inventory.Segments[_scan.LastSegment].SizeInBytes) last.Log.SetLength(last.SizeInBytes);
+        if (last.SizeInBytes < _inventory.Segments[_scan.LastSegment].SizeInBytes)
+        {
+            if (_scan.MayLackTail && _options is not null) _setAside.Add(LostTail.CopyCutBytes(_files, _folder, last));
+            last.Log.SetLength(last.SizeInBytes);
+        }
 
         // What was scanned may still be in the operating system's memory only.
         _hadFailedFlush = FailedFlush.IsMarked(_files, _folder);

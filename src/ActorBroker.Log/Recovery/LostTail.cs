@@ -19,5 +19,23 @@ internal static class LostTail
 
     public static bool HasCutDamage(ILogFiles files, string folder) => files.ReadAll(Path.Combine(folder, FileName)) is { Length: > 0 };
 
+    /// <summary>Keeps the bytes behind a segment's last batch. Intact batches may follow the damage there, and be the last copy.</summary>
+    /// <returns>The name of the copy.</returns>
+    public static string CopyCutBytes(ILogFiles files, string folder, Segment segment)
+    {
+        var name = SegmentFileName.Of(segment.End, SegmentFileName.Log) + SegmentFileName.TruncatedSuffix;
+        using var copy = files.Open(Path.Combine(folder, name));
+        var buffer = new byte[64 * ByteSizes.KiB];
+        for (long at = 0, length = segment.Log.Length - segment.SizeInBytes; at < length; at += buffer.Length)
+        {
+            var part = buffer.AsSpan(0, (int)Math.Min(buffer.Length, length - at));
+            segment.Log.Read(part, segment.SizeInBytes + at);
+            copy.Write(part, at);
+        }
+
+        copy.Flush();
+        return name;
+    }
+
     public static void Clear(ILogFiles files, string folder) => files.DeleteFile(Path.Combine(folder, FileName));
 }

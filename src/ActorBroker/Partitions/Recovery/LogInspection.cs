@@ -139,6 +139,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
             WrittenEndPath = Context.Peers.Supports(ClusterFeature.ReplicaFacts) ? notes.Prepare(Context.TopicId, number) : null,
         });
         Report(Log, Log.Recovery);
+        Context.Storage.Disposal.KeepCutFiles(Log);
         return Log;
     }
 

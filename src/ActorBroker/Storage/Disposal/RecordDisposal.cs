@@ -104,6 +104,18 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         log.TruncateTo(end);
     }
 
+    /// <summary>Lets what recovery has cut off a log expire like any other tail. Without a trash, it stays beside the log.</summary>
+    public void KeepCutFiles(PartitionLog log)
+    {
+        if (log.Recovery.SetAside.Count == 0 || TailRetention == TimeSpan.Zero || space.Shortage is not null) return;
+        var what = $"the bytes of {Path.GetFileName(log.Folder)} that followed damage at offset {log.Recovery.End}";
+        var target = Path.GetDirectoryName(Begin(SetAsideKind.Tail, log.Folder, what))!;
+        foreach (var name in files.ListFiles(log.Folder).Where(name => name.EndsWith(".log.cut", StringComparison.Ordinal)))
+        {
+            Move(Path.Combine(log.Folder, name), Path.Combine(target, name));
+        }
+    }
+
     /// <summary>Has a repair drop intact records that an operator gave up while this replica was away. They may be the last copy.</summary>
     public void GiveUp(PartitionLog log, DamagedRange range)
     {
