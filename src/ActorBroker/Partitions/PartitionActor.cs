@@ -408,10 +408,12 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     /// <summary>The journal drops the hard state at its next compaction.</summary>
     private void Delete()
     {
+        var isUnflushed = Topic.FlushPolicy != FlushPolicy.BeforeAck && State is IActiveState { Replica.Log.Offsets: var offsets }
+            && offsets.Flushed < offsets.End;
         Abandon();
         try
         {
-            PartitionContext.Storage.Disposal.RemoveFolder(PartitionContext.Folder, Removal.Unassigned);
+            PartitionContext.Storage.Disposal.RemoveFolder(PartitionContext.Folder, Removal.Unassigned, isUnflushed: isUnflushed);
         }
         catch (LogIOException cause)
         {

@@ -116,6 +116,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
             return await ReadAsync(request, PartitionOf(request.Partition), entry.StartOf(request.Partition));
         }
 
+        var interrupted = trash.InterruptedLogs();
         var numbers = Enumerable.Range(0, live?.Partitions.Length ?? entry.Replicas.Length);
         if (live is null
             && numbers.Any(number => FolderTopic.Read(_storage.Files, _storage.FolderOf(new(entry.Name, number))) == entry.TopicId))
@@ -137,7 +138,9 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
             var copy = await PartitionOf(number).DescribeAsync(wasShortened: live is not null || entry.IsExtended, default);
             copy.Replicas = [.. entry.Replicas.ElementAtOrDefault(number) ?? live!.Partitions[number].Replicas.Select(node => node.Value)];
             copy.RemovedFrom = copy.RemovedFrom < 0 ? -1 : Math.Max(copy.RemovedFrom, entry.StartOf(number));
-            copy.Problem ??= wasEvicted ? "it has purged its copy to free disk space" : null;
+            copy.Problem ??= wasEvicted ? "it has purged its copy to free disk space"
+                : interrupted.Contains(trash.LogOf(entry.Id, number)) ? "it rebooted before it had flushed its copy"
+                : null;
             return copy;
         }
     }

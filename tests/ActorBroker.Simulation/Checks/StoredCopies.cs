@@ -13,7 +13,8 @@ internal static class StoredCopies
         var before = Find(run);
         fault();
         var taken = before.Select(each => each.Content.Id).Except(Find(run).Select(each => each.Content.Id)).ToHashSet();
-        foreach (var record in run.Topics.SelectMany(topic => topic.Sent).Where(record => taken.Contains(record.Content.Id)))
+        var sent = run.Topics.Concat(run.Trashed).SelectMany(topic => topic.Sent);
+        foreach (var record in sent.Where(record => taken.Contains(record.Content.Id)))
         {
             record.IsTakenByFault = true;
         }
@@ -30,7 +31,7 @@ internal static class StoredCopies
             select new Symptom(SymptomKind.Destruction, topic.Name, $"{gone.Count()} records have no copy left, first {gone.First()}");
     }
 
-    private static List<ReadRecord> Find(ScriptContext run) => run.Topics.Count == 0 ? [] :
+    private static List<ReadRecord> Find(ScriptContext run) => run.Topics.Count + run.Trashed.Count == 0 ? [] :
     [
         .. run.Cluster.Nodes.SelectMany(node => node.Disk.Contents()).Where(file => file.Key.Contains(".log", StringComparison.Ordinal))
             .Concat(run.Cluster.Bucket.Content.Objects.Where(each => each.Key.Contains("/segments/", StringComparison.Ordinal)))

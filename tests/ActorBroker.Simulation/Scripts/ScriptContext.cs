@@ -24,6 +24,9 @@ internal sealed class ScriptContext(VirtualWorld world, VirtualNetwork network, 
 
     public List<TopicModel> Topics { get; } = [];
 
+    /// <summary>The topics that have left <see cref="Topics"/> until an operator undoes a mistake.</summary>
+    public List<TopicModel> Trashed { get; } = [];
+
     /// <summary>What has been observed, and not yet judged.</summary>
     public List<Symptom> Symptoms { get; } = [];
 

@@ -41,14 +41,15 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
             var (name, source) = (each.Topic.Name, each.Topic.Name);
             if (each.Kind == Mistake.Retention)
             {
-                await RestoreAsync(name, source = $"{name}-copy", interruptAfter);
+                await RestoreAsync(each.Topic, name, source = $"{name}-copy", interruptAfter);
                 await Admin.PurgeTopicAsync(name, default);
                 await Admin.DeleteTopicAsync(source);
                 state.Forget(each.Topic);
             }
 
-            await RestoreAsync(source, name, interruptAfter);
+            await RestoreAsync(each.Topic, source, name, interruptAfter);
             await run.PauseAsync(0.2);    // until every replica knows that the topic is writable
+            run.Trashed.Remove(each.Topic);
             run.Topics.Add(each.Topic);
         })));
     }
@@ -64,6 +65,7 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
             await run.PauseAsync(0.5);    // until the markers are written
             writers.ForgetRetry(topic);
             run.Topics.Remove(topic);
+            run.Trashed.Add(topic);
             _pending.Add((topic, kind));
             if (kind != Mistake.Delete)
             {
@@ -78,8 +80,9 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
     }
 
     /// <summary>Repeats the restore while nodes come back, as its errors advise.</summary>
-    private async Task RestoreAsync(string source, string target, double interruptAfter)
+    private async Task RestoreAsync(TopicModel topic, string source, string target, double interruptAfter)
     {
+        var acceptsLoss = false;
         using var interruption = new CancellationTokenSource(
             interruptAfter > 0 ? TimeSpan.FromSeconds(interruptAfter) : Timeout.InfiniteTimeSpan, Admin.Options.Clock);
         for (var (deadline, ct) = (run.World.Now + ClusterCheck.RecoveryMax, interruption.Token); ; ct = default)
@@ -88,13 +91,15 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
             {
                 var item = Array.Find((await Admin.ListTrashAsync(source, ct)).Items, item => item.IsDeliberate)
                     ?? throw new BackupException($"the trash lacks {source}");
-                await new TrashRestore(Admin, item, target).RunAsync(ct);
+                await new TrashRestore(Admin, item, target) { AcceptsLoss = acceptsLoss }.RunAsync(ct);
                 return;
             }
             catch (Exception failure) when (failure is BrokerException or BackupException or OperationCanceledException
                 && run.World.Now < deadline)
             {
                 run.World.AddTrace("fault", "the restore has ended early", failure.Message);
+                acceptsLoss |= run.Budget.IsExceeded && failure.Message.Contains("rebooted", StringComparison.Ordinal);
+                if (acceptsLoss) topic.AcceptLoss(from: 0);
                 await run.PauseAsync(1);
                 if (run.Cluster.Image.Topic(target) is { } done && !done.Configs.ContainsKey("link.source")) return;
             }

@@ -44,7 +44,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 
     /// <summary>Removes the directory of a closed log from the node's partitions.</summary>
     /// <param name="topicId">Its topic, in case the directory does not say.</param>
-    public void RemoveFolder(string folder, Removal reason, Guid? topicId = null)
+    /// <param name="isUnflushed">The log has acknowledged records that a power failure could take.</param>
+    public void RemoveFolder(string folder, Removal reason, Guid? topicId = null, bool isUnflushed = false)
     {
         var id = reason == Removal.Unusable || !files.FolderExists(folder) ? null : topicId ?? FolderTopic.Read(files, folder);
         if (id is not null) new WrittenEnds(files, dataFolder).Delete(id.Value, PartitionOf(folder));
@@ -63,7 +64,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         else if (fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
             && Trash.LogOf(entry, PartitionOf(folder)) is var target && !files.FolderExists(target))
         {
-            WithRoom(() => Trash.Create(Trash.Root), () => Move(folder, target), instead: () => LogFolders.Delete(files, folder));
+            WithRoom(() => Trash.Prepare(target, isUnflushed), () => Move(folder, target), instead: () => LogFolders.Delete(files, folder));
         }
         else
         {

@@ -38,6 +38,7 @@ internal sealed class TrashCollector(NodeStorage storage, ILoggingAdapter log)
             }
         }
 
+        Trash.FlushLogs(topicId => decisions.TrashIdOf(topicId) is not null);
         var expiredMs = RetentionTime.Of(storage.Clock).DeletionMs - (long)Disposal.TailRetention.TotalMilliseconds;
         Disposal.SetAside.Entries.FindAll(entry => entry.Kind == SetAsideKind.Tail && entry.AtMs < expiredMs && !Disposal.IsSuspended)
             .ForEach(Disposal.Purge);

@@ -9,12 +9,13 @@ namespace ActorBroker.Storage.Disposal;
 /// trash/ENTRY.N.removed/        the segments that its shortened retention has removed
 ///     OFFSET.start              an empty file: the records before that offset were deleted anyway
 /// trash/ENTRY.N.evicted/        empty: the node has destroyed its copy to free disk space
+/// trash/ENTRY.N.BOOT.unflushed  an empty file: the log was moved in that boot of the machine, and is not flushed yet
 /// </code></remarks>
 internal sealed class TrashFolder(ILogFiles files, string dataFolder)
 {
     public const string SegmentSuffix = ".log", StartSuffix = ".start";
 
-    private const string Removed = ".removed", Evicted = ".evicted";
+    private const string Removed = ".removed", Evicted = ".evicted", Unflushed = ".unflushed";
 
     public string Root { get; } = Path.Combine(dataFolder, RecordDisposal.FolderName);
 
@@ -48,6 +49,49 @@ internal sealed class TrashFolder(ILogFiles files, string dataFolder)
             files.FlushFolder(dataFolder);
         }
     }
+
+    /// <summary>Precedes the move of a log, which also makes the mark durable. A deletion must not wait for the log's flush.</summary>
+    public void Prepare(string log, bool isUnflushed)
+    {
+        Create(Root);
+        if (isUnflushed) files.Open(MarkOf(log)).Dispose();
+    }
+
+    /// <summary>Flushes the logs that were moved since the machine's start, and drops the marks of those that are purged.</summary>
+    /// <param name="isKept">Whether the trash still has a topic ID's entry, whose log may be about to move.</param>
+    public void FlushLogs(Func<Guid, bool> isKept)
+    {
+        foreach (var (mark, log) in Marks())
+        {
+            if (mark == MarkOf(log) && files.FolderExists(log))
+            {
+                foreach (var offset in OffsetsIn(log, SegmentSuffix))
+                {
+                    using var segment = files.Open(Path.Combine(log, NameOf(offset, SegmentSuffix)));
+                    segment.Flush();
+                }
+
+                files.FlushFolder(log);
+            }
+            else if (files.FolderExists(log) || (Guid.TryParse(Path.GetFileName(log).Split('-')[0], out var id) && isKept(id)))
+            {
+                continue;
+            }
+
+            files.DeleteFile(mark);
+            files.FlushFolder(Root);
+        }
+    }
+
+    /// <summary>The logs that may lack their last records, because the machine rebooted before they were flushed.</summary>
+    public HashSet<string> InterruptedLogs() => [.. Marks().Where(each => each.Mark != MarkOf(each.Log)).Select(each => each.Log)];
+
+    private string MarkOf(string log) => $"{log}.{files.Boot}{Unflushed}";
+
+    private IEnumerable<(string Mark, string Log)> Marks() =>
+        from name in files.ListFiles(Root)
+        where name.EndsWith(Unflushed, StringComparison.Ordinal)
+        select (Path.Combine(Root, name), Path.Combine(Root, string.Join('.', name.Split('.')[..2])));
 
     private static long NumberOf(string digits) =>
         long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
