@@ -368,7 +368,7 @@ internal sealed class LogOpener
         var last = _segments[^1];
         if (last.SizeInBytes < _inventory.Segments[_scan.LastSegment].SizeInBytes)
         {
-            if (_scan.MayLackTail && _options is not null) _setAside.Add(LostTail.CopyCutBytes(_files, _folder, last));
+            if (_scan.MayCutRecords && _options is not null) _setAside.Add(LostTail.CopyCutBytes(_files, _folder, last));
             last.Log.SetLength(last.SizeInBytes);
         }
 

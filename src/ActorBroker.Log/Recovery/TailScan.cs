@@ -25,6 +25,9 @@ internal sealed class TailScan(
     /// <summary>See <see cref="RecoveryReport.HasCutDamage"/>.</summary>
     public bool HasCutDamage { get; private set; }
 
+    /// <summary>The bytes behind <see cref="Position"/> are more than the beginning of one batch.</summary>
+    public bool MayCutRecords { get => field || MayLackTail; private set; }
+
     /// <summary>The offset after the last valid batch.</summary>
     public Offset End { get; private set; }
 
@@ -141,6 +144,7 @@ internal sealed class TailScan(
         {
             // A flushed write that the disk lost also looks like a torn tail, so report possible loss if valid batches follow.
             MayLackTail |= !isCutOff && TailDamage.HasLaterBatch(file, size, Position, End);
+            MayCutRecords = !isCutOff;
             return false;
         }
 
