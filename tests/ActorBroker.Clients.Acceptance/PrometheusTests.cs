@@ -55,6 +55,8 @@ public sealed class PrometheusTests
         var conditions = (await File.ReadAllLinesAsync(Path.Combine(Rules, "alerts.yml")))
             .Where(line => !line.Contains("description:", StringComparison.Ordinal));
         var wanted = conditions.SelectMany(line => Regex.Matches(line, @"\bactorbroker_\w+")).Select(name => name.Value).Distinct()
+            // These nodes have no certificate. NodeCertificateTests checks its metric.
+            .Where(name => name != "actorbroker_certificate_remaining_seconds")
             // These nodes run no connector, so they export no connector metrics. HostedWorkerTests checks those.
             .Where(name => !name.StartsWith("actorbroker_connector_", StringComparison.Ordinal)).ToArray();
         Assert.NotEmpty(wanted);
