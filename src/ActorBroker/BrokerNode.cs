@@ -351,6 +351,11 @@ public sealed class BrokerNode : IAsyncDisposable
         system.ActorOf(
             Props.Create<ClusterWatchActor>(hadOthers, (Action<MajorityReachabilityChanged>)(reach => broker.Tell(reach))), "cluster");
         system.ActorOf(Props.Create<IncompatiblePeerActor>(clock), "peers");
+        if (Discovery.Read(system.Settings.Config) is { NeedsSecondNode: true })
+        {
+            system.ActorOf(Props.Create<SecondNodeTimeoutActor>(), "witness");
+        }
+
         if (cluster.Settings.SeedNodes.IsEmpty)
         {
             cluster.Join(cluster.SelfAddress);
@@ -363,9 +368,8 @@ public sealed class BrokerNode : IAsyncDisposable
             PeerEndpointsOf(listeners, cluster.SelfAddress.Host),
             new SocketPeerNetwork(security.Certificates));
         var (image, directory) = (new PublishedImage(), new PartitionDirectory());
-        var isNew = peers.Count == 0 && !Controller.Replication.MetadataFiles.Segments(storage).Any();
         var nodeEnvironment = new NodeEnvironment(
-            Props.Create<ClusterMembersActor>(isNew).WithDispatcher("broker.control-dispatcher"),
+            Props.Create<ClusterMembersActor>(peers.Count == 0).WithDispatcher("broker.control-dispatcher"),
             identity, new Random(options.Seed ?? data.Id.GetHashCode()), Guid.NewGuid)
 #pragma warning restore RS0030
         {

@@ -110,11 +110,14 @@ internal static class NodeConfig
         var timeout = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout")
             ? "\nakka.cluster.seed-node-timeout = 1s"
             : "";
+        var minMembers = peers.Count == 0 && Discovery.Read(config) is { NeedsSecondNode: true }
+            ? "\nakka.cluster.min-nr-of-members = 2"
+            : "";
         var whole = ConfigurationFactory.ParseString(
             $"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\n{NodeGuardianStrategy.Setting}\n"
             + $"akka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}, "
             + $"{ClusterMembersActor.FolderRolePrefix}{folder:N}, {ClusterMembersActor.VersionRolePrefix}{BrokerRelease.Current.Version}], "
-            + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{timeout}\n{transport}").WithFallback(config);
+            + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{timeout}{minMembers}\n{transport}").WithFallback(config);
         return new Config(new HoconRoot(whole.Root));    // flattened, because Akka searches every fallback layer for each section
     }
 

@@ -88,14 +88,6 @@ internal sealed class Cluster : IAsyncDisposable
         await Task.WhenAll(starting.Select(node => node.ReadyAsync(TimeLimit)));
     }
 
-    /// <summary>Forms a cluster of node 1 alone, which must then be its own only seed.</summary>
-    public async Task StartFirstAloneAsync()
-    {
-        this[1].Seeds = [this[1].AkkaAddress];
-        await StartAsync(1);
-        this[1].Seeds = null;
-    }
-
     public Task Kill9Async(int id) => this[id].Process.KillAsync();
 
     /// <summary>SIGTERM, as a service manager stops it.</summary>

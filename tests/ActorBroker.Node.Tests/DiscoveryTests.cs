@@ -38,6 +38,20 @@ public sealed class DiscoveryTests
     public void An_unusable_setting_is_named(string key, string value) =>
         Assert.Contains(key, Assert.Throws<NodeStartException>(() => Build("kafka-0", $"{key}={value}")).Message, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(3, false, 2)]
+    [InlineData(3, true, 1)]
+    [InlineData(1, false, 1)]
+    public void Only_a_new_node_among_several_seeds_waits_for_a_second_member(int seeds, bool knowsPeers, int members)
+    {
+        var config = NodeConfig.WithPeers(
+            Build("kafka-0", $"broker.discovery.seed-count={seeds}"),
+            new NodeId(0),
+            knowsPeers ? [(new NodeId(1), "akka.tcp://ActorBroker@kafka-1.nodes.test:2551")] : []);
+
+        Assert.Equal(members, config.GetInt("akka.cluster.min-nr-of-members", 1));
+    }
+
     private static Config Build(string host, params string[] more) => NodeConfig.Build(
         new() { IsEmbedded = false, Set = ["broker.discovery.domain=nodes.test", $"broker.discovery.host-name={host}", .. more] });
 }

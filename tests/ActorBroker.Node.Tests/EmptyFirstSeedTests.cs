@@ -32,7 +32,7 @@ public sealed class EmptyFirstSeedTests : IDisposable
     }
 
     [Fact]
-    public async Task It_searches_again_while_a_running_seed_does_not_join_and_forms_a_cluster_only_with_a_second_node()
+    public async Task It_searches_again_while_a_running_seed_does_not_join_and_starts_alone_when_none_responds()
     {
         var waitingElsewhere = Start(2, seeds: [_ports[2]]);
         using var one = Start(1);
@@ -42,11 +42,7 @@ public sealed class EmptyFirstSeedTests : IDisposable
             Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));
         }
 
-        await one.AwaitLineAsync("does not form a new cluster alone");
-        await one.AwaitLineAsync("Node 1 is not ready: it has no data");
-        Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));
-        using var three = Start(3);
-        await Task.WhenAll(one.ReadyAsync(), three.ReadyAsync());
+        await one.ReadyAsync();
     }
 
     private string DataOf(int id) => Path.Combine(_folder.FullName, $"node-{id}");

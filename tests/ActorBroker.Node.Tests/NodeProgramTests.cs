@@ -58,10 +58,11 @@ public sealed class NodeProgramTests
             "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{first}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{second}");
         using var one = Start(1, first);
         await one.AwaitLineAsync($"Waiting for a node of the cluster: 127.0.0.1:{second}");
+        await one.AwaitLineAsync("ready ");
 
         using (var two = Start(2, second))
         {
-            await Task.WhenAll(one.ReadyAsync(), two.ReadyAsync());
+            await two.ReadyAsync();
             two.Signal("TERM");
             Assert.Equal((0, ""), await two.EndAsync());
             Assert.All(two.Lines, line => Assert.Matches(Plain, line));

@@ -11,7 +11,7 @@ public sealed class UserNamesTests
     /// <summary>Names to try besides those found on the running node, mostly of actors and files that exist only at times.</summary>
     private static readonly string[] Transient =
     [
-        "flush", "folders", "cleaner", "stopped", "bucket", "seeds", "node", "objects", "object-cache", "partitions.asleep",
+        "flush", "folders", "cleaner", "stopped", "bucket", "seeds", "witness", "node", "objects", "object-cache", "partitions.asleep",
         "cluster", "topics", "tables", "orders-0", "orders-0.deleted", "orders.deleted", "Orders", "...", "-", "-0", "0",
     ];
 

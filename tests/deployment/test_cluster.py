@@ -167,7 +167,7 @@ class ClusterTests(unittest.TestCase):
         first.connect(False)
         first.start()
         self.cluster.start(1, 2, 3)    # scales up again, with the volume that node 3 left behind
-        eventually("node 0 has decided", lambda: any(text in first.log.read_text() for text in ("a new cluster alone", "ready node=")))
+        eventually("node 0 has decided", lambda: any(text in first.log.read_text() for text in ("searching again", "ready node=")))
         first.connect(True)
         self.cluster.await_ready(0)
 

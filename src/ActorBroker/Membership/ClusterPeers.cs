@@ -16,7 +16,7 @@ internal sealed class ClusterPeers(Address self)
     /// <summary>The metadata versions that the nodes have reported; see <see cref="SetVersion"/>.</summary>
     public ImmutableDictionary<NodeId, int> Versions { get; private set; } = ImmutableDictionary<NodeId, int>.Empty;
 
-    /// <summary>A seed that is not a member yet may have the cluster.</summary>
+    /// <summary>A seed may be running that is not a member yet.</summary>
     public bool AwaitsSeeds { get; private set; }
 
     /// <summary>This node is a member, with any status.</summary>

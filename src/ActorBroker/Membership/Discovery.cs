@@ -9,6 +9,10 @@ namespace ActorBroker.Membership;
 /// such as the pods of a StatefulSet.</summary>
 internal sealed record Discovery(string Prefix, int Ordinal, string Domain, int SeedCount)
 {
+    /// <summary>The first seed cannot tell a first start from the loss of its disk, so it needs another node to confirm that there is no
+    /// cluster: Akka keeps it from becoming a full member until then, and <see cref="NodeAdmission"/> asks that node.</summary>
+    public bool NeedsSecondNode => SeedCount > 1;
+
     /// <returns>Null: discovery is off.</returns>
     /// <exception cref="SettingsException">The domain or the host name cannot be used.</exception>
     public static Discovery? Read(Config config)

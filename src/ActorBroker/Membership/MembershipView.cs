@@ -8,7 +8,7 @@ namespace ActorBroker.Membership;
 
 /// <summary>Event to the transport from its child: the current members. Sent at the start and after every change.</summary>
 /// <param name="Members">All of them, the oldest first.</param>
-/// <param name="AwaitsSeeds">A seed that is not a member yet may have the cluster: see <see cref="SeedProbeActor"/>.</param>
+/// <param name="AwaitsSeeds">A seed may be running that is not a member yet: see <see cref="SeedProbeActor"/>.</param>
 internal sealed record MembershipView(ImmutableArray<ClusterMember> Members, bool AwaitsSeeds = false);
 
 /// <summary>A process that has joined.</summary>

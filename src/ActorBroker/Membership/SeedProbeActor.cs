@@ -4,17 +4,14 @@ using Akka.Event;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Keeps a first seed without cluster data from forming a cluster until a second node and all running seeds have joined.</summary>
-/// <remarks>It cannot tell a first start from the loss of its disk. The other seeds may hold the cluster's data, but are queried for it
-/// only once they are members.</remarks>
+/// <summary>Keeps a first seed without cluster data from forming a cluster while another seed is running and has not joined it.</summary>
+/// <remarks>Seeds that wait for each other are not members yet, so Akka lets the first one start alone. They may hold the cluster's data,
+/// but are queried for it only once they are members. An unresponsive seed is not waited for.</remarks>
 internal sealed class SeedProbeActor : ReceiveActor, IWithTimers
 {
-    public const string WhyWaiting = "it has no data, and does not form a new cluster alone. Start another seed. "
-        + "For a single node, list no other seeds (--seed, akka.cluster.seed-nodes, broker.discovery.seed-count)";
-
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Below Akka's own wait for silent seeds, so it does not delay a start without one of them.</summary>
+    /// <summary>Below Akka's own wait for silent seeds, so it does not delay a node that starts alone.</summary>
     private const int SilentProbesMax = 6;
 
     /// <summary>A waiting seed tries to join every second. One that never does has formed a cluster without this node.</summary>
@@ -25,7 +22,6 @@ internal sealed class SeedProbeActor : ReceiveActor, IWithTimers
     /// <summary>For each other seed that is not a member, the number of probes since its last response.</summary>
     private readonly Dictionary<Address, int> _silence;
     private bool _isUp;
-    private bool _hasSecondMember;
     private int _waitingProbes;
 
     public SeedProbeActor()
@@ -42,7 +38,7 @@ internal sealed class SeedProbeActor : ReceiveActor, IWithTimers
 
     /// <summary>Whether the node is the first of several seeds.</summary>
     public static bool IsNeededIn(Akka.Cluster.Cluster cluster) =>
-        cluster.Settings.SeedNodes.Distinct().ToArray() is [var first, _, ..] && first.Equals(cluster.SelfAddress);
+        cluster.Settings.SeedNodes is [var first, _, ..] && first.Equals(cluster.SelfAddress);
 
     protected override void PreStart()
     {
@@ -60,8 +56,7 @@ internal sealed class SeedProbeActor : ReceiveActor, IWithTimers
             Context.ActorSelection(new RootActorPath(seed) / "user").Tell(new Identify(null));
         }
 
-        _waitingProbes = _isUp && Awaited.Any() ? _waitingProbes + 1 : 0;
-        if (!TryFinish() && _waitingProbes == WaitingProbesMax)
+        if (!TryFinish() && _isUp && ++_waitingProbes == WaitingProbesMax)
         {
             // Once the first seed has joined itself, Akka never contacts the other seeds again.
             Context.GetLogger().Warning(
@@ -82,27 +77,14 @@ internal sealed class SeedProbeActor : ReceiveActor, IWithTimers
     private void OnMember(Member member)
     {
         _silence.Remove(member.Address);
-        if (!member.Address.Equals(_cluster.SelfAddress))
-        {
-            _hasSecondMember = true;
-        }
-        else if (!_isUp && member.Status is MemberStatus.Up or MemberStatus.WeaklyUp)
-        {
-            _isUp = true;
-            if (!_hasSecondMember && !Awaited.Any())
-            {
-                Context.GetLogger().Info("This node waits: {0}", WhyWaiting);
-            }
-        }
-
+        _isUp |= member.Address.Equals(_cluster.SelfAddress) && member.Status is (MemberStatus.Up or MemberStatus.WeaklyUp);
         TryFinish();
     }
 
     /// <summary>A node that has joined an older member does not form a cluster, and needs no probes.</summary>
     private bool TryFinish()
     {
-        var isDone = _isUp && _hasSecondMember
-            && (!Awaited.Any() || _cluster.State.Members.Any(member => member.IsOlderThan(_cluster.SelfMember)));
+        var isDone = _isUp && (!Awaited.Any() || _cluster.State.Members.Any(member => member.IsOlderThan(_cluster.SelfMember)));
         if (isDone)
         {
             Context.Stop(Self);

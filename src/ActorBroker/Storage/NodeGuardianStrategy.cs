@@ -13,7 +13,7 @@ internal sealed class NodeGuardianStrategy : SupervisorStrategyConfigurator
     public const string ValidationName = "schema-validation";
 
     /// <summary>The node's other top-level actors. They subscribe to what they need, so a restart is enough.</summary>
-    private static readonly string[] Restartable = ["cluster", "peers", KafkaAddressLookup.Name];
+    private static readonly string[] Restartable = ["cluster", "peers", "witness", KafkaAddressLookup.Name];
 
     public override SupervisorStrategy Create() => new Strategy();
 

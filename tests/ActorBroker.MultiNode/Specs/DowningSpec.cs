@@ -30,7 +30,7 @@ public sealed class DowningSpec(ITestOutputHelper output)
     [Fact]
     public Task A_lone_node_continues_with_a_node_that_returns() => Cluster.RunAsync(3, output, async cluster =>
     {
-        await cluster.StartFirstAloneAsync();
+        await cluster.StartAsync(1);
         await cluster.StartAsync(2);    // older than node 3, so node 3 alone would lose a tie against it
         await cluster.StartAsync(3);
         await cluster.AwaitVotersAsync(1, 2, 3);

@@ -33,7 +33,7 @@ public sealed class FormingSpec(ITestOutputHelper output)
     [Fact]
     public Task Five_nodes_that_join_at_once_are_one_cluster() => Cluster.RunAsync(5, output, async cluster =>
     {
-        await cluster.StartFirstAloneAsync();
+        await cluster.StartAsync(1);
         await cluster.StartAsync(2, 3, 4, 5);
         await cluster.AwaitImagesAsync(image => image.IsComplete(5), "five nodes online and one metadata leader");
         Assert.Single(await LeadersAsync(cluster));

@@ -22,7 +22,7 @@ public sealed class ReassignmentSpec(ITestOutputHelper output)
     [Fact]
     public Task Reassignments_over_slow_links_cause_no_metadata_election() => Cluster.RunAsync(3, output, async cluster =>
     {
-        await cluster.StartFirstAloneAsync();
+        await cluster.StartAsync(1);
         await cluster[1].CreateTopicAsync("orders", Partitions);
         await using var client = await cluster[1].ConnectAsync();
         var value = new string('x', 900_000);
@@ -53,7 +53,7 @@ public sealed class ReassignmentSpec(ITestOutputHelper output)
     [Fact]
     public Task Manually_placed_partitions_stay_while_the_balancer_reassigns_the_others() => Cluster.RunAsync(2, output, async cluster =>
     {
-        await cluster.StartFirstAloneAsync();
+        await cluster.StartAsync(1);
         await cluster[1].CreateTopicAsync("orders", 6);
         await ReassignAsync(cluster[1], 4, _ => 1);
 

@@ -14,7 +14,7 @@ public sealed class ScaleSpec(ITestOutputHelper output)
     [Fact]
     public Task Partitions_are_rebalanced_when_nodes_join_and_leave() => Cluster.RunAsync(5, output, async cluster =>
     {
-        await cluster.StartFirstAloneAsync();
+        await cluster.StartAsync(1);
         await cluster[1].CreateTopicAsync("orders", Partitions);
         await using (var client = await cluster[1].ConnectAsync())
         {

@@ -44,7 +44,7 @@ public sealed class VolumeSnapshotSpec(ITestOutputHelper output)
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
         (var volume, cluster[1].DataFolder) = (cluster[1].DataFolder, Path.Combine(cluster[1].Folder, "mount-point"));
 
-        await cluster.StartFirstAloneAsync();
+        await cluster.StartAsync(1);
         await cluster.StartAsync(2, 3);
 
         Assert.Equal(1, await cluster[1].Process.EndAsync(Cluster.TimeLimit));

@@ -94,8 +94,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         check.Upgrades.AddTo(verbs);
         new FileSteps(run, faults).AddTo(verbs);
         new OperatorSteps(run).AddTo(verbs);
-        verbs.Add("cluster NODES [seeds=first] [tiered=all] [release=previous] [budget=unlimited] [bug=NAME] [SETTING=VALUE…]",
-            step => step == first
+        verbs.Add("cluster NODES [tiered=all] [release=previous] [budget=unlimited] [bug=NAME] [SETTING=VALUE…]", step => step == first
             ? run.RequireAsync("", "the first start", ClusterCheck.RecoveryMax, run.Cluster.AwaitReadyAsync)
             : throw step.Invalid("a script has one cluster"));
         verbs.Add("wait SECONDS", step => run.PauseAsync(step.Number(0)));

@@ -31,9 +31,9 @@ internal sealed class SimulatedCluster
         (_world, Bug, TiersAllTopics) = (world, step.Choice<InjectedBug>("bug"), step.Text("tiered") == "all");
         BeginsHeld = ReleaseOf(step) != BrokerRelease.Current;
         Bucket = new VirtualBucket(world) { IsFaulty = false };
+        var gossip = new Gossip(world, network);
         var settings = string.Join('\n', step.Settings.Select(each => $"{each.Key} = {each.Value}").Prepend(Defaults));
         var count = step.Number(0) is >= 1 and <= 7 and var number ? (int)number : throw step.Invalid("a cluster has 1 to 7 nodes");
-        var gossip = new Gossip(world, network) { SeedCount = step.Text("seeds") == "first" ? 1 : count };
         Nodes = [.. Enumerable.Range(firstId, count).Select(
             id => new Node(world, network, gossip, new NodeId(id), settings, Bug) { Bucket = Bucket, TiersAllTopics = TiersAllTopics })];
         Array.ForEach(Nodes, node => node.Release = ReleaseOf(step));

@@ -32,9 +32,6 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 
     private readonly List<Node> _added = [];
 
-    /// <summary>With several, a node forms no new cluster while it is the only member, as in <see cref="SeedProbeActor"/>.</summary>
-    public int SeedCount { get; init; } = 1;
-
     /// <param name="nodes">The first forms the cluster whenever it has no members. The others do so only after a delay.</param>
     public void Begin(IReadOnlyList<Node> nodes)
     {
@@ -50,7 +47,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
             .ToLookup(pair => pair.Subject, pair => pair.By);
         foreach (var (node, listener) in _listeners)
         {
-            listener.Refresh(world, SeenBy(node, suspicions), SeedCount);
+            listener.Refresh(world, SeenBy(node, suspicions));
         }
 
         world.After(Heartbeat, null, () => Begin(nodes));
@@ -177,13 +174,12 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     {
         private ImmutableArray<ClusterMember>? _seen;
 
-        public void Refresh(VirtualWorld world, ImmutableArray<ClusterMember> seen, int seedCount)
+        public void Refresh(VirtualWorld world, ImmutableArray<ClusterMember> seen)
         {
             if (_seen is not { } before || !before.SequenceEqual(seen))
             {
                 _seen = seen;
-                var view = new MembershipView(seen, AwaitsSeeds: seedCount > 1 && seen.Length < 2);
-                world.After(world.UpTo(GossipDelayMax), machine, () => transport.Tell(view));
+                world.After(world.UpTo(GossipDelayMax), machine, () => transport.Tell(new MembershipView(seen)));
             }
         }
     }

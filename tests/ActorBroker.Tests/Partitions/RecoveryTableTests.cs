@@ -81,9 +81,10 @@ public sealed class RecoveryTableTests
         _ => 0,
     };
 
-    private static void AssertTrustNeverIncreases<T>(T[] bestToWorst, Func<RecoveryCase, T, RecoveryCase> vary) => Assert.All(Cases, found =>
-    {
-        var trust = Array.ConvertAll(bestToWorst, each => TrustIn(vary(found, each)));
-        Assert.Equal(trust.OrderDescending(), trust);
-    });
+    private static void AssertTrustNeverIncreases<T>(T[] bestToWorst, Func<RecoveryCase, T, RecoveryCase> vary) =>
+        Assert.All(Cases, found =>
+        {
+            var trust = Array.ConvertAll(bestToWorst, each => TrustIn(vary(found, each)));
+            Assert.Equal(trust.OrderDescending(), trust);
+        });
 }

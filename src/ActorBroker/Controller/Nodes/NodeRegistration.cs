@@ -217,7 +217,6 @@ internal sealed class NodeRegistration(
             .Where(member => member.IsLive).Select(member => member.Node.Value).Order());
         var voters = replica.Log is { } log ? $" ({string.Join(", ", log.Replica.Membership.Voters.Select(voter => voter.Node))})" : "";
         return !peers.IsUp ? $"the Akka cluster has yet to admit it. Reachable nodes: {reached}"
-            : peers.AwaitsSeeds && replica.Log is null ? SeedProbeActor.WhyWaiting
             : _admission.IsAccepted ? $"it has metadata up to offset {replica.Image.Version} of {_admission.Version}. "
                 + "Check that the nodes reach each other's Kafka ports"
             : $"no metadata leader has responded yet. Reachable nodes: {reached}. A majority of the voters{voters} must be running, with "
