@@ -11,9 +11,9 @@ internal static class HungDisk
 
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>The node does not learn of its successors, and would name itself as their leader.</summary>
+    /// <summary>The node does not learn of its successors, so it would name itself as the leader, or let producers retry here.</summary>
     public static bool WouldMislead(NodeServices node, RequestHeader header) =>
-        header.Key is ApiKey.Metadata or ApiKey.FindCoordinator && node.Storage.Ranks.IsWithdrawn
+        header.Key is ApiKey.Produce or ApiKey.Metadata or ApiKey.FindCoordinator && node.Storage.Ranks.IsWithdrawn
         && header.ClientId != HungDiskNames.ToolClientId;
 
     /// <summary>The client would otherwise wait for its request timeout, which is usually 30 s.</summary>
