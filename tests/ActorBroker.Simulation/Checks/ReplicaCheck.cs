@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Repair;
 using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Steps;
 using ActorBroker.Simulation.Workload;
@@ -65,7 +66,8 @@ internal sealed class ReplicaCheck(ScriptContext run)
         return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
         [
             .. left,
-            .. Nodes.SelectMany(node => node.Alarms, (node, alarm) => $"node {node.Id} has raised an alarm: {alarm.Reason}"),
+            .. Nodes.SelectMany(node => node.Alarms, (node, alarm) => $"node {node.Id} has raised an alarm: {alarm.Reason}")
+                .Where(text => !text.EndsWith(LossLedger.Reason, StringComparison.Ordinal)),    // the due result of a forced loss
             .. run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [],
             .. run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [],
         ]));

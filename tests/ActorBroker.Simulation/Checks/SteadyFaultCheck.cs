@@ -27,6 +27,12 @@ internal sealed class SteadyFaultCheck(ScriptContext run, Verdict verdict, Write
             isWritten |= failure is null && run.World.Now > from;
         }
 
-        if (!isWritten) run.Report(SymptomKind.Stop, topic.Name, $"no write succeeds in {Observation.TotalSeconds} s: {failure}");
+        // A promoted topic has only as many replicas as its source.
+        var hasLostOnlyReplica = run.Cluster.Nodes.Length > 1 && run.Cluster.Image.Partition(topic.Partition)?.Replicas is [var only]
+            && run.Budget.Faulty.Any(node => node.Id == only);
+        if (!isWritten && !hasLostOnlyReplica)
+        {
+            run.Report(SymptomKind.Stop, topic.Name, $"no write succeeds in {Observation.TotalSeconds} s: {failure}");
+        }
     }
 }

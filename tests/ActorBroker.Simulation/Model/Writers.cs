@@ -92,10 +92,12 @@ internal sealed class Writers(ScriptContext run)
     /// <summary>Commits the open transactions, and ends the interrupted ones as a restarted application does.</summary>
     public async Task EndTransactionsAsync(TopicModel topic)
     {
-        foreach (var (id, (_, commit)) in _transactions.Where(each => each.Value.Topic == topic).ToList())
+        foreach (var (id, (owner, commit)) in _transactions.Where(each => each.Value.Topic.Name == topic.Name).ToList())
         {
+            // A write to a deleted topic may have been retried into its successor.
             _transactions[id] = (topic, null);
-            if (commit is null || !await run.RequireAsync(topic.Name, "the commit of an open transaction", Readers.Timeout, commit))
+            if (commit is null || owner != topic
+                || !await run.RequireAsync(topic.Name, "the commit of an open transaction", Readers.Timeout, commit))
             {
                 await using var successor = topic.Cluster.Client.CreateProducer<byte[], byte[]>(new() { TransactionalId = id });
                 await (await successor.BeginTransactionAsync()).CommitAsync();
