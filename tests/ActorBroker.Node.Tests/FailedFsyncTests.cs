@@ -161,7 +161,7 @@ public sealed class FailedFsyncTests : IDisposable
     public async Task Node_does_not_start_with_an_identity_that_was_not_flushed()
     {
         await BuildAsync();
-        _calls.FailFsync("*/node.properties.new");
+        _calls.FailFsync("*/node.properties.tmp");
 
         var (exitCode, errors) = await Launch().EndAsync();
 
