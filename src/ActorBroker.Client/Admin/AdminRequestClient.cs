@@ -140,6 +140,9 @@ internal sealed class AdminRequestClient : IDisposable
         return await (Knows(controller) ? ConnectToNodeAsync(controller, ct) : ConnectToAnyAsync(ct)).ConfigureAwait(false);
     }
 
+    /// <summary>Makes <see cref="ConnectToAnyAsync"/> prefer the other brokers to one that responds, but cannot help.</summary>
+    public void Avoid(KafkaConnection broker) => _contacts.Deprioritize(broker.Address.ToString());
+
     public bool Knows(NodeId node) => Volatile.Read(ref _nodes).ContainsKey(node);
 
     /// <summary>Connects to a node of the latest metadata.</summary>
@@ -161,6 +164,12 @@ internal sealed class AdminRequestClient : IDisposable
     {
         var any = await ConnectToAnyAsync(ct).ConfigureAwait(false);
         var lookup = await RequestAsync(any, broker => CoordinatorRequests.FindCoordinator(broker, type, key), ct).ConfigureAwait(false);
+        if (lookup.ErrorCode == (short)Kafka.ErrorCode.CoordinatorNotAvailable
+            && (await MetadataFromAsync(any, [], mayCreate: false, ct).ConfigureAwait(false)).ControllerId < 0)
+        {
+            Avoid(any);    // it may be cut off from the other brokers
+        }
+
         var keyName = type == CoordinatorType.Group ? "group" : "transactional id";
         KafkaErrors.ThrowIf(lookup.ErrorCode, $"Could not reach the coordinator of {keyName} '{key}'", lookup.ErrorMessage);
         return await ConnectAsync(lookup.Address, ct).ConfigureAwait(false);

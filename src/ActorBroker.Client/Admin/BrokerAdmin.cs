@@ -95,8 +95,9 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         Brokers.RetryAsync("Could not get a producer id", async end =>
         {
             var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = ServerTimeoutMs(timeout) };
-            var response = await Brokers.RequestAsync<InitProducerIdResponse>(
-                await Brokers.ConnectToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
+            var broker = await Brokers.ConnectToAnyAsync(end).ConfigureAwait(false);
+            var response = await Brokers.RequestAsync<InitProducerIdResponse>(broker, request, end).ConfigureAwait(false);
+            if (response.ErrorCode == (short)Kafka.ErrorCode.RequestTimedOut) Brokers.Avoid(broker);
             KafkaErrors.ThrowIf(
                 response.ErrorCode, "Could not get a producer id",
                 KafkaErrors.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
