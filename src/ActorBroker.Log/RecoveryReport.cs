@@ -43,6 +43,7 @@ public sealed record RecoveryReport(
     /// only if that note has survived.</summary>
     public bool HasLostWrites { get; init; }
 
-    /// <summary>The records before this offset were committed. Known only with <see cref="RecoveryOptions.WrittenEndPath"/>.</summary>
+    /// <summary>The committed offset before the crash, even if the log now ends earlier. Known only
+    /// with <see cref="RecoveryOptions.WrittenEndPath"/>.</summary>
     public Offset Committed { get; init; }
 }

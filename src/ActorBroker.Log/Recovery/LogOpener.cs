@@ -473,7 +473,7 @@ internal sealed class LogOpener
         // The recovery point has taken its place. After a reboot it may claim too much, and the next opening would trust it.
         if (_inventory.HasWrittenEnd) _files.DeleteFile(Path.Combine(_folder, WrittenEnd.FileName));
         var (offsets, report) = (new LogOffsets(start, end, end), Report(end, isClean));
-        _writtenEnd.Resume(_note, offsets, _epochs.Last, report.Committed);
+        _writtenEnd.Resume(_note, offsets, _epochs.Last, report.MayLackTail ? Offset.Zero : Offset.Min(report.Committed, end));
         return new OpenedLog(segments, offsets, _epochs, producers, snapshots, _checkpoints, report, hasCleanMarker)
         {
             HasDamageFile = _inventory.HasDamageFile,
@@ -486,7 +486,6 @@ internal sealed class LogOpener
     private RecoveryReport Report(Offset end, bool isClean)
     {
         var hasCut = _scan?.Reason is not null;
-        var mayLackTail = _scan?.MayLackTail == true || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed;
         return new RecoveryReport(
             isClean,
             hasCut ? _inventory.Segments[_scan!.LastSegment].SizeInBytes - _scan.Position : 0,
@@ -503,9 +502,8 @@ internal sealed class LogOpener
             HasCutDamage = HasCutDamage,
             LostEnd = _lostEnd,
             HasLostWrites = _note?.Written.EndOffset > end,
-            // A damaged tail may have guessed epochs, and is then replaced although it was committed.
-            Committed = mayLackTail ? Offset.Zero : Offset.Min(_note?.Committed ?? Offset.Zero, end),
-            MayLackTail = mayLackTail,
+            Committed = _note?.Committed ?? Offset.Zero,
+            MayLackTail = _scan?.MayLackTail == true || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed,
         };
     }
 }

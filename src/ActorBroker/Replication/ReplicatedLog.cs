@@ -43,7 +43,9 @@ internal sealed class ReplicatedLog
     {
         (_log, _host, _clock, _recoveredEnd) = (log, host, clock, log.Offsets.End);
         _core = new RaftCore(self, options, stored, new LogState(log.FirstBatch.Value, log.Offsets.End.Value, epochs, mayLackTail), random);
-        _forgottenCommit = log.Recovery.Committed;
+
+        // A damaged tail may have guessed epochs, and is then replaced although it was committed.
+        _forgottenCommit = log.Recovery.MayLackTail ? Offset.Zero : Offset.Min(log.Recovery.Committed, _recoveredEnd);
         UpdateHighWatermark(_core.Commit);
     }
 

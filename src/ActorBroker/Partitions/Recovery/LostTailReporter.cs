@@ -11,7 +11,7 @@ namespace ActorBroker.Partitions.Recovery;
 /// <remarks>Owner: <see cref="Replica"/>. Such an election raises <see cref="PowerLoss.Epoch"/>.</remarks>
 internal sealed class LostTailReporter(PartitionActor actor, Replica replica, ReplicaStart start)
 {
-    private readonly int _lossEpochAtStart = start.State.Power.Epoch;
+    private readonly int _lossEpochAtStart = start.State.Power.Epoch, _epochAtStart = start.State.Epoch;
     private readonly bool _mayLackUnflushed = start.MayLackUnflushed;
 
     /// <summary>See <see cref="Flushing.Interrupted"/>.</summary>
@@ -31,9 +31,13 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
 
     public void AfterPersist(PowerLoss power)
     {
-        if (replica.Log.Recovery.LostEnd is not null && actor.HasPeers && !power.MayLackTail)
+        if (replica.Log.Recovery.LostEnd is { } lostEnd && actor.HasPeers && !power.MayLackTail)
         {
-            replica.Repair.CutTail.OnCaughtUp(power.Epoch > _lossEpochAtStart ? power.Epoch : null);
+            // After an ordinary election, only committed records count: a voter may have been restored from a copy.
+            var (epoch, end) = power.Epoch > _lossEpochAtStart
+                ? (power.Epoch, lostEnd)
+                : (_epochAtStart + 1, replica.Log.Recovery.Committed);
+            replica.Repair.CutTail.OnCaughtUp(epoch, end);
         }
     }
 

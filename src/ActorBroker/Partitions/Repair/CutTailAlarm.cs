@@ -21,13 +21,14 @@ internal sealed class CutTailAlarm(PartitionContext context, PartitionLog log, I
 
     /// <summary>Decides what has become of the records before <see cref="RecoveryReport.LostEnd"/>, once the replica has caught up or was
     /// elected. A follower has to decide too, because a leader that never had those records cannot know of them.</summary>
-    /// <param name="lossEpoch">The epoch of an election since recovery that may have dropped committed records, if there was one.</param>
+    /// <param name="firstEpoch">The first epoch whose leader may have lacked them.</param>
+    /// <param name="lostEnd">The end of those that may have been acknowledged.</param>
     /// <exception cref="LogIOException">The decision could not be stored.</exception>
-    public void OnCaughtUp(int? lossEpoch)
+    public void OnCaughtUp(int firstEpoch, Offset lostEnd)
     {
-        var continuedAt = log.Epochs.Where(each => each.Epoch.Value >= lossEpoch).Select(each => each.Start)
+        var continuedAt = log.Epochs.Where(each => each.Epoch.Value >= firstEpoch).Select(each => each.Start)
             .FirstOrDefault(log.Offsets.End);
-        if (lossEpoch is not null && continuedAt < log.Recovery.LostEnd)
+        if (continuedAt < lostEnd)
         {
             Raise(continuedAt);
         }
