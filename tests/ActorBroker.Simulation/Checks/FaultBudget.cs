@@ -15,6 +15,10 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>The nodes that are down or have a fault now.</summary>
     public HashSet<Node> Faulty { get; } = [];
 
+    /// <summary>The topics with one replica, or with one that was down at their creation and so cannot vouch for them. One power failure
+    /// rightly raises a doubt about their last records.</summary>
+    public HashSet<string> TopicsWithoutSpare { get; } = [];
+
     /// <summary>Whether files were changed, which only a scrub may notice.</summary>
     public bool HasDamage { get; set; }
 

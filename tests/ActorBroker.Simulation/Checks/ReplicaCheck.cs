@@ -6,6 +6,7 @@ using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Steps;
 using ActorBroker.Simulation.Workload;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Simulation.Checks;
@@ -66,12 +67,15 @@ internal sealed class ReplicaCheck(ScriptContext run)
         return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
         [
             .. left,
-            .. Nodes.SelectMany(node => node.Alarms, (node, alarm) => $"node {node.Id} has raised an alarm: {alarm.Reason}")
-                .Where(text => !text.EndsWith(LossLedger.Reason, StringComparison.Ordinal)),    // the due result of a forced loss
+            .. Nodes.SelectMany(node => node.Alarms.Where(IsUndue), (node, alarm) => $"node {node.Id} has raised an alarm: {alarm.Reason}"),
             .. run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [],
             .. run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [],
         ]));
     }
+
+    /// <summary>A forced loss sets the last copy aside, as it must.</summary>
+    private bool IsUndue(SetAside alarm) => !alarm.Reason.EndsWith(LossLedger.Reason, StringComparison.Ordinal)
+        && !(alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
 
     private IEnumerable<Symptom> Compare(TopicPartition name, PartitionImage partition, long start)
     {

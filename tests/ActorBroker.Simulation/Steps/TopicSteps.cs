@@ -57,6 +57,7 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
     private async Task CreateAsync(Step step)
     {
         if (run.SkipIf(!_usedNames.Add(step[0]), step, "the name is in use")) return;
+        if (step.Text("cluster") is not null || run.Budget.Faulty.Count > 0) run.Budget.TopicsWithoutSpare.Add(step[0]);
         var cluster = step.Text("cluster") is null ? run.Cluster : _origin ??= new(run.World, run.Network, new("cluster 1"), firstId: 101);
         await (cluster == _origin ? cluster.AwaitReadyAsync() : Task.CompletedTask);
         var replicas = Enumerable.Range(Math.Max(1, step.Number("leader", 1)) - 1, cluster.Replicas)
