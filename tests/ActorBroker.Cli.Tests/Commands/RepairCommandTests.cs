@@ -51,7 +51,7 @@ public sealed class RepairCommandTests
         await using (var before = await BrokerNode.StartAsync(options))
         {
             (await RunAsync(before, "topics", "create", "orders", "--partitions", "1", "--config", "key.index=true")).Ok();
-            await ProduceAsync(before, "--key", "ann");
+            await ProduceAsync(before, key: "ann");
             Flip(before, Values[^1]);
             (await RunAsync(before, "cluster", "scrub", "--wait")).FailedWith(1);
             (await RunAsync(before, "topics", "repair", "orders", "--accept-loss")).Ok();
@@ -91,11 +91,13 @@ public sealed class RepairCommandTests
     private static Task<CliRun> RunAsync(BrokerNode node, params string[] args) => CliRun.OfAsync([.. args, "--bootstrap", node.Bootstrap]);
 
     /// <summary>One batch for each value.</summary>
-    private static async Task ProduceAsync(BrokerNode node, params string[] options)
+    private static async Task ProduceAsync(BrokerNode node, string? key = null)
     {
+        string[] options = key is null ? [] : ["--key-separator", ":"];
         foreach (var value in Values)
         {
-            (await CliRun.WithInputAsync(value, ["produce", "orders", "--bootstrap", node.Bootstrap, .. options])).Ok();
+            var line = key is null ? value : $"{key}:{value}";
+            (await CliRun.WithInputAsync(line, ["produce", "orders", "--bootstrap", node.Bootstrap, .. options])).Ok();
         }
     }
 

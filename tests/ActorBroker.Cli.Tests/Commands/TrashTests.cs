@@ -133,7 +133,8 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
     {
         await CreateAsync(Tiered);
         await _node.StopAsync();
-        var older = FilesIn("metadata").Concat(FilesIn("partitions")).ToDictionary(file => file, File.ReadAllBytes);
+        var older = FilesIn("metadata").Concat(FilesIn("partitions")).Concat(FilesIn("written-ends"))
+            .ToDictionary(file => file, File.ReadAllBytes);
         var manifests = Manifests();
         await InitializeAsync();
         await WriteAsync("d");

@@ -71,7 +71,9 @@ internal sealed class Writers(ScriptContext run)
         }
 
         // A producer that the broker has forgotten fails for good, and its application would restart.
-        if (failure?.Contains("OutOfOrder", StringComparison.Ordinal) == true && run.Budget.IsExceeded)
+        // Nor may the next records share a batch with unsent ones that are invalid.
+        if ((failure?.Contains("OutOfOrder", StringComparison.Ordinal) == true && run.Budget.IsExceeded)
+            || (mustRefuse == true && records.Any(each => each.Outcome == Outcome.Unknown)))
         {
             _producers.Remove((topic, topic.Cluster, way, codec));
         }
