@@ -13,15 +13,25 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
 {
     private readonly int _lossEpochAtStart = start.State.Power.Epoch, _epochAtStart = start.State.Epoch;
     private readonly bool _mayLackUnflushed = start.MayLackUnflushed;
+    private int _sureVoteEpoch;
 
     /// <summary>See <see cref="Flushing.Interrupted"/>.</summary>
     public bool IsInterrupted { get; private set; } = actor.Facts?.Flushing == Flushing.Interrupted;
 
+    public void BeforeMessage(RaftMessage message)
+    {
+        if (message is VoteResponse { IsGranted: true, IsPreVote: false, MayLackTail: false } vote)
+        {
+            _sureVoteEpoch = vote.ForEpoch;
+        }
+    }
+
     /// <summary>The alarm has to be durable before the state that ends the doubt.</summary>
     public void BeforePersist(PowerLoss power)
     {
-        // Each of two voters has every committed record, so only the winner's own loss counts.
-        if (power.Epoch > _lossEpochAtStart && (replica.Raft.IsLeader || replica.Raft.Membership.Voters.Length > 2))
+        // Each of two voters has every committed record, so both must have lost some, which only the winner learns.
+        var raft = replica.Raft;
+        if (power.Epoch > _lossEpochAtStart && (raft.Membership.Voters.Length > 2 || (raft.IsLeader && _sureVoteEpoch != raft.Epoch)))
         {
             RaiseIfInterrupted();
         }

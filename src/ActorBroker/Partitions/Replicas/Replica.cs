@@ -285,6 +285,7 @@ internal sealed class Replica : IReplicatedLogHost
             _actor.Grace.OnVote();
         }
 
+        LostTail.BeforeMessage(received.Message);
         (_received, _receivedProducers) = (received.Records, received.Producers);
         if (!Raft.Step(received.Message, received.Records?.Bytes ?? default))
         {
