@@ -58,7 +58,11 @@ internal sealed record TrashedPartition(NodeStorage Storage, string? Removed, st
             return null;
         }
 
-        using var log = PartitionLog.Open(Storage.Files, Log, LogSettings.Default, Storage.Clock, new RecoveryOptions());
+        // Records that were copied out of a log have only their segment, and nothing is missing before it.
+        var isExcerpt = FolderTopic.Read(Storage.Files, Log) is null;
+        var first = new Offset(isExcerpt ? Storage.Disposal.Trash.OffsetsIn(Log, TrashFolder.SegmentSuffix).FirstOrDefault() : 0);
+        using var log = PartitionLog.Open(
+            Storage.Files, Log, LogSettings.Default, Storage.Clock, new(HasKeptPower: isExcerpt) { KnownStart = (first, first) });
         var root = Storage.Files.ReadAll(Path.Combine(Log, TieredLog.FileName)) is not { } stored ? null
             : RootFile.Decode(stored) ?? throw new LogIOException($"{TieredLog.FileName} in {Log} is damaged", Log);
         var start = root?.StartWith(log.Offsets.Start) ?? log.Offsets.Start;

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Messages;
@@ -41,6 +42,32 @@ public sealed class RepairCommandTests
             row => $"{row.GetProperty("node")} {row.GetProperty("firstOffset")} {row.GetProperty("result")}"));
         Assert.Equal([Values[0], Values[1], Values[3]], (await RunAsync(first, "consume", "orders")).Ok().Lines);
         Assert.StartsWith("no damage", (await RunAsync(first, "topics", "repair", "orders")).Ok().Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Records_that_a_returning_replica_sets_aside_can_be_restored()
+    {
+        using var folder = new TemporaryFolder();
+        await using var first = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 1 });
+        await using var second = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 2, Seeds = [first.AkkaAddress] });
+        var options = new BrokerNodeOptions { NodeId = 3, Seeds = [first.AkkaAddress], DataFolder = folder["data"] };
+        await using (var away = await BrokerNode.StartAsync(options))
+        {
+            (await RunAsync(first, "topics", "create", "orders", "--partitions", "1", "--replication-factor", "3")).Ok();
+            await ProduceAsync(first);
+            BrokerNode[] nodes = [first, second, away];
+            await Eventually.TrueAsync(() => nodes.All(node => File.Exists(SegmentOf(node)) && PositionOf(node, Values[^1]) >= 0));
+        }
+
+        Array.ForEach([first, second], node => Flip(node, Values[1]));
+        (await RunAsync(first, "cluster", "scrub", "orders", "--wait")).FailedWith(1);
+        await RunAsync(first, "topics", "repair", "orders", "--accept-loss", "--force");
+        await using var third = await BrokerNode.StartAsync(options);
+        await Eventually.TrueAsync(() => PositionOf(third, Values[1]) < 0);
+
+        var entry = Regex.Match((await RunAsync(third, "trash", "list")).Ok().Output, @"records-\d+-3").Value;
+        (await RunAsync(third, "trash", "restore", entry, "--as", "kept")).Ok();
+        Assert.Equal($"1={Values[1]}", (await RunAsync(third, "consume", "kept", "--format", "%o=%v")).Ok().Output);
     }
 
     [Fact]

@@ -203,8 +203,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     private void Copy(PartitionLog log, Offset from, Offset end, string target)
     {
         // The copy gets its directory only when it is complete, so a failed attempt is overwritten by the next one.
-        var (name, temporary) = (TrashFolder.NameOf(from.Value, TrashFolder.SegmentSuffix), Path.Combine(
-            Path.GetDirectoryName(target)!, "copy" + DiskFiles.TemporarySuffix));
+        var (first, temporary) = (from, Path.Combine(Path.GetDirectoryName(target)!, "copy" + DiskFiles.TemporarySuffix));
         using (var copy = files.Open(temporary))
         {
             copy.SetLength(0);
@@ -215,6 +214,11 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
                     var read = log.Read(from, end, ByteSizes.MiB, firstBatchWhole: true);
                     using var batches = read.Batches;
                     if (batches is null) break;
+                    if (position == 0 && BatchView.ReadHeader(batches.Bytes.Span, batches.Length, out var batch) == BatchError.None)
+                    {
+                        first = batch.BaseOffset;    // the range may begin inside a batch, or with damage
+                    }
+
                     copy.Write(batches.Bytes.Span, position);
                     (from, position) = (read.Next, position + batches.Length);
                 }
@@ -228,6 +232,6 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         }
 
         files.CreateFolder(target);
-        Move(temporary, Path.Combine(target, name));
+        Move(temporary, Path.Combine(target, TrashFolder.NameOf(first.Value, TrashFolder.SegmentSuffix)));
     }
 }
