@@ -60,7 +60,7 @@ public sealed class RepairCommandTests
         }
 
         Array.ForEach([first, second], node => Flip(node, Values[1]));
-        (await RunAsync(first, "cluster", "scrub", "orders", "--wait")).FailedWith(1);
+        Assert.Equal(1, (await RunAsync(first, "cluster", "scrub", "orders", "--wait")).ExitCode);
         await RunAsync(first, "topics", "repair", "orders", "--accept-loss", "--force");
         await using var third = await BrokerNode.StartAsync(options);
         await Eventually.TrueAsync(() => PositionOf(third, Values[1]) < 0);
@@ -80,7 +80,7 @@ public sealed class RepairCommandTests
             (await RunAsync(before, "topics", "create", "orders", "--partitions", "1", "--config", "key.index=true")).Ok();
             await ProduceAsync(before, key: "ann");
             Flip(before, Values[^1]);
-            (await RunAsync(before, "cluster", "scrub", "--wait")).FailedWith(1);
+            Assert.Equal(1, (await RunAsync(before, "cluster", "scrub", "--wait")).ExitCode);
             (await RunAsync(before, "topics", "repair", "orders", "--accept-loss")).Ok();
             await CheckAsync(before);
         }
