@@ -97,7 +97,8 @@ internal static class TopicsRepairCommand
         {
             return $"offsets {damaged.First}..{damaged.Last} of {damaged.Partition} are still damaged. " + loss switch
             {
-                LossHandling.Keep => "Bring back a replica or a file that has them and restart its node, or give them up with --accept-loss",
+                LossHandling.Keep =>
+                    "Bring back a replica or a file that has them and restart its node, or give them up with --accept-loss",
                 LossHandling.Accept => "Bring back a copy, or give them up despite the details above with --accept-loss --force",
                 _ => "Fix the cause that is shown, and run this command again",
             };

@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Tests.Support;
+using ActorBroker.Versions;
 using static ActorBroker.Partitions.OffsetQuestion;
 using static ActorBroker.Tests.Partitions.Tiering.TieredTrio;
 
@@ -55,6 +56,7 @@ public sealed class TieredReplicaTests
     public async Task A_hole_between_the_tiers_is_an_error_and_not_a_new_log_start()
     {
         await using var trio = await StartAsync(1);
+        trio.ClusterVersion = ClusterFeature.ReplicaFacts.Version - 1;    // the journal has no copy of the root
         await trio.OffloadAsync("a");
         var (path, stale) = (trio.RootPath(1), trio.RootOf(1)!.Encode());
         await trio.OffloadAsync("b");
@@ -180,6 +182,7 @@ public sealed class TieredReplicaTests
     public async Task A_manifest_pointer_without_an_intact_copy_takes_the_replica_offline()
     {
         await using var trio = await StartAsync(1);
+        trio.ClusterVersion = ClusterFeature.ReplicaFacts.Version - 1;    // the journal has no copy of the root
         await trio.OffloadAsync("a");
         var path = trio.RootPath(1);
         await trio.KillAsync(1);
