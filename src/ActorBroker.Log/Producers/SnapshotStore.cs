@@ -76,10 +76,12 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
     public void RestoreFrom(LogFacts facts, Offset firstSegment, Offset end, AbortedTransactions aborted)
     {
         var table = new ProducerTable();
-        if (ProducerSnapshot.TryDecode(facts.Producers, firstSegment, table) && Read(new ProducerTable(), end, aborted) < firstSegment)
+        if (firstSegment <= facts.FirstSegment && facts.FirstSegment <= end
+            && ProducerSnapshot.TryDecode(facts.Producers, facts.FirstSegment, table)
+            && Read(new ProducerTable(), end, aborted) < facts.FirstSegment)
         {
             Clear();
-            WriteDurably(table, firstSegment);
+            WriteDurably(table, facts.FirstSegment);
         }
     }
 
