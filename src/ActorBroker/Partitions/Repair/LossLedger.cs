@@ -87,7 +87,7 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
         {
             foreach (var loss in replica.Keys?.LeaderOf(leader).CarryVersionsOf(losses) ?? losses)
             {
-                // A sole voter has nobody to tell, so it spends no offset.
+                // A sole voter has no follower to tell, so it spends no offset.
                 Check.That(!actor.HasPeers || leader.TryRelease(loss.ToBatch(Context.TopicId, RetentionTime.Of(clock).NowMs), null));
                 Add(loss with { At = Log.Offsets.End.Value - 1, AtEpoch = Log.LastEpoch.Value });
             }

@@ -19,7 +19,7 @@ internal sealed record ScrubTarget(RequestId Id, Offset Start, Offset End, Segme
     /// <summary>The end of the records that every replica must agree on.</summary>
     public Offset Committed { get; init; } = End;
 
-    /// <summary>Below it, the local log has records that nobody reads, and that a repair may have dropped.</summary>
+    /// <summary>Below it, the local log has records that no client reads, and that a repair may have dropped.</summary>
     public Offset ServedFrom => Offset.Max(Start, new Offset(Math.Max(Root?.Start ?? 0, Root?.PlaceholdersEnd ?? 0)));
 
     public static ScrubTarget Of(FindScrubTarget request, PassivatedLog log) => new(
