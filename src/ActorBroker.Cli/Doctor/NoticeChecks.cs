@@ -21,10 +21,10 @@ internal static class NoticeChecks
                 Severity.Warning, notice.Kind, notice.Subject, $"topic {notice.Subject} is only partly restored, and read-only",
                 "unless its restore is still running, continue it", "trash", "restore", notice.Text, "--as", notice.Subject),
             TrashNames.PossibleLoss => new Finding(
-            Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-            "produce them again if you can, reset the groups that had read past that offset, and then end the alarm",
-            "trash", "purge", "--kind", notice.Kind),
-        TrashNames.Rollback => new Finding(
+                Severity.Warning, notice.Kind, notice.Subject, notice.Text,
+                "produce them again if you can, reset the groups that had read past that offset, and then end the alarm",
+                "trash", "purge", "--kind", notice.Kind),
+            TrashNames.Rollback => new Finding(
                 Severity.Problem, notice.Kind, "", notice.Text,
                 "retention, compaction and uploads are suspended until you purge this entry; read docs/data-is-missing.md first",
                 "trash", "list"),
