@@ -25,7 +25,7 @@ internal static class Mutations
             ("Send(target, state.Log.Commit)", "Send(target, state.Log.End)"),
         ],
         ["VotesAfterPowerCut"] = [("if (!mayLackTail)", "if (true)")],
-        ["ForgetsPowerCuts"] = [("!follower.ObservePowerCuts(response.PowerCuts, state.Log.End)", "false")],
+        ["ForgetsPowerCuts"] = [("!follower.ObservePowerCuts(response.PowerCuts, state.Log.End, state.Now)", "false")],
         ["IgnoresLostNodes"] = [("_state.SetLost(node, isLost)", "false")],
         ["KeepsTruncatedControls"] = [("_mustPersist |= Log.Controls != controls;", "")],
         ["CountsControlsBeforeRecords"] = [("if (Durable == index)", "Durable = index;")],
