@@ -111,7 +111,10 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
 
         // The state of a replica that is still catching up says nothing about its log.
         var isCurrent = stored is { IsLost: false, Power: not { MayLackTail: true } };
-        var options = new RecoveryOptions(isCurrent && !MayHaveRebooted, isCurrent && actor.HasPeers ? identity.State!.Epoch : int.MaxValue)
+
+        // After a rollback, a batch of a later epoch is newer than the journal, and not damaged.
+        var epochMax = isCurrent && actor.HasPeers && !Context.Storage.Disposal.IsSuspended ? identity.State!.Epoch : int.MaxValue;
+        var options = new RecoveryOptions(isCurrent && !MayHaveRebooted, epochMax)
         {
             Deferred = Deferred,
             KeepsLostOffsets = !actor.HasPeers,
