@@ -67,15 +67,14 @@ public sealed class PeerLinkTests : TestKit
         await Eventually.TrueAsync(() => _network.Received.Length == 1);
 
         _network.Restart();
-        await Eventually.TrueAsync(() =>
-        {
-            _link.Tell(new LeaveProgress(2, true));
-            return _controller.HasMessages;
-        });
+        _link.Tell(new LeaveProgress(2, true));    // lost with the old connection, because delivery is at most once
+        _controller.ExpectMsg<TicketNeeded>();
+        _link.Tell(new LeaveProgress(3, true));
+        _controller.ExpectMsg<TicketNeeded>();
         Assert.Equal([1], _network.Received);
         GiveTicket(Node2);
 
-        await Eventually.TrueAsync(() => _network.Received.Contains(2));
+        await Eventually.TrueAsync(() => _network.Received.SequenceEqual([1, 3]));
     }
 
     [Fact]
