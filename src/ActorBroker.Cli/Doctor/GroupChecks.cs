@@ -118,10 +118,8 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
                     + "read_committed consumers",
                 "if its producer is stuck, fence it", "transactions", "abort", transaction.TransactionalId)),
         ];
-        var hanging = _lagging.Length == 0
-            ? null
-            : await OpenTransactions.ReadAsync(admin, [.. _lagging.Select(committed => committed.Partition).Distinct()], ct)
-                .IfSupportedAsync();
+        var blocked = await WithOpenTransactionsAsync();
+        var hanging = blocked.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, blocked, ct).IfSupportedAsync();
         findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
             Problem, "hanging-transaction", topic,
             $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
@@ -140,6 +138,16 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
                 Warning, "dead-letters", topic.Name,
                 $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
                 "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
+    }
+
+    /// <summary>Compares offsets, because a request for the producers would activate every passivated partition.</summary>
+    private async Task<TopicPartition[]> WithOpenTransactionsAsync()
+    {
+        var reachable = sample.Reachable();
+        if (reachable.Count == 0) return [];
+        var ends = await admin.OffsetsAsync(reachable, OffsetSpec.Latest, ct: ct);
+        var stable = await admin.OffsetsAsync(reachable, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct);
+        return [.. reachable.Where(partition => stable[partition].Offset < ends[partition].Offset)];
     }
 
     private static PositionFigures[] LaggingOffsets(ClusterSample sample)

@@ -94,6 +94,7 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
         }
 
         await run.PauseAsync(3);    // for delays, uploads, retention and compaction
+        if (topic.HasAcceptedLoss) await run.TryAsync(ScriptContext.StepTimeout, () => OperatorSteps.AbortHangingAsync(topic));
         await readers.CheckAsync(topic);
     }
 }

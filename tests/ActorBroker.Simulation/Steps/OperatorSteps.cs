@@ -1,4 +1,5 @@
 using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Doctor;
 using ActorBroker.Client;
 using ActorBroker.Scrubbing;
 using ActorBroker.Simulation.Model;
@@ -25,6 +26,19 @@ internal sealed class OperatorSteps(ScriptContext run)
 
         run.World.AddTrace("fault", $"node {node.Id}: {scrub}");
         return scrub is { IsKnown: true, Remaining: 0, Skipped: 0 };
+    }
+
+    /// <summary>A forced loss can take a transaction's marker. The operator aborts that transaction if <c>doctor</c> says so.</summary>
+    public static async Task AbortHangingAsync(TopicModel topic)
+    {
+        var admin = topic.Cluster.Admin;
+        var findings = await new GroupChecks(admin, await ClusterSample.ReadAsync(admin, default), default).OfTransactionsAsync();
+        if (!findings.Any(finding => finding.Check == "hanging-transaction" && finding.Subject == topic.Name)) return;
+        foreach (var producer in (await OpenTransactions.ReadAsync(admin, [topic.Partition], default)).Hanging)
+        {
+            topic.AcceptLoss(producer.TransactionStart.Value);
+            await admin.AbortInPartitionAsync(producer);
+        }
     }
 
     public void AddTo(Verbs verbs)
