@@ -41,6 +41,12 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
             }
 
             await run.UntilAsync(run.World.Now + ClusterCheck.RecoveryMax, () => Nodes.All(IsServing));
+
+            // An earlier release has to stop at a finalization that may be committed. If a new leader drops it, the node must serve again.
+            foreach (var node in Nodes.Where(node => node.Release != BrokerRelease.Current && !_wasAcknowledged && IsServing(node)))
+            {
+                node.Refusal = null;
+            }
         }
 
         if (run.Budget.IsExceeded || run.Budget.HasLostMetadata || !run.Cluster.BeginsHeld) return;
