@@ -75,6 +75,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
 
     /// <summary>A forced loss sets the last copy aside, as it must.</summary>
     private bool IsUndue(SetAside alarm) => !alarm.Reason.EndsWith(LossLedger.Reason, StringComparison.Ordinal)
+        && !(run.Budget.UnrecordedDeletions.Contains(alarm.Topic) && alarm.Reason.EndsWith("its deletion", StringComparison.Ordinal))
         && !(alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
 
     private IEnumerable<Symptom> Compare(TopicPartition name, PartitionImage partition, long start)
