@@ -126,9 +126,10 @@ internal static class TopicChecks
                 "elect the preferred leaders now", "topics", "elect", topic.Name);
         }
 
-        // Being in the ISR is not enough: a node that has just failed is still listed there, and a node whose disk is full transfers its
+        // Being in the ISR is not enough: a node that has just failed is still listed there, and a node of a lower rank transfers its
         // leaderships on purpose.
-        bool CouldLead(NodeId node) => !sample.Absent.Contains(node) && sample.Metrics.GetValueOrDefault(node)?.Disk?.IsFull != true;
+        bool CouldLead(NodeId node) => !sample.Absent.Contains(node) && !sample.State.Draining.Contains(node)
+            && sample.Metrics.GetValueOrDefault(node) is not ({ Disk.IsFull: true } or { SlowDisk: not null });
     }
 
     private static string PartOf(TopicDescription topic, int count) =>

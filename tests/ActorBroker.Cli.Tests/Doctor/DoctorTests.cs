@@ -111,6 +111,15 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public void No_election_is_advised_for_a_preferred_leader_that_is_draining()
+    {
+        var sample = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2));
+        sample = sample with { State = sample.State with { Draining = new HashSet<NodeId> { new(1) } } };
+
+        Assert.Empty(TopicChecks.Of(sample, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
+    }
+
+    [Fact]
     public void No_election_is_advised_for_a_preferred_leader_that_does_not_respond()
     {
         var sample = ClusterSamples.Of(
