@@ -16,7 +16,6 @@ using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
@@ -31,18 +30,10 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
 {
     private static readonly OneForOneStrategy Escalation = new(static _ => Directive.Escalate);
 
-    /// <summary>The last event in the journal.</summary>
-    private object? _stored;
-    private ActivationFlush? _activationFlush;
-    private bool _isClosing;
-    private int _persisting;
-
-    /// <summary>The event that stores new <see cref="Facts"/> in the background; null if none is under way.</summary>
-    private IWholeState? _refresh;
-
     public PartitionActor(PartitionContext partitionContext)
     {
         (PartitionContext, Topic, Grace) = (partitionContext, partitionContext.Topic, new SlowDiskGrace(partitionContext.Storage.Clock));
+        Stored = new ReplicaJournal(this);
         State = new RecoveringState(this, stored: null);
     }
 
@@ -51,6 +42,8 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     public PartitionContext PartitionContext { get; }
 
     public IActorContext ActorContext { get; } = Context;
+
+    public ReplicaJournal Stored { get; }
 
     public SlowDiskGrace Grace { get; }
 
@@ -70,14 +63,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     /// <summary>Whether the replica exchanges Raft messages and gets ticks. Otherwise it is a group of one, which needs neither.</summary>
     public bool HasPeers { get; set; }
 
-    /// <summary>The highest term that is on the disk.</summary>
-    public int DurableTerm { get; private set; }
-
-    /// <summary>The mark of the stored state.</summary>
-    public UnflushedLog Unflushed => (_stored as ReplicaState)?.Unflushed ?? UnflushedLog.None;
-
-    /// <summary>What the journal has, or gets with the next state, besides Raft's own. Null if nothing is known.</summary>
-    public ReplicaFacts? Facts { get; set; }
+    public bool IsClosing { get; private set; }
 
     public static Props Props(PartitionContext partitionContext) =>
         new(PartitionMailbox.DeploymentOf(partitionContext.Name), typeof(PartitionActor), partitionContext);
@@ -85,51 +71,16 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     public T Enter<T>(T state)
         where T : IPartitionState
     {
-        StateInvariants.Verify(State, state, DurableTerm);
+        StateInvariants.Verify(State, state, Stored.DurableTerm);
         State = state;
         return state;
     }
 
     public void TellHost(object message) => Context.Parent.Tell(message, Self);
 
-    /// <summary>Makes hard state durable and then continues. Messages are stashed meanwhile.</summary>
-    public void PersistThen(IWholeState stored, Action next)
-    {
-        if (!TryCompleteActivation())
-        {
-            return;
-        }
-
-        var startedAt = Grace.Now;
-        stored = WithFacts(stored);
-        _persisting++;
-        Persist(stored, _ =>
-        {
-            _persisting--;
-            Grace.OnWaitEnded(startedAt);
-            _stored = stored;
-            DurableTerm = Math.Max(DurableTerm, Decode(stored).Epoch);
-            try
-            {
-                if (State is not FailedState)
-                {
-                    next();
-                    StoreChangedFacts();
-                }
-            }
-            catch (LogIOException cause)
-            {
-                Fail(cause);
-            }
-        });
-    }
-
-    /// <summary>The stored state has an <see cref="Unflushed"/> mark, which stays until this flush has run.</summary>
-    public void FlushLater(DeferredFlush deferred) => _activationFlush = new ActivationFlush(this, deferred, (ReplicaState)_stored!);
-
     public void Fail(LogIOException cause)
     {
-        ForgetActivationFlush();
+        Stored.ForgetActivationFlush();
         Enter(FailedState.After(cause, this));
     }
 
@@ -146,7 +97,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     public void RecoverAgain(ReplicaAssignment assignment, bool wasCompacting)
     {
         Abandon();
-        EnterRecovering().Restart(assignment with { Suspended = null }, wasCompacting);    // a role from its passivation is out of date
+        Enter(Stored.Recover()).Restart(assignment with { Suspended = null }, wasCompacting);    // its passivated role is out of date
     }
 
     /// <summary>A log that cannot be closed cleanly is only abandoned, because recovery repairs it.</summary>
@@ -163,6 +114,9 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         }
     }
 
+    public void LogUncleanClose(LogIOException cause) =>
+        Log.Warning("{0}: not closed cleanly, the next start runs log recovery: {1}", PartitionContext.Name, cause.Message);
+
     public void Stop()
     {
         Abandon();
@@ -173,10 +127,8 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     {
         if (message is ReplicaState or TermStarted or PassivatedState)
         {
-            _stored = message is PassivatedState { Bytes: var bytes } && SingleReplicaSummary.Is(bytes)
-                ? new TermStarted(SingleReplicaSummary.Decode(bytes).Epoch.Value, PartitionContext.Node.Value)
-                : message;
-            EnterRecovering();
+            Stored.OnReplayed(message);
+            Enter(Stored.Recover());
         }
         else if (message is RecoveryCompleted)
         {
@@ -187,13 +139,13 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     /// <summary>Produce path 3/8 (a): passes each message to the current state. Next: <see cref="LeaderState.OnAppend"/>.</summary>
     protected override void OnCommand(object message)
     {
-        if (_refresh is not null && message is Passivate or ClosePartition or DeletePartition)
+        if (Stored.IsRefreshing && message is Passivate or ClosePartition or DeletePartition)
         {
             Stash.Stash();    // or that write could replace the state that the shard stores next
             return;
         }
 
-        _isClosing |= message is ClosePartition;
+        IsClosing |= message is ClosePartition;
         try
         {
             // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
@@ -207,8 +159,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
             }
 
             State.AfterMessage(message);
-            _activationFlush?.AfterMessage(message);
-            StoreChangedFacts();
+            Stored.AfterMessage(message);
         }
         catch (LogCorruptException cause) when (cause.Range is { } range && message is FindOffset find)
         {
@@ -250,15 +201,13 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     /// <summary>The journal rejects a write after a disk error, which unlike a failure leaves the actor running.</summary>
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
-        if (ReferenceEquals(@event, _refresh))
+        if (Stored.OnRejected(@event))
         {
-            OnPersistFailure(cause, @event, sequenceNr);    // the log's own files still have the facts, and the next state gets them
-            EndRefresh();
+            OnPersistFailure(cause, @event, sequenceNr);
             return;
         }
 
-        _persisting--;
-        if (!_isClosing && State is not StoppedState && cause is LogIOException failure)
+        if (!IsClosing && State is not StoppedState && cause is LogIOException failure)
         {
             Fail(failure);
             return;
@@ -291,65 +240,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or ReplicaAssignment or ReplicaTick
             or TransferLeadership
             or CleaningCancelled or TierTick or RetryTick or ActorIdentity or RanksChanged or IRepairSignal or IReplicaRpc
-            or IKeySignal or DeferredFlushDue or DeferredFlushEnded or FactsStored;
-
-    /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
-    private ReplicaState Decode(object stored) =>
-        stored is TermStarted term
-            ? ReplicaState.Of(PartitionContext.TopicId, 0, ReplicaIdentity.SoleLeader(PartitionContext.Node, term.Term), term.Boot) with
-            {
-                Facts = term.Facts,
-            }
-            : (ReplicaState)stored;
-
-    private RecoveringState EnterRecovering()
-    {
-        var summary = _stored is PassivatedState passivated ? ReplicaSummary.Decode(passivated.Bytes) : null;
-        var stored = summary is not null ? ReplicaState.Of(PartitionContext.TopicId, summary.Incarnation, summary.Hard)
-            : _stored is null ? null
-            : Decode(_stored);
-        DurableTerm = Math.Max(DurableTerm, stored?.Epoch ?? 0);
-        Facts = summary is null ? stored?.Facts : new ReplicaFacts(Log: null, summary.Log.Remote?.Encode(), Flushing.BeforeAck);
-        return Enter(new RecoveringState(this, stored, summary));
-    }
-
-    private IWholeState WithFacts(IWholeState state)
-    {
-        Facts = (State as IActiveState)?.Replica.Facts ?? Facts;
-        return !PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts) ? state
-            : state is TermStarted term ? term with { Facts = Facts }
-            : (ReplicaState)state with { Facts = Facts };
-    }
-
-    /// <summary>Most facts are second copies, so requests do not wait for them.</summary>
-    private void StoreChangedFacts()
-    {
-        if (_persisting > 0 || State is not IActiveState { Replica.Facts: var facts } || facts == Facts || _stored is not IWholeState last
-            || !PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts))
-        {
-            return;
-        }
-
-        if (facts.Flushing != Facts?.Flushing || facts.Losses != Facts?.Losses)
-        {
-            PersistThen(last, static () => { });
-        }
-        else if (_refresh is null)
-        {
-            PersistAsync(_refresh = WithFacts(last), stored =>
-            {
-                _stored = stored;
-                EndRefresh();
-            });
-        }
-    }
-
-    private void EndRefresh()
-    {
-        _refresh = null;
-        Stash.UnstashAll();
-        Self.Tell(new FactsStored());    // they may have changed again
-    }
+            or IKeySignal or DeferredFlushDue or DeferredFlushEnded or ReplicaJournal.FactsStored;
 
     private void HandleByDefault(object message)
     {
@@ -423,39 +314,10 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         Self.Tell(PoisonPill.Instance);    // requests in the mailbox are refused first
     }
 
-    /// <summary>Any new state replaces the <see cref="Unflushed"/> mark, so the deferred flush has to come first.</summary>
-    /// <returns>False if it failed while the replica is closing, which then stops.</returns>
-    private bool TryCompleteActivation()
-    {
-        try
-        {
-            _activationFlush?.Deferred.Run();
-            ForgetActivationFlush();
-            return true;
-        }
-        catch (LogIOException cause) when (_isClosing)
-        {
-            LogUncleanClose(cause);
-            Stop();
-            return false;
-        }
-    }
-
-    private void ForgetActivationFlush()
-    {
-        _activationFlush?.Cancel();
-        _activationFlush = null;
-    }
-
-    private void LogUncleanClose(LogIOException cause) =>
-        Log.Warning("{0}: not closed cleanly, the next start runs log recovery: {1}", PartitionContext.Name, cause.Message);
-
     private void Abandon(AppendError append = AppendError.NotLeader, FetchError fetch = FetchError.NotLeader)
     {
-        ForgetActivationFlush();
+        Stored.ForgetActivationFlush();
         State.Abandon(append, fetch);
         Enter(StoppedState.Instance);
     }
-
-    private sealed record FactsStored : IDeadLetterSuppression;
 }

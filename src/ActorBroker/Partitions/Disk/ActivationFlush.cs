@@ -35,7 +35,7 @@ internal sealed class ActivationFlush
     {
         if (Deferred.IsDone)
         {
-            _actor.PersistThen(_marked with { Unflushed = UnflushedLog.None }, static () => { });
+            _actor.Stored.PersistThen(_marked with { Unflushed = UnflushedLog.None }, static () => { });
         }
         else if (message is DeferredFlushDue due && due.Flush == Deferred)
         {

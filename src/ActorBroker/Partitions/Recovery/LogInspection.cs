@@ -38,7 +38,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
     /// <summary>The log is judged by the flush policy under which it was written. Until the journal has that, the current one is all
     /// that is known.</summary>
     public bool AcknowledgedUnflushed { get; } =
-        actor.Facts is { } facts ? facts.Flushing != Flushing.BeforeAck : actor.Topic.FlushPolicy != FlushPolicy.BeforeAck;
+        actor.Stored.Facts is { } facts ? facts.Flushing != Flushing.BeforeAck : actor.Topic.FlushPolicy != FlushPolicy.BeforeAck;
 
     private PartitionContext Context => actor.PartitionContext;
 
@@ -56,7 +56,8 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
 
     public LogEvidence Inspect(ReplicaIdentity identity, ReplicaAssignment assigned, bool hasFiles)
     {
-        var needsNoFolder = actor.HasPeers && (summary is { IsEmpty: true } || (actor.Unflushed == UnflushedLog.Folder && MayHaveRebooted));
+        var needsNoFolder = actor.HasPeers
+            && (summary is { IsEmpty: true } || (actor.Stored.Unflushed == UnflushedLog.Folder && MayHaveRebooted));
         if (identity.IsAdded || (Log is null && !hasFiles && !needsNoFolder))
         {
             return identity.IsStored && (!actor.HasPeers || ShowsLog(identity.State!)) ? LogEvidence.Missing : LogEvidence.Absent;
@@ -118,7 +119,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         {
             Deferred = Deferred,
             KeepsLostOffsets = !actor.HasPeers,
-            Facts = actor.Facts?.Log,
+            Facts = actor.Stored.Facts?.Log,
             KnownStart = closedStart is { } start ? (start, new Offset(summary?.RaftLog.Start ?? start.Value)) : default,
         };
         return Open(options, isKnown: HasFiles);
@@ -137,7 +138,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         var settings = actor.Topic.ToLogSettings() with { TracksWrittenEnd = true };
         Log = PartitionLog.Open(Files, Context.Folder, settings, Context.Storage.Clock, options with
         {
-            DistrustsCleanClose = actor.Unflushed != UnflushedLog.None,
+            DistrustsCleanClose = actor.Stored.Unflushed != UnflushedLog.None,
             BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId),
             WrittenEndPath = Context.Peers.Supports(ClusterFeature.ReplicaFacts) ? notes.Prepare(Context.TopicId, number) : null,
         });
@@ -149,8 +150,10 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
     private void ClaimFolder()
     {
         // An earlier activation may have created the folder without flushing it.
-        var flush = summary is { IsEmpty: true } || actor.Unflushed == UnflushedLog.Folder ? Deferred ?? new DeferredFlush(Files) : null;
-        if (FolderIdentity.Claim(Context.Storage, Context.Folder, Context.TopicId, stored is not null || actor.DurableTerm > 0, flush))
+        var mayBeUnflushed = summary is { IsEmpty: true } || actor.Stored.Unflushed == UnflushedLog.Folder;
+        var flush = mayBeUnflushed ? Deferred ?? new DeferredFlush(Files) : null;
+        var hasState = stored is not null || actor.Stored.DurableTerm > 0;
+        if (FolderIdentity.Claim(Context.Storage, Context.Folder, Context.TopicId, hasState, flush))
         {
             actor.Logger.Warning("{0}: the file that names its topic was damaged, and is written again", Context.Name);
         }

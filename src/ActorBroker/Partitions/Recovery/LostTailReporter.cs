@@ -16,7 +16,7 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
     private int _sureVoteEpoch;
 
     /// <summary>See <see cref="Flushing.Interrupted"/>.</summary>
-    public bool IsInterrupted { get; private set; } = actor.Facts?.Flushing == Flushing.Interrupted;
+    public bool IsInterrupted { get; private set; } = actor.Stored.Facts?.Flushing == Flushing.Interrupted;
 
     public void BeforeMessage(RaftMessage message)
     {

@@ -57,7 +57,7 @@ internal sealed class Replica : IReplicatedLogHost
         (log.Settings, log.DefersMaintenance) = (RollSpread.Apply(log.Settings, PartitionContext.Name), true);
         Deferred = new DeferredMaintenance(actor, this);
         Flushes = new FlushSchedule(Raft, log, actor.ActorContext);
-        Tier = new TieredLog(log, PartitionContext, actor.Logger, actor.Facts?.Root);
+        Tier = new TieredLog(log, PartitionContext, actor.Logger, actor.Stored.Facts?.Root);
         Maintenance = new LogMaintenance(actor, Raft, log, Tier, Flushes, this);
         Keys = actor.Topic.Keys.IsIndexed ? new KeyedLog(actor, this) : null;
     }
@@ -121,7 +121,7 @@ internal sealed class Replica : IReplicatedLogHost
             Repair.CutTail.Restore();
         }
 
-        foreach (var loss in _actor.Facts?.Losses ?? [])
+        foreach (var loss in _actor.Stored.Facts?.Losses ?? [])
         {
             Repair.Losses.Add(loss);
         }
@@ -373,7 +373,7 @@ internal sealed class Replica : IReplicatedLogHost
     void IReplicatedLogHost.Persist(HardState state)
     {
         LostTail.BeforePersist(state.Power);
-        _actor.PersistThen(ToStored(state), () =>
+        _actor.Stored.PersistThen(ToStored(state), () =>
         {
             Raft.Persisted();
             LostTail.AfterPersist(state.Power);
@@ -599,7 +599,7 @@ internal sealed class Replica : IReplicatedLogHost
         }
 
         (State as LeaderState)?.StepDown();
-        _actor.PersistThen(Encode(Raft.HardState), () =>
+        _actor.Stored.PersistThen(Encode(Raft.HardState), () =>
         {
             _actor.TryClose(Log.Close);
             _actor.Stop();

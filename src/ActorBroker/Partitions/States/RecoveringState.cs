@@ -81,7 +81,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
             && LogFolders.HasFailedFlush(PartitionContext.Storage.Files, PartitionContext.Folder))
         {
             // Opening the log erases the record of the failed flush. Without its boot ID, every further attempt assumes a power failure.
-            actor.PersistThen(stored with { Boot = null }, () => Decide(assignment));
+            actor.Stored.PersistThen(stored with { Boot = null }, () => Decide(assignment));
         }
         else
         {
@@ -94,7 +94,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         var hasFiles = _inspection.HasFiles;
         var identity = actor.HasPeers
             ? ReplicaIdentity.Of(assignment, PartitionContext.Node, stored, hasFiles)
-            : ReplicaIdentity.OfSoleVoter(assignment, PartitionContext.Node, actor.DurableTerm);
+            : ReplicaIdentity.OfSoleVoter(assignment, PartitionContext.Node, actor.Stored.DurableTerm);
         var found = new RecoveryCase(
             identity.Origin, _inspection.Inspect(identity, assignment, hasFiles), VotersOf(identity), LossRecordOf(assignment));
         var verdict = RecoveryTable.Decide(found);
@@ -159,16 +159,16 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         }
 
         var isInterrupted = (verdict == RecoveryVerdict.Unsure && _inspection.WasInterrupted)
-            || (log is not null && actor.Facts?.Flushing == Flushing.Interrupted);
+            || (log is not null && actor.Stored.Facts?.Flushing == Flushing.Interrupted);
         var start = new ReplicaStart(new ReplicaId(PartitionContext.Node.Value, identity.Incarnation), identity.State!)
         {
             MayLackUnflushed = verdict == RecoveryVerdict.Unsure && log is not null && _inspection.AcknowledgedUnflushed,
         };
 
         // A member without a log gets the root from its leader. A sole voter has no other way to its records in the object store.
-        var (before, root) = (actor.Facts?.Flushing, log is null && actor.HasPeers ? null : actor.Facts?.Root);
-        actor.Facts = new ReplicaFacts(
-            log?.Facts, root, isInterrupted ? Flushing.Interrupted : Replica.FlushingOf(actor.Topic), actor.Facts?.Losses);
+        var (before, root) = (actor.Stored.Facts?.Flushing, log is null && actor.HasPeers ? null : actor.Stored.Facts?.Root);
+        actor.Stored.Facts = new ReplicaFacts(
+            log?.Facts, root, isInterrupted ? Flushing.Interrupted : Replica.FlushingOf(actor.Topic), actor.Stored.Facts?.Losses);
         if (!actor.HasPeers)
         {
             Lead(assignment, start, log ?? _inspection.Create());
@@ -183,7 +183,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         {
             var role = identity.IsStored && summary?.Hard.Epoch == assignment.Suspended?.Epoch ? assignment.Suspended : null;
             start = start with { Appointed = identity.Origin == Origin.New ? start.State.Vote : null, Suspended = role };
-            Join(assignment, start, log, identity.IsStored && (before is null || before == actor.Facts.Value.Flushing));
+            Join(assignment, start, log, identity.IsStored && (before is null || before == actor.Stored.Facts.Value.Flushing));
         }
     }
 
@@ -193,8 +193,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         _inspection.Deferred?.Run();    // the log was opened for an activation that had to wait
 
         // A resumed term is stored too, because that replaces the log's summary before the log can change.
-        var term = MayResumeTerm(assignment, log) ? actor.DurableTerm : NextTerm(assignment, log.LastEpoch);
-        actor.PersistThen(PartitionContext.StateOfTerm(term), () =>
+        var term = MayResumeTerm(assignment, log) ? actor.Stored.DurableTerm : NextTerm(assignment, log.LastEpoch);
+        actor.Stored.PersistThen(PartitionContext.StateOfTerm(term), () =>
         {
             if (actor.Topic.FlushPolicy == FlushPolicy.BeforeAck)
             {
@@ -212,7 +212,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     {
         var (boot, deferred) = (PartitionContext.Storage.Files.Boot, log is null ? null : _inspection.Deferred);
         start = start with { Campaigns = CampaignsAtOnce };
-        if (isStored && summary is null && stored!.Boot == boot && actor.Unflushed == UnflushedLog.None && !log!.Recovery.HadFailedFlush)
+        if (isStored && summary is null && stored!.Boot == boot && actor.Stored.Unflushed == UnflushedLog.None
+            && !log!.Recovery.HadFailedFlush)
         {
             Run(assignment, start, log);
             return;
@@ -222,11 +223,11 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         {
             Unflushed = deferred is null ? UnflushedLog.None : summary!.IsEmpty ? UnflushedLog.Folder : UnflushedLog.Marker,
         };
-        actor.PersistThen(state, () =>
+        actor.Stored.PersistThen(state, () =>
         {
             if (deferred is not null)
             {
-                actor.FlushLater(deferred);
+                actor.Stored.FlushLater(deferred);
             }
 
             Run(assignment, start, log ?? _inspection.Create());
@@ -251,12 +252,12 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
             return false;
         }
 
-        var isUnchanged = before.Epoch.Value == actor.DurableTerm && log.Recovery.WasClean && before.End == log.Offsets.End;
+        var isUnchanged = before.Epoch.Value == actor.Stored.DurableTerm && log.Recovery.WasClean && before.End == log.Offsets.End;
         if (!isUnchanged)
         {
             actor.Logger.Warning(
                 "{0}: its files changed while it was passivated (term {1}, log end {2}; now term {3}, log end {4}): starting a new term",
-                PartitionContext.Name, before.Epoch, before.End, actor.DurableTerm, log.Offsets.End);
+                PartitionContext.Name, before.Epoch, before.End, actor.Stored.DurableTerm, log.Offsets.End);
         }
 
         return isUnchanged;
@@ -266,11 +267,11 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     {
         // The host announces the first term of an unused partition without activating it.
         if (assignment.Passivated is { IsNew: true, Epoch.Value: var announced }
-            && announced > actor.DurableTerm && announced >= assignment.EpochMin.Value && logEpoch == LeaderEpoch.None)
+            && announced > actor.Stored.DurableTerm && announced >= assignment.EpochMin.Value && logEpoch == LeaderEpoch.None)
         {
             return announced;
         }
 
-        return checked(Math.Max(Math.Max(actor.DurableTerm, logEpoch.Value), assignment.EpochMin.Value) + 1);
+        return checked(Math.Max(Math.Max(actor.Stored.DurableTerm, logEpoch.Value), assignment.EpochMin.Value) + 1);
     }
 }
