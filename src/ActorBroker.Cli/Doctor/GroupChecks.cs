@@ -118,7 +118,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
                     + "read_committed consumers",
                 "if its producer is stuck, fence it", "transactions", "abort", transaction.TransactionalId)),
         ];
-        var blocked = await WithOpenTransactionsAsync();
+        var blocked = MayBeBlocked();
         var hanging = blocked.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, blocked, ct).IfSupportedAsync();
         findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
             Problem, "hanging-transaction", topic,
@@ -140,14 +140,15 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
                 "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
     }
 
-    /// <summary>Compares offsets, because a request for the producers would activate every passivated partition.</summary>
-    private async Task<TopicPartition[]> WithOpenTransactionsAsync()
+    /// <summary>Asking every partition would activate the passivated ones. Lag is the only sign that other brokers give.</summary>
+    private TopicPartition[] MayBeBlocked()
     {
-        var reachable = sample.Reachable();
-        if (reachable.Count == 0) return [];
-        var ends = await admin.OffsetsAsync(reachable, OffsetSpec.Latest, ct: ct);
-        var stable = await admin.OffsetsAsync(reachable, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct);
-        return [.. reachable.Where(partition => stable[partition].Offset < ends[partition].Offset)];
+        var reported =
+            from topic in sample.Metrics.Values.SelectMany(node => node.Topics)
+            from replica in topic.Replicas
+            where replica is { IsLeader: true, HasOpenTransaction: true }
+            select new TopicPartition(topic.Name, replica.Partition);
+        return [.. reported.Intersect(sample.Reachable()).Union(_lagging.Select(committed => committed.Partition))];
     }
 
     private static PositionFigures[] LaggingOffsets(ClusterSample sample)

@@ -65,5 +65,6 @@ public static class MetricsAdmin
             LostObject = replica.LostObject,
             Damage = replica.Damage,
             DamagedRanges = replica.DamagedRanges,
+            HasOpenTransaction = replica.HasOpenTransaction,
         };
 }

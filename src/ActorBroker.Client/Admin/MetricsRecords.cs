@@ -71,6 +71,9 @@ public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool 
 
     /// <summary>Describes one of the <see cref="DamagedRanges"/>; null if there is none.</summary>
     public string? Damage { get; init; }
+
+    /// <summary>Whether a transaction holds back <c>read_committed</c> consumers. False for a passivated or linked replica.</summary>
+    public bool HasOpenTransaction { get; init; }
 }
 
 /// <summary>A group's committed offset in one partition.</summary>

@@ -52,6 +52,13 @@ internal sealed class PartitionMetrics(TopicTraffic traffic)
         set => Volatile.Write(ref _keyIndexLag, value);
     }
 
+    /// <summary>False for a linked topic, whose transactions are ended by its source's coordinators.</summary>
+    public bool HasOpenTransaction
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public void Update(PartitionLog log) => Update(log.Offsets.End, log.Offsets.HighWatermark, log.SizeInBytes);
 
     public void Update(Offset end, Offset highWatermark, long bytes)

@@ -165,7 +165,7 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
             var promotion = new Promotion(source, target, options) { QuietPeriod = TimeSpan.FromSeconds(0.3), Status = status };
             if ((await promotion.RunAsync(options.Selects, default)).Max(each => each.Failure) is { } failure)
             {
-                throw new BrokerException(SessionError.None, failure);
+                throw new BrokerException(SessionError.None, $"{failure}; its status is {string.Join(' ', status)}");
             }
 
             await ArriveAsync(topic);

@@ -680,6 +680,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public int DamagedRanges { get; set; }
 
+        public bool HasOpenTransaction { get; set; }
+
         public static ReplicaData Read(ref WireReader reader, short version)
         {
             var message = new ReplicaData();
@@ -726,6 +728,10 @@ public sealed class DescribeClusterResponse : IResponse
                         break;
                     case 6:
                         message.DamagedRanges = reader.ReadInt32();
+                        reader.ExpectAt(end);
+                        break;
+                    case 7:
+                        message.HasOpenTransaction = reader.ReadBool();
                         reader.ExpectAt(end);
                         break;
                     default:
@@ -785,6 +791,11 @@ public sealed class DescribeClusterResponse : IResponse
                 tags++;
             }
 
+            if (HasOpenTransaction)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (Waiting != 0)
             {
@@ -839,6 +850,14 @@ public sealed class DescribeClusterResponse : IResponse
                 writer.WriteTag(6, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteInt32(state.Message.DamagedRanges);
+                });
+            }
+
+            if (HasOpenTransaction)
+            {
+                writer.WriteTag(7, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.HasOpenTransaction);
                 });
             }
 

@@ -84,6 +84,7 @@ internal sealed class LogMaintenance(
         _delivery?.AfterMessage(message, leader, flushes, actor.Topic);
         replica.Deferred.Advance();
         actor.PartitionContext.Metrics.Update(log);
+        actor.PartitionContext.Metrics.HasOpenTransaction = log.FirstOpenTransaction != Offset.None && !actor.Topic.Link.IsLinked;
     }
 
     /// <summary>Triggers a check for due delayed records. The check runs only after a message, and a replica that has just become the

@@ -119,6 +119,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
                 HighWatermark = route.Metrics?.HighWatermark ?? -1,
                 Bytes = route.Metrics?.Bytes ?? 0,
                 Waiting = route.Metrics?.Waiting ?? 0,
+                HasOpenTransaction = route.Metrics?.HasOpenTransaction ?? false,
                 RemoteBytes = route.Metrics?.RemoteBytes ?? 0,
                 UploadPendingBytes = upload?.PendingBytes ?? 0,
                 UploadLagMs = (long?)upload?.Overdue.TotalMilliseconds ?? 0,
