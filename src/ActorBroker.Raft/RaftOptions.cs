@@ -17,6 +17,11 @@ public sealed record RaftOptions
     /// timeout. If the other candidate has won in the meantime, the retry fails at the pre-vote and does not depose the winner.</summary>
     public bool RetriesSplitVotes { get; init; }
 
+    /// <summary>Set it when starting from storage that may be an older copy. If the replica campaigns before it has learned of a leader
+    /// or a later epoch, it skips a random number of epochs, from 1 up to this one. The history that the copy lacks may have used the next
+    /// epochs, and different entries with the same epoch would pass as equal. 0 skips none.</summary>
+    public int SkippedEpochsMax { get; init; }
+
     /// <summary>The leader's heartbeat interval.</summary>
     public int HeartbeatTicks { get; init; } = 2;
 
@@ -53,6 +58,7 @@ public sealed record RaftOptions
             LeaseMarginTicks >= 0 && LeaseMarginTicks < ElectionTicksMin,
             "the lease margin must be at least 0 and below the election timeout");
         Require(AppendsInFlightMax >= 1 && BytesInFlightMax >= 1 && AppendBytesMax >= 1, "the append limits must be at least 1");
+        Require(SkippedEpochsMax >= 0, "the number of skipped epochs must not be negative");
         Require(CatchUpRecordsMax >= 0, "the lag allowed for a learner must not be negative");
     }
 

@@ -6,6 +6,7 @@ namespace ActorBroker.Raft;
 internal sealed class RaftState
 {
     private bool _mustPersist;
+    private bool _isEpochConfirmed;
     private int _announcedEpoch = -1;
     private ImmutableArray<int> _lostNodes = [];
 
@@ -188,7 +189,8 @@ internal sealed class RaftState
     public void BecomeCandidate()
     {
         Check.That(MayCampaign);
-        EnterEpoch(checked(Epoch + 1), Self);
+        var skipped = _isEpochConfirmed || Options.SkippedEpochsMax == 0 ? 0 : 1 + Random.Next(Options.SkippedEpochsMax);
+        EnterEpoch(checked(Epoch + 1 + skipped), Self);
         SetRole(RaftRole.Candidate, null);
     }
 
@@ -214,6 +216,7 @@ internal sealed class RaftState
         }
 
         (Role, Leader, _announcedEpoch, IsQuiesced) = (role, leader, Epoch, false);
+        _isEpochConfirmed |= leader is not null;
         Emit(new RoleChanged(role, Epoch, leader));
     }
 
@@ -307,6 +310,7 @@ internal sealed class RaftState
     private void EnterEpoch(int epoch, ReplicaId? vote)
     {
         (Epoch, Vote, IsQuiesced) = (epoch, vote, false);
+        _isEpochConfirmed = true;
         Matched = Log.Commit;
         _mustPersist = true;
     }

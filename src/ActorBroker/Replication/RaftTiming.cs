@@ -53,6 +53,10 @@ internal sealed record RaftTiming
     /// <summary>How long a stopping node waits for a metadata leader: longer than an election takes, if one is possible.</summary>
     public TimeSpan MetadataLeaderAbsence => 5 * Metadata.ElectionTicksMin * Tick;
 
+    /// <summary>A restored volume snapshot looks like a reboot. See <see cref="RaftOptions.SkippedEpochsMax"/>.</summary>
+    public static RaftOptions ForBoot(RaftOptions options, bool hasRebooted) =>
+        hasRebooted ? options with { SkippedEpochsMax = 1000 } : options;
+
     public static RaftTiming Read(SettingsReader at)
     {
         return new RaftTiming(

@@ -23,6 +23,8 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
     /// <summary>Null until the node has registered.</summary>
     internal NodeStart? Start { get; set; }
 
+    internal bool HasRebooted => Start?.HasRebooted == true;
+
     /// <inheritdoc cref="NodeStart.MayBeRestored"/>
     internal bool MayBeRestored => Start?.MayBeRestored(Clock) == true;
 

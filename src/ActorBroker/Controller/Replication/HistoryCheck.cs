@@ -18,6 +18,8 @@ internal sealed class HistoryCheck(ControllerContext context)
 
     private readonly byte[] _boot = BitConverter.GetBytes(Crc32C.Of(Encoding.UTF8.GetBytes(context.Node.Storage.Files.Boot ?? "")));
 
+    public bool HasRebooted => _stored.Length > HistoryMark.Bytes && !_stored.EndsWith(_boot);
+
     public long ProducerIdsEnd => HistoryMark.Decode(_stored)?.ProducerIdsEnd ?? 0;
 
     /// <summary>Call it when the node has registered, and so has applied everything that was committed before its start.</summary>
@@ -25,8 +27,7 @@ internal sealed class HistoryCheck(ControllerContext context)
     {
         var history = new AppliedHistory(log.State, log.Epochs);
         context.Node.Storage.Start ??= new NodeStart(
-            context.Node.Storage.Clock.GetTimestamp(), HasRebooted: _stored.Length > HistoryMark.Bytes && !_stored.EndsWith(_boot),
-            Math.Max(ProducerIdsEnd, log.State.ProducerIdsEnd));
+            context.Node.Storage.Clock.GetTimestamp(), HasRebooted, Math.Max(ProducerIdsEnd, log.State.ProducerIdsEnd));
 
         // A restored log can reuse the mark's epoch, but a process never leads in an epoch from before its start.
         if (HistoryMark.Decode(_stored) is { } mark && mark.ClusterId == history.End.ClusterId

@@ -283,10 +283,15 @@ internal sealed class MetadataReplica : IMetadataLogHost
 
     void IMetadataLogHost.RoleChanged(RaftRole role, ReplicaId? leader) => _owner.RoleChanged(role, leader);
 
-    void IMetadataLogHost.SafetyViolated(string what) => _context.Log.Error(
-        "The metadata log of this node conflicts with committed data and has stopped replicating: {0}. "
-        + "Start the node with an empty data folder",
-        what);
+    /// <summary>The alarm is stored, because a later leader's requests may not show the conflict.</summary>
+    void IMetadataLogHost.SafetyViolated(string what)
+    {
+        _context.Log.Error(
+            "The metadata log of this node conflicts with committed data and has stopped replicating: {0}. "
+            + "Keep a copy of its data directory, which may have newer records than the others, and start the node with an empty one",
+            what);
+        _storage.Disposal.Suspend($"the metadata of node {_context.Id} conflicts with the cluster's, so one of them has gone back in time");
+    }
 
     private void OnSnapshotFetched(long end, MetadataSnapshot? snapshot)
     {
@@ -310,8 +315,8 @@ internal sealed class MetadataReplica : IMetadataLogHost
         (_store, ClusterId, Incarnation) = (store, stored.GroupId, stored.Incarnation);
         var (self, settings, state) = (new ReplicaId(_context.Id.Value, Incarnation), _context.Settings, stored.ToHardState());
         EndAtStart = store.MayLackTail || state.Power.MayLackTail ? 0 : store.End;
-        Log = new MetadataLog(
-            self, settings.Timing.Metadata, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
+        var options = RaftTiming.ForBoot(settings.Timing.Metadata, History.HasRebooted);
+        Log = new MetadataLog(self, options, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
         _storage.Identity?.Require(Image.ClusterVersion);
         Log.Begin();
         _context.Links.Attach(Image);

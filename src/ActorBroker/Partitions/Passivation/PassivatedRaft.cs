@@ -130,7 +130,8 @@ internal sealed class PassivatedRaft(
     private Exchange Begin(PassivatedReplica replica)
     {
         var summary = ReplicaSummary.Decode(replica.Summary);
-        var core = new RaftCore(new ReplicaId(node.Id.Value, summary.Incarnation), Options, summary.Hard, summary.RaftLog, Random);
+        var options = RaftTiming.ForBoot(Options, node.Storage.HasRebooted);
+        var core = new RaftCore(new ReplicaId(node.Id.Value, summary.Incarnation), options, summary.Hard, summary.RaftLog, Random);
         foreach (var peer in replica.Partition.Assigned.Replicas)
         {
             if (peer != node.Id && !Peers.CanReach(peer.Value))

@@ -47,7 +47,8 @@ internal sealed class Replica : IReplicatedLogHost
     public Replica(PartitionActor actor, ReplicaAssignment assignment, ReplicaStart start, PartitionLog log)
     {
         (_actor, Assignment, Log, LostTail) = (actor, assignment, log, new LostTailReporter(actor, this, start));
-        var (options, clock) = (PartitionContext.Settings.Timing.Partitions, PartitionContext.Storage.Clock);
+        var options = RaftTiming.ForBoot(PartitionContext.Settings.Timing.Partitions, PartitionContext.Storage.HasRebooted);
+        var clock = PartitionContext.Storage.Clock;
         Raft = new ReplicatedLog(start.Id, options, start.State, log, LogEpochs.Of(log), this, clock, ReplicaRandom.Of(PartitionContext))
         {
             MayBeRestored = PartitionContext.Storage.MayBeRestored && start is { Appointed: null, Suspended: null or { Leader: null } },
