@@ -8,7 +8,7 @@ namespace ActorBroker.Controller.Replication;
 
 /// <summary>Notices that the cluster's metadata is older than this node's partitions: because it was restored from a copy, or because stale
 /// nodes have outvoted this one.</summary>
-/// <remarks>The mark is never flushed, and earlier releases do not update it. An older mark is only less evidence.</remarks>
+/// <remarks>The mark is flushed only at the start, and earlier releases do not update it. An older mark is only less evidence.</remarks>
 internal sealed class HistoryCheck(ControllerContext context)
 {
     public const string FileName = "metadata.mark";
@@ -38,16 +38,21 @@ internal sealed class HistoryCheck(ControllerContext context)
                 + $"{mark.Version} of epoch {mark.Epoch}. Topics, settings and ACLs may be missing or out of date");
         }
 
-        Record(log);
+        Record(log, flushes: true);    // or a power failure could take the evidence of its own reboot
     }
 
-    public void Record(MetadataLog log)
+    public void Record(MetadataLog log, bool flushes = false)
     {
         var history = context.Node.Published.History = new AppliedHistory(log.State, log.Epochs);
         try
         {
             using var file = context.Node.Storage.Files.Open(PathIn(context));
             file.Write([.. history.End.Encode(), .. _boot], 0);
+            if (flushes)
+            {
+                file.Flush();
+                context.Node.Storage.Files.FlushFolder(context.Node.Storage.DataFolder);
+            }
         }
         catch (LogIOException cause)
         {
