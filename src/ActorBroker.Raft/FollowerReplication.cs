@@ -37,6 +37,7 @@ internal sealed class FollowerReplication(RaftState state, Election election)
             return;
         }
 
+        DropShiftedEntries(request);
         var from = request.FromOffset;
         if (from > state.Log.End || (from > state.Log.Commit && !MatchesPreviousEpoch(from, request.PrevEpoch)))
         {
@@ -175,6 +176,19 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         election.OnLeaderContact();
         state.FollowAfterDataLoss(lossEpoch);
         return true;
+    }
+
+    /// <summary>A hard state that is older than its log lacks control entries, so the later records have wrong indexes. A probe shows that
+    /// before the leader relies on them, and the replica fetches them again, as after a power loss.</summary>
+    private void DropShiftedEntries(AppendRequest request)
+    {
+        var (log, from) = (state.Log, request.FromOffset);
+        if (request is { HasEntries: false, ControlsBefore: > 0 } && state.Matched <= log.Commit && log.Commit < from && from <= log.End
+            && MatchesPreviousEpoch(from, request.PrevEpoch) && log.OffsetAt(from) != request.RecordsFrom)
+        {
+            state.MarkTailLost(state.Power.Cuts + 1);
+            state.TruncateTo(log.Commit);
+        }
     }
 
     private bool MatchesPreviousEpoch(long offset, int epoch) =>

@@ -52,7 +52,7 @@ public sealed record AppendRequest(
     /// <summary>The indexes of this request's entries that take no offset, ascending.</summary>
     public ImmutableArray<long> Controls { get; init; } = [];
 
-    /// <summary>The number of earlier entries that take no offset. Set only if <see cref="HasEntries"/>.</summary>
+    /// <summary>The number of earlier entries that take no offset. Without <see cref="HasEntries"/>, 0 may mean unknown.</summary>
     public long ControlsBefore { get; init; }
 
     /// <summary>Whether the bytes of [<see cref="RecordsFrom"/>, <see cref="RecordsEnd"/>) travel with this request.</summary>

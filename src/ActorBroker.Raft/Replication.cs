@@ -304,6 +304,6 @@ internal sealed class Replication(RaftState state)
         IsLast: IsQuiescing && end == from)
     {
         Controls = state.Log.Controls.Between(from, end),
-        ControlsBefore = end > from ? state.Log.Controls.CountBefore(from) : 0,
+        ControlsBefore = end > from || follower.State == ProgressState.Probe ? state.Log.Controls.CountBefore(from) : 0,
     };
 }

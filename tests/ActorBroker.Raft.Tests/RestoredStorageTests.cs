@@ -25,6 +25,17 @@ public sealed class RestoredStorageTests
         Assert.Equal(1, Campaign(core));
     }
 
+    [Fact]
+    public void A_follower_that_lacks_a_control_entry_fetches_its_uncommitted_records_again()
+    {
+        var core = Core(One, Stored with { CommitHint = 4 }, new LogState(0, 10, [new EpochStart(1, 0)]));
+
+        var response = Sent<AppendResponse>(Step(core, Probe(from: 10, previousEpoch: 1) with { ControlsBefore = 1 }));
+
+        Assert.Equal((AppendOutcome.Diverged, 4), (response.Outcome, response.EndOffset));
+        Assert.True(core.HardState.Power.MayLackTail);
+    }
+
     private static AppendRequest Probe(long from, int previousEpoch) =>
         new(Two, One, 1, from, previousEpoch, from, EpochHistory.None, [], 0, 0, 0);
 

@@ -572,6 +572,12 @@ internal sealed class ReplicatedLog
         try
         {
             var (_, batches, next) = _log.Read(from, new Offset(read.EndMax), bytesMax, firstBatchWhole: true);
+            if (batches is not null && IsSplit(batches, read.FromOffset))
+            {
+                batches.Dispose();    // the follower's indexes are wrong, which must not stop its leader
+                return (null, from);
+            }
+
             _lastRead = (read.ReadId, range, next);
             return (batches is null ? null : CompactedBatch.From(batches, new Offset(read.FromOffset)), next);
         }
@@ -579,6 +585,15 @@ internal sealed class ReplicatedLog
         {
             return (null, from);    // the owner repairs the range, and the follower's next heartbeat response repeats the read
         }
+    }
+
+    /// <summary>Whether the first batch begins before an offset, and has records from there on.</summary>
+    private static bool IsSplit(BatchLease batches, long offset)
+    {
+        Check.That(BatchView.ReadHeader(batches.Bytes.Span, batches.Length, out var first) == BatchError.None);
+        if (first.BaseOffset.Value >= offset) return false;
+        using var records = new RecordReader(first);
+        return records.MoveTo(new Offset(offset));
     }
 
     private void ForgetReads()
