@@ -8,15 +8,17 @@ namespace ActorBroker.Replication;
 /// <param name="Epoch">That of the last of them. A log with another epoch there has other records.</param>
 /// <param name="At">The offset of its control batch; −1 until the log has one.</param>
 /// <param name="AtEpoch">The epoch of that batch, which a later leader may replace.</param>
+/// <param name="Markers">The number of transaction markers that the replica which gave the range up could write again.</param>
 internal sealed record LostRange(
     [property: JsonPropertyName("From")] long From,
     [property: JsonPropertyName("End")] long End,
     [property: JsonPropertyName("Epoch")] int Epoch,
     [property: JsonPropertyName("At")] long At = -1,
-    [property: JsonPropertyName("AtEpoch")] int AtEpoch = -1)
+    [property: JsonPropertyName("AtEpoch")] int AtEpoch = -1,
+    [property: JsonPropertyName("Markers")] int Markers = 0)
 {
-    /// <summary>Big endian: format 0 in 2 bytes, topic ID, from, end, epoch.</summary>
-    private const int ValueBytes = 38;
+    /// <summary>Big endian: format 0 in 2 bytes, topic ID, from, end, epoch, markers.</summary>
+    private const int ValueBytes = 42;
 
     /// <returns>Null for any other batch, and for one that was copied from another topic.</returns>
     public static LostRange? Read(BatchView batch, Guid topicId)
@@ -30,7 +32,8 @@ internal sealed record LostRange(
             {
                 return new(
                     BinaryPrimitives.ReadInt64BigEndian(value[18..]), BinaryPrimitives.ReadInt64BigEndian(value[26..]),
-                    BinaryPrimitives.ReadInt32BigEndian(value[34..]), batch.BaseOffset.Value, batch.Epoch.Value);
+                    BinaryPrimitives.ReadInt32BigEndian(value[34..]), batch.BaseOffset.Value, batch.Epoch.Value,
+                    BinaryPrimitives.ReadInt32BigEndian(value[38..]));
             }
         }
 
@@ -47,6 +50,7 @@ internal sealed record LostRange(
         BinaryPrimitives.WriteInt64BigEndian(value[18..], From);
         BinaryPrimitives.WriteInt64BigEndian(value[26..], End);
         BinaryPrimitives.WriteInt32BigEndian(value[34..], Epoch);
+        BinaryPrimitives.WriteInt32BigEndian(value[38..], Markers);
         return ControlRecord.Batch(ControlType.AcceptedLoss, value, nowMs);
     }
 }

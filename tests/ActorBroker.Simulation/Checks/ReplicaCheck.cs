@@ -75,8 +75,12 @@ internal sealed class ReplicaCheck(ScriptContext run)
 
     /// <summary>A forced loss sets the last copy aside, as it must.</summary>
     private bool IsUndue(SetAside alarm) => !alarm.Reason.EndsWith(LossLedger.Reason, StringComparison.Ordinal)
+        && !IsOfLostMarker(alarm)
         && !(run.Budget.UnrecordedDeletions.Contains(alarm.Topic) && alarm.Reason.EndsWith("its deletion", StringComparison.Ordinal))
         && !(alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
+
+    private bool IsOfLostMarker(SetAside alarm) => run.TopicsOf(alarm.Topic) is [{ HasAcceptedLoss: true }]
+        && alarm.Reason.EndsWith(LossLedger.MarkersDiffer, StringComparison.Ordinal);
 
     private IEnumerable<Symptom> Compare(TopicPartition name, PartitionImage partition, long start)
     {
@@ -86,7 +90,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
         var isEqual = run.TopicsOf(name.Topic) is [{ WasCompacted: true }] ? LogBytes.HaveSameState(LogBytes.FromCommonStart(logs, start))
             : IsCompacted(name.Topic) ? LogBytes.HaveSameState(logs)
             : LogBytes.AreSame(logs, start);
-        if (!isEqual)
+        if (!isEqual && !Nodes.SelectMany(node => node.Alarms).Any(alarm => alarm.Topic == name.Topic && IsOfLostMarker(alarm)))
         {
             yield return new(
                 SymptomKind.Divergence, name.Topic, $"the replicas of {name} have {string.Join(", ", logs.Select(it => it.Length))} bytes");

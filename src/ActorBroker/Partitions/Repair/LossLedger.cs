@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Replication;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Versions;
 using Akka.Actor;
 
@@ -13,6 +14,8 @@ namespace ActorBroker.Partitions.Repair;
 internal sealed class LossLedger(IReplicaView actor, Replica replica)
 {
     public const string Reason = "an operator has accepted their loss on another replica";
+
+    public const string MarkersDiffer = "read_committed consumers may get other records from other replicas: see docs/repair.md";
 
     /// <summary>How often a pending loss is looked at.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
@@ -33,7 +36,7 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
     {
         if (Context.Peers.Supports(ClusterFeature.ReplicatedLosses) && !actor.Topic.Link.IsLinked && CommittedEndAt(from) is null)
         {
-            Add(new LostRange(from.Value, end.Value, Log.EpochAt(end + -1).Value));
+            Add(new LostRange(from.Value, end.Value, Log.EpochAt(end + -1).Value, Markers: CountMarkers(from, end)));
         }
     }
 
@@ -62,6 +65,7 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
 
         if (Pending?.FirstOrDefault(IsCommitted) is { } committed && TryApply(new Offset(committed.From), new Offset(committed.End)))
         {
+            CompareMarkers(committed);
             Remove(loss => loss == committed);
             actor.ActorContext.Self.Tell(RepairTick.Instance, ActorRefs.NoSender);
         }
@@ -98,6 +102,38 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
             _sentAt = clock.GetTimestamp();
             Context.Peers.Send(other.Node, new AnnounceLosses(Context.TopicId, Context.Name.Partition, losses));
         }
+    }
+
+    /// <summary>A marker decides about records outside the range, which clients may have read, so it is never dropped.</summary>
+    private void CompareMarkers(LostRange loss)
+    {
+        if (CountMarkers(new Offset(loss.From), new Offset(loss.End)) > loss.Markers)
+        {
+            Context.Storage.Disposal.SetAside.Add(SetAsideKind.Records, Context.Name.Topic,
+                $"offsets {loss.From} to {loss.End - 1} of {Context.Name} were given up, but node {Context.Node} still has transaction "
+                + $"markers there, so {MarkersDiffer}");
+        }
+    }
+
+    private int CountMarkers(Offset from, Offset end)
+    {
+        var count = 0;
+        try
+        {
+            for (from = Offset.Max(from, Log.Offsets.Start); from < end;)
+            {
+                using var lease = Log.ReadBatch(from);
+                if (lease is null || BatchView.ReadHeader(lease.Bytes.Span, lease.Length, out var batch) != BatchError.None) break;
+                count += batch is { IsControl: true, IsTransactional: true, RecordCount: > 0 } && batch.BaseOffset == from ? 1 : 0;
+                from = batch.NextOffset;
+            }
+        }
+        catch (LogCorruptException damage) when (damage.Range is not null)
+        {
+            // New damage raises its own alarm.
+        }
+
+        return count;
     }
 
     /// <returns>False while a repair has yet to write the gap.</returns>
