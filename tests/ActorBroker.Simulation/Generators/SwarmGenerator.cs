@@ -83,6 +83,9 @@ internal sealed class SwarmGenerator
         }
 
         var linked = string.Join(' ', _settings.Except(["table"]).Select(ChoiceOf));
+
+        // A link rightly stops if its source removes markers or tombstones during an outage of the target.
+        linked = linked.Replace("delete.retention.ms=1000", "delete.retention.ms=3600000", StringComparison.Ordinal);
         if (_random.OneIn(10)) _steps.Add($"topic linked cluster=other {linked}; link linked");
         Write();
         _steps.Add($"wait {_random.OneOf(2, 8)}; snapshot *");
