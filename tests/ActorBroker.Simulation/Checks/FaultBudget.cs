@@ -7,6 +7,7 @@ namespace ActorBroker.Simulation.Checks;
 internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
 {
     private readonly HashSet<Node> _lostData = [], _rolledBack = [], _replaced = [], _lagging = [], _unflushed = [];
+    private readonly HashSet<Node> _lostUnflushed = [];
     private bool _wasExceeded, _mayHaveFewVoters;
 
     /// <summary>Whether nothing has happened that could make a request fail.</summary>
@@ -37,8 +38,13 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
         || (_mayHaveFewVoters && HasLostMetadata)
         || _rolledBack.Any(node => _lagging.Any(other => other != node)));
 
-    /// <summary>Whether every directory was replaced as a whole, so that no node can know what is missing.</summary>
-    public bool LeavesNoEvidence => _replaced.Count == nodes.Count;
+    /// <summary>Whether no node can know what is missing: every directory was replaced as a whole, or a majority has older journals, and a
+    /// power failure has taken what all nodes had written since.</summary>
+    public bool LeavesNoEvidence => _replaced.Count == nodes.Count
+        || (2 * OlderJournals.Count > nodes.Count && nodes.Count > 1 && _replaced.Union(_lostUnflushed).Count() == nodes.Count);
+
+    /// <summary>The nodes whose Raft states were restored from a copy.</summary>
+    public HashSet<Node> OlderJournals { get; } = [];
 
     /// <summary>Whether every partition has a majority of replicas without a fault.</summary>
     public bool MustBeAvailable => !IsExceeded && Faulty.Union(_lostData).Count() <= Spare;
@@ -48,6 +54,9 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
 
     /// <summary>The number of replicas that every partition can do without.</summary>
     private int Spare => nodes.Count >= 3 && !HasPairs ? 1 : 0;
+
+    /// <summary>Such a node may have to fetch records again, and cannot tell that they are the ones that it sets aside.</summary>
+    public bool HasJournalOlderThanLogs(Node node) => OlderJournals.Contains(node) && !_replaced.Contains(node);
 
     public bool HasAlwaysFlushed(Node node) =>
         !_unflushed.Contains(node) && node.Settings.TopicDefaults.FlushPolicy == FlushPolicy.BeforeAck;
@@ -69,7 +78,9 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
 
     public void LoseUnflushed(Node node)
     {
-        if (!HasAlwaysFlushed(node)) _lostData.Add(node);
+        if (HasAlwaysFlushed(node)) return;
+        _lostData.Add(node);
+        _lostUnflushed.Add(node);
     }
 
     public void LoseData(Node node, bool isRollback, bool isWhole = false)
@@ -87,6 +98,7 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     {
         (_wasExceeded, IsCalm, _mayHaveFewVoters, HasLostMetadata) = (IsExceeded, true, false, false);
         _lostData.Clear();
+        _lostUnflushed.Clear();
         _rolledBack.Clear();
         _lagging.Clear();
     }

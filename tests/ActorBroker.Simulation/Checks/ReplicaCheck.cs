@@ -67,17 +67,23 @@ internal sealed class ReplicaCheck(ScriptContext run)
         return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
         [
             .. left,
-            .. Nodes.SelectMany(node => node.Alarms.Where(IsUndue), (node, alarm) => $"node {node.Id} has raised an alarm: {alarm.Reason}"),
+            .. Nodes.SelectMany(node => node.Alarms.Where(alarm => !IsDue(node, alarm))
+                .Select(alarm => $"node {node.Id} has raised an alarm: {alarm.Reason}")),
             .. run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [],
             .. run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [],
         ]));
     }
 
-    /// <summary>A forced loss sets the last copy aside, as it must.</summary>
-    private bool IsUndue(SetAside alarm) => !alarm.Reason.EndsWith(LossLedger.Reason, StringComparison.Ordinal)
-        && !IsOfLostMarker(alarm)
-        && !(run.Budget.UnrecordedDeletions.Contains(alarm.Topic) && alarm.Reason.EndsWith("its deletion", StringComparison.Ordinal))
-        && !(alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
+    /// <summary>Whether the faults call for an alarm, although the clients have noticed nothing.</summary>
+    private bool IsDue(Node node, SetAside alarm)
+    {
+        return Says(LossLedger.Reason) || IsOfLostMarker(alarm)
+            || (Says("nor of its deletion") && run.Budget.UnrecordedDeletions.Contains(alarm.Topic))
+            || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
+            || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
+
+        bool Says(string cause) => alarm.Reason.EndsWith(cause, StringComparison.Ordinal);
+    }
 
     private bool IsOfLostMarker(SetAside alarm) => run.TopicsOf(alarm.Topic) is [{ HasAcceptedLoss: true }]
         && alarm.Reason.EndsWith(LossLedger.MarkersDiffer, StringComparison.Ordinal);

@@ -63,6 +63,7 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
         faults.Heal(node);
         run.Budget.LoseData(node, isRollback: verb == "age", isWhole: step[1] == "." && verb is "age" or "delete");
         run.Budget.HasLostMetadata |= step[1].Split('/')[0] is "." or "metadata";
+        if (verb == "age" && step[1] is "." or "metadata") run.Budget.OlderJournals.Add(node);
         StoredCopies.Inject(run, () => edit(node, step[1]));
         node.Disk.FlushFolder("/");
     });
