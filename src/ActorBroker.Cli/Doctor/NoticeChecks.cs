@@ -14,6 +14,9 @@ internal static class NoticeChecks
             HungDiskNames.Notice => new Finding(
                 Severity.Problem, notice.Kind, notice.Subject, notice.Text,
                 "check the volume or its mount; the node recovers by itself once the disk responds", "doctor"),
+            HungDiskNames.ErrorNotice => new Finding(
+                Severity.Problem, notice.Kind, notice.Subject, notice.Text,
+                "its log has the cause; the node recovers by itself once the disk works", "doctor"),
             TrashNames.SettingsDiffer => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,
                 "give all nodes the same value in their files, restart them, and check again", "doctor"),

@@ -25,6 +25,9 @@ public interface IClusterMetadata
     /// <summary>Whether <see cref="Controller"/> accepts a timeout with a command, and retries the command until that timeout
     /// expires.</summary>
     internal bool RetriesCommands => false;
+
+    /// <summary>Whether this node's controller has stopped, because it cannot read or write the metadata.</summary>
+    internal bool IsStopped => false;
 }
 
 /// <summary>Holds the controller's latest image for readers on other threads.</summary>
@@ -93,6 +96,8 @@ internal sealed class ClusterMetadata(PublishedImage image, IActorRef controller
     public IActorRef Controller => image.Substitute ?? controller;
 
     public bool RetriesCommands => true;
+
+    public bool IsStopped => image.Substitute is not null;
 
     public int? VersionOf(NodeId node) => image.Versions.TryGetValue(node, out var version) ? version : null;
 }

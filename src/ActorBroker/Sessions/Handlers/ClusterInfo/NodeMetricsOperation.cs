@@ -37,6 +37,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
         _metrics.LastScrubMs = node.Scrubs.LastEndedMs;
         AddNotices(node);
         AddCertificateNotice(node);
+        AddMetadataNotice(node);
         AddTopics(node);
         AddCommittedOffsets(node);
         if (node.Storage.Speed.Hang is { } hang)
@@ -86,6 +87,15 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
         {
             var kind = expiry.Left > TimeSpan.Zero ? CertificateNotices.Expiring : CertificateNotices.Expired;
             _metrics.Notices.Add(new() { Kind = kind, Subject = node.Node.ToString(), Text = $"node {node.Node}'s {expiry.Text}" });
+        }
+    }
+
+    private void AddMetadataNotice(NodeServices node)
+    {
+        if (node.Metadata.IsStopped && node.Storage.Space.Shortage is null)
+        {
+            var text = $"node {node.Node} cannot read or write its metadata in {node.Storage.MetadataFolder}";
+            _metrics.Notices.Add(new() { Kind = HungDiskNames.ErrorNotice, Subject = node.Node.ToString(), Text = text });
         }
     }
 
