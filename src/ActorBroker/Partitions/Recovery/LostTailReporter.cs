@@ -1,3 +1,4 @@
+using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
@@ -14,6 +15,9 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
     private readonly int _lossEpochAtStart = start.State.Power.Epoch, _epochAtStart = start.State.Epoch;
     private readonly bool _mayLackUnflushed = start.MayLackUnflushed;
     private int _sureVoteEpoch;
+
+    /// <summary>A volume snapshot from before the topic's creation looks like a replica that has never run.</summary>
+    private bool _mayHaveLostAll = start.IsBlank && actor.PartitionContext.Storage.HasRebooted;
 
     /// <summary>See <see cref="Flushing.Interrupted"/>.</summary>
     public bool IsInterrupted { get; private set; } = actor.Stored.Facts?.Flushing == Flushing.Interrupted;
@@ -36,7 +40,14 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
             RaiseIfInterrupted();
         }
 
+        if (_mayHaveLostAll && !power.MayLackTail && raft.Membership.Voters.Length > 2 && HasRecordsBefore(power.Epoch))
+        {
+            Raise($"most replicas of {actor.PartitionContext.Name} have started without their data, so acknowledged records may be missing "
+                + $"from offset {replica.Log.EndOfEpoch(new LeaderEpoch(power.Epoch - 1)).EndOffset} on");
+        }
+
         IsInterrupted &= power.MayLackTail;
+        _mayHaveLostAll &= power.MayLackTail;
     }
 
     public void AfterPersist(PowerLoss power)
@@ -75,13 +86,18 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
         RaiseIfInterrupted();
     }
 
+    private bool HasRecordsBefore(int epoch) => replica.Log.Offsets is var offsets && offsets.Start < offsets.End
+        && replica.Log.EpochAt(offsets.Start).Value < epoch;
+
+    private void Raise(string finding) =>
+        actor.PartitionContext.Storage.Disposal.SetAside.Add(SetAsideKind.Unflushed, actor.PartitionContext.Name.Topic, finding);
+
     private void RaiseIfInterrupted()
     {
         if (IsInterrupted)
         {
             var name = actor.PartitionContext.Name;
-            actor.PartitionContext.Storage.Disposal.SetAside.Add(SetAsideKind.Unflushed, name.Topic,
-                $"a reboot or a failed flush may have taken acknowledged records of {name}, from offset {replica.Log.Recovery.End} on");
+            Raise($"a reboot or a failed flush may have taken acknowledged records of {name}, from offset {replica.Log.Recovery.End} on");
             IsInterrupted = false;
         }
     }

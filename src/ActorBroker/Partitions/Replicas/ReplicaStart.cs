@@ -18,4 +18,7 @@ internal sealed record ReplicaStart(ReplicaId Id, HardState State)
 
     /// <summary>The replica has acknowledged records before it flushed them, and may have lost some.</summary>
     public bool MayLackUnflushed { get; init; }
+
+    /// <summary>See <see cref="Recovery.Origin.Blank"/>.</summary>
+    public bool IsBlank { get; init; }
 }

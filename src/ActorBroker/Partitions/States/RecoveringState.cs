@@ -163,6 +163,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         var start = new ReplicaStart(new ReplicaId(PartitionContext.Node.Value, identity.Incarnation), identity.State!)
         {
             MayLackUnflushed = verdict == RecoveryVerdict.Unsure && log is not null && _inspection.AcknowledgedUnflushed,
+            IsBlank = identity.Origin == Origin.Blank,
         };
 
         // A member without a log gets the root from its leader. A sole voter has no other way to its records in the object store.
