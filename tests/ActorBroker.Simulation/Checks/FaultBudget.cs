@@ -8,7 +8,7 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
 {
     private readonly HashSet<Node> _lostData = [], _rolledBack = [], _replaced = [], _lagging = [], _unflushed = [];
     private readonly HashSet<Node> _lostUnflushed = [];
-    private bool _wasExceeded, _mayHaveFewVoters;
+    private bool _wasExceeded, _hasRestoredAllCopies, _mayHaveFewVoters;
 
     /// <summary>Whether nothing has happened that could make a request fail.</summary>
     public bool IsCalm { get; private set; } = true;
@@ -38,9 +38,9 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
         || (_mayHaveFewVoters && HasLostMetadata)
         || _rolledBack.Any(node => _lagging.Any(other => other != node)));
 
-    /// <summary>Whether no node can know what is missing: every directory was replaced as a whole, or a majority has older journals, and a
-    /// power failure has taken what all nodes had written since.</summary>
-    public bool LeavesNoEvidence => _replaced.Count == nodes.Count
+    /// <summary>Whether no node can know what is missing: every directory was replaced as a whole, or each one that held some record was
+    /// restored, or a majority has older journals while a power failure has taken what all nodes had written since.</summary>
+    public bool LeavesNoEvidence => _replaced.Count == nodes.Count || _hasRestoredAllCopies
         || (2 * OlderJournals.Count > nodes.Count && nodes.Count > 1 && _replaced.Union(_lostUnflushed).Count() == nodes.Count);
 
     /// <summary>The nodes whose Raft states were restored from a copy.</summary>
@@ -90,6 +90,9 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
         if (isRollback) _rolledBack.Add(node);
         if (isWhole) _replaced.Add(node);
     }
+
+    /// <summary>A volume snapshot has replaced a replica that held the last copy of a record with an older replica.</summary>
+    public void OnLastCopyRestoredOver() => _hasRestoredAllCopies |= OlderJournals.Intersect(_replaced).Count() > 1;
 
     public void OnTimePassed() => _lagging.UnionWith(Faulty);
 

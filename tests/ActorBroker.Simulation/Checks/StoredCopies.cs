@@ -8,7 +8,8 @@ namespace ActorBroker.Simulation.Checks;
 internal static class StoredCopies
 {
     /// <summary>Injects a fault, and notes the records whose last copy it takes.</summary>
-    public static void Inject(ScriptContext run, Action fault)
+    /// <returns>The topics of those records.</returns>
+    public static TopicModel[] Inject(ScriptContext run, Action fault)
     {
         var before = Find(run);
         fault();
@@ -18,6 +19,8 @@ internal static class StoredCopies
         {
             record.IsTakenByFault = true;
         }
+
+        return [.. run.Topics.Where(topic => topic.Sent.Any(record => taken.Contains(record.Content.Id)))];
     }
 
     public static IEnumerable<Symptom> Violations(ScriptContext run)

@@ -64,7 +64,12 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
         run.Budget.LoseData(node, isRollback: verb == "age", isWhole: step[1] == "." && verb is "age" or "delete");
         run.Budget.HasLostMetadata |= step[1].Split('/')[0] is "." or "metadata";
         if (verb == "age" && step[1] is "." or "metadata") run.Budget.OlderJournals.Add(node);
-        StoredCopies.Inject(run, () => edit(node, step[1]));
+        var taken = StoredCopies.Inject(run, () => edit(node, step[1]));
+        if (verb == "age" && step[1] == "." && taken.Any(topic => node.Folders.Contains($"{topic.Partition}")))
+        {
+            run.Budget.OnLastCopyRestoredOver();
+        }
+
         node.Disk.FlushFolder("/");
     });
 
