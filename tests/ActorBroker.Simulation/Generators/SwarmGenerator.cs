@@ -86,7 +86,8 @@ internal sealed class SwarmGenerator
 
         // A link rightly stops if its source removes markers or tombstones during an outage of the target.
         linked = linked.Replace("delete.retention.ms=1000", "delete.retention.ms=3600000", StringComparison.Ordinal);
-        if (_random.OneIn(10)) _steps.Add($"topic linked cluster=other {linked}; link linked");
+        var isLinked = _random.OneIn(10);
+        if (isLinked) _steps.Add($"topic linked cluster=other {linked}; link linked");
         Write();
         _steps.Add($"wait {_random.OneOf(2, 8)}; snapshot *");
         Write();
@@ -95,6 +96,7 @@ internal sealed class SwarmGenerator
 
         // A full disk empties the trash, as it must, so the operator is quicker than the faults that fill disks.
         if (_mistake is not null && (hasRandomFaults || _faults.Contains("fill-disk $N"))) _steps.Add("undo");
+        if (hasRandomFaults && isLinked && _nodes.Length > 1) _steps.Add("reassign linked 1,2,3; wait 5");    // they replace disks
         if (hasRandomFaults) AddRandomFaults();
         for (var episodes = _random.OneOf(1, 1, 2); episodes > 0; episodes--)
         {

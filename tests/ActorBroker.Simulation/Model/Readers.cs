@@ -1,6 +1,7 @@
 using ActorBroker.Backup;
 using ActorBroker.Client;
 using ActorBroker.Log;
+using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Scripts;
@@ -155,6 +156,7 @@ internal sealed class Readers(ScriptContext run)
             job.Accept();
         }
 
-        return [.. read.Values];
+        var hasStalled = read.Count == 0 && topic.MissingFrom(read.Values).Any();
+        return hasStalled ? throw new BrokerException(SessionError.TimedOut, "no record has arrived") : [.. read.Values];
     }
 }

@@ -106,8 +106,13 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         {
             _world.AddTrace("fault", $"{step}");
             Taken.Add(step);
-            var began = _world.Now;
+            var (began, topicsBefore) = (_world.Now, run.Cluster.Image.Topics);
             await act(step);
+            if (run.Budget.Faulty.Count > 0)
+            {
+                run.Budget.TopicsWithoutSpare.UnionWith(run.Cluster.Image.Topics.Keys.Except(topicsBefore.Keys));
+            }
+
             if (_world.Now > began && step.Verb != "stop") run.Budget.OnTimePassed();
         }
 

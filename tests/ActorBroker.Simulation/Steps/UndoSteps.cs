@@ -98,7 +98,9 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
                 && run.World.Now < deadline)
             {
                 run.World.AddTrace("fault", "the restore has ended early", failure.Message);
-                acceptsLoss |= run.Budget.IsExceeded && failure.Message.Contains("rebooted", StringComparison.Ordinal);
+                var hasWaited = run.Budget.HasDamage && run.World.Now > deadline - (ClusterCheck.RecoveryMax / 3);
+                var advice = hasWaited ? "--accept-loss" : "rebooted";
+                acceptsLoss |= run.Budget.IsExceeded && failure.Message.Contains(advice, StringComparison.Ordinal);
                 if (acceptsLoss) topic.AcceptLoss(from: 0);
                 await run.PauseAsync(1);
                 if (run.Cluster.Image.Topic(target) is { } done && !done.Configs.ContainsKey("link.source")) return;
