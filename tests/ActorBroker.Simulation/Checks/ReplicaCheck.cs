@@ -93,7 +93,10 @@ internal sealed class ReplicaCheck(ScriptContext run)
         var leaderLog = partition.Leader == NodeId.None ? [] : Nodes[partition.Leader.Value - 1].LogOf(name);
         byte[][] logs = [.. partition.Replicas.Select(node => Nodes[node.Value - 1].LogOf(name))
             .Select(log => LogBytes.WithoutUncommittedTail(log, leaderLog, partition.Epoch))];
-        var isEqual = run.TopicsOf(name.Topic) is [{ WasCompacted: true }] ? LogBytes.HaveSameState(LogBytes.FromCommonStart(logs, start))
+
+        // Some replicas may have compacted the predecessor of a lost record, and others not.
+        var isEqual = run.TopicsOf(name.Topic) is [{ WasCompacted: true } topic]
+            ? LogBytes.HaveSameState(LogBytes.FromCommonStart(logs, Math.Max(start, topic.LastLossFrom)))
             : IsCompacted(name.Topic) ? LogBytes.HaveSameState(logs)
             : LogBytes.AreSame(logs, start);
         if (!isEqual && !Nodes.SelectMany(node => node.Alarms).Any(alarm => alarm.Topic == name.Topic && IsOfLostMarker(alarm)))

@@ -36,6 +36,9 @@ internal sealed class TopicModel
 
     public bool HasAcceptedLoss { get; private set; }
 
+    /// <summary>The highest offset at which an accepted loss begins.</summary>
+    public long LastLossFrom { get; private set; }
+
     /// <summary>The highest offset that an acknowledged DeleteRecords has named.</summary>
     public long DeletedBefore { get; set; }
 
@@ -87,6 +90,7 @@ internal sealed class TopicModel
     {
         AllowDeletion(record => !(record.Offset < from));
         (HasAllVersions, HasAcceptedLoss, DeletedBefore) = (false, true, 0);
+        LastLossFrom = Math.Max(LastLossFrom, from);
     }
 
     /// <returns>Null if either response is right.</returns>
@@ -109,7 +113,9 @@ internal sealed class TopicModel
 
             (sent.Outcome, sent.Offset, sent.Timestamp) =
                 (Outcome.Committed, sent.Offset ?? record.Offset, sent.Timestamp ?? record.Timestamp);
-            if (!sent.MayRepeat && (copies.Count() > 1 || record.Offset != sent.Offset))
+            // The lost batch may be the one that recorded a delayed record's delivery.
+            var mayRepeat = sent.MayRepeat || (HasAcceptedLoss && sent.MayBeDelayed);
+            if (!mayRepeat && (copies.Count() > 1 || record.Offset != sent.Offset))
             {
                 found.Add((SymptomKind.Duplicate, $"has {sent}, found at {string.Join(" and ", copies.Select(each => each.Offset))}"));
             }
