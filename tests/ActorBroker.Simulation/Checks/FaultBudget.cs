@@ -41,7 +41,7 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>Whether no node can know what is missing: every directory was replaced as a whole, or each one that held some record was
     /// restored, or a majority has older journals while a power failure has taken what all nodes had written since.</summary>
     public bool LeavesNoEvidence => _replaced.Count == nodes.Count || _hasRestoredAllCopies
-        || (2 * OlderJournals.Count > nodes.Count && nodes.Count > 1 && _replaced.Union(_lostUnflushed).Count() == nodes.Count);
+        || (2 * OlderJournals.Count > nodes.Count && _replaced.Union(_lostUnflushed).Count() == nodes.Count);
 
     /// <summary>The nodes whose Raft states were restored from a copy.</summary>
     public HashSet<Node> OlderJournals { get; } = [];
