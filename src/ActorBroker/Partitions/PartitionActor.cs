@@ -7,7 +7,6 @@ using ActorBroker.Partitions.Keys;
 using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Reads;
-using ActorBroker.Partitions.Recovery;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.States;

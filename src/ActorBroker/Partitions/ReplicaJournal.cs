@@ -4,7 +4,6 @@ using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Recovery;
 using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
-using ActorBroker.Storage;
 using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
