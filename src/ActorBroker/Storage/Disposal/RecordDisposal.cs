@@ -128,7 +128,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Empties the log of a follower that is behind its leader's log start.</summary>
     public void Reset(PartitionLog log, Offset start, LeaderEpoch epochBefore, byte[]? producers)
     {
-        KeepTail(log, log.Offsets.HighWatermark, IsSuspended ? Removal.RecoveredTail : Removal.UncommittedTail);
+        // Raft compares indexes, so the log can reach past that offset, and the leader may lack those records.
+        KeepTail(log, IsSuspended ? Offset.Min(log.Offsets.HighWatermark, start) : start, Removal.RecoveredTail);
         log.StartOverWith(start, epochBefore, producers);
     }
 
