@@ -1,7 +1,6 @@
 using ActorBroker.Backup;
 using ActorBroker.Client;
 using ActorBroker.Log;
-using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Scripts;
