@@ -587,13 +587,13 @@ internal sealed class ReplicatedLog
         }
     }
 
-    /// <summary>Whether the first batch begins before an offset, and has records from there on.</summary>
+    /// <summary>Whether the first batch begins before an offset, and may have records from there on.</summary>
     private static bool IsSplit(BatchLease batches, long offset)
     {
         Check.That(BatchView.ReadHeader(batches.Bytes.Span, batches.Length, out var first) == BatchError.None);
         if (first.BaseOffset.Value >= offset) return false;
         using var records = new RecordReader(first);
-        return records.MoveTo(new Offset(offset));
+        return records.MoveTo(new Offset(offset)) || records.Error != BatchError.None;
     }
 
     private void ForgetReads()
