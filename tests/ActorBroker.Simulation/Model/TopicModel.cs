@@ -111,6 +111,8 @@ internal sealed class TopicModel
                 continue;
             }
 
+            // A record that shares its batch with a delayed one is acknowledged without an offset.
+            if (sent.Offset == -1 && Sent.Any(other => other.MayBeDelayed)) sent.Offset = null;
             (sent.Outcome, sent.Offset, sent.Timestamp) =
                 (Outcome.Committed, sent.Offset ?? record.Offset, sent.Timestamp ?? record.Timestamp);
             // The lost batch may be the one that recorded a delayed record's delivery.
