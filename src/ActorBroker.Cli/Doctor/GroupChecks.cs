@@ -123,7 +123,8 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
             Problem, "hanging-transaction", topic,
             $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
-            "abort it, which discards its records even if its commit marker was lost in a damaged range",
+            "if its marker was given up and another replica may have it, follow docs/repair.md. Otherwise abort it, which discards its "
+            + "records even if it was committed",
             "transactions", "hanging", topic, "--abort")));
         return findings;
     }

@@ -15,7 +15,8 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
 {
     public const string Reason = "an operator has accepted their loss on another replica";
 
-    public const string MarkersDiffer = "read_committed consumers may get other records from other replicas: see docs/repair.md";
+    public const string MarkersDiffer =
+        "read_committed consumers may get other records from other replicas. Follow docs/repair.md first";
 
     /// <summary>How often a pending loss is looked at.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
@@ -109,7 +110,7 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
     {
         if (CountMarkers(new Offset(loss.From), new Offset(loss.End)) > loss.Markers)
         {
-            Context.Storage.Disposal.SetAside.Add(SetAsideKind.Records, Context.Name.Topic,
+            Context.Storage.Disposal.SetAside.Add(SetAsideKind.Unflushed, Context.Name.Topic,
                 $"offsets {loss.From} to {loss.End - 1} of {Context.Name} were given up, but node {Context.Node} still has transaction "
                 + $"markers there, so {MarkersDiffer}");
         }

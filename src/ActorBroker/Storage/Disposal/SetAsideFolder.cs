@@ -18,7 +18,7 @@ internal enum SetAsideKind
     /// <summary>No data, but the finding that something has gone back in time. It suspends deletions until an operator purges it.</summary>
     Rollback,
 
-    /// <summary>No data, but the finding that a partition has continued although its unflushed records may be gone.</summary>
+    /// <summary>No data, but the finding that a partition has continued although records may be gone, usually unflushed ones.</summary>
     Unflushed,
 }
 
