@@ -29,7 +29,7 @@ public sealed class SegmentCheck : IDisposable
     /// <summary>The batches whose last offset is in [From, End) count for <see cref="Digest"/>. Set it before the first step.</summary>
     public (Offset From, Offset End) DigestRange { get; set; }
 
-    /// <summary>A sum over the offsets and CRCs of the batches with users' records. Equal logs have equal totals, wherever their
+    /// <summary>A sum over the batches with users' records, and the transaction markers. Equal logs have equal totals, wherever their
     /// segments end.</summary>
     public long Digest { get; private set; }
 
@@ -87,10 +87,12 @@ public sealed class SegmentCheck : IDisposable
         while (_next.BaseOffset < End && _next.Position - first < Math.Max(bytes, 1) && walk.MoveNextVerified(End, _epochs))
         {
             if (decodesRecords) _damaged.AddIfUndecodable(walk.Current, Path, walk.Position);
-            if (walk.Current is { IsControl: false, RecordCount: > 0 } batch
+            if (walk.Current is { RecordCount: > 0 } batch && (!batch.IsControl || batch.IsTransactional)
                 && DigestRange.From <= batch.LastOffset && batch.LastOffset < DigestRange.End)
             {
-                Digest = unchecked(Digest + (((2 * batch.BaseOffset.Value) + 1) * (batch.Crc + 1L)));
+                // A marker that was written again after a loss has another timestamp, and so another CRC.
+                var content = batch.IsControl ? batch.ProducerId : batch.Crc;
+                Digest = unchecked(Digest + (((2 * batch.BaseOffset.Value) + 1) * (content + 1)));
             }
 
             _next = new BatchPosition(walk.Position + walk.Current.SizeInBytes, walk.NextOffset);

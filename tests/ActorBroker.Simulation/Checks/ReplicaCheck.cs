@@ -20,7 +20,9 @@ internal sealed class ReplicaCheck(ScriptContext run)
     /// <param name="isIdle">Whether all clients have stopped writing.</param>
     public async Task RunAsync(TimeSpan deadline, bool isIdle)
     {
-        await Task.WhenAll(Nodes.Where(_ => run.Budget.HasDamage).Select(node => ScrubAsync(node, deadline)));
+        var lacksMarker = Nodes.SelectMany(node => node.Alarms).Any(IsOfLostMarker);
+        await (lacksMarker ? RequireDifferenceAsync()
+            : Task.WhenAll(Nodes.Where(_ => run.Budget.HasDamage).Select(node => ScrubAsync(node, deadline))));
         for (; ; await run.PauseAsync(1))
         {
             Symptom[] found = [.. Unrepaired(OfNodes())];
@@ -45,6 +47,17 @@ internal sealed class ReplicaCheck(ScriptContext run)
         }
 
         run.Report(SymptomKind.Unrepaired, "", $"no scrub of node {node.Id} is clean");
+    }
+
+    /// <summary>A scrub does not compare compacted topics, or what has left the disks.</summary>
+    private async Task RequireDifferenceAsync()
+    {
+        var topics = Nodes.SelectMany(node => node.Alarms).Where(IsOfLostMarker).SelectMany(alarm => run.TopicsOf(alarm.Topic));
+        if (topics.Any(topic => !topic.WasCompacted && !topic.MayHave("remote.storage.enable", "true"))
+            && !(await Task.WhenAll(Nodes.Select(node => OperatorSteps.ScrubAsync(run, node)))).Contains(false))
+        {
+            run.Report(SymptomKind.Wrong, "", "no scrub notices that some replicas lack a transaction marker");
+        }
     }
 
     private IEnumerable<string> OfNodes() =>
