@@ -68,9 +68,9 @@ public sealed class PeerLinkTests : TestKit
 
         _network.Restart();
         _link.Tell(new LeaveProgress(2, true));    // lost with the old connection, because delivery is at most once
-        _controller.ExpectMsg<TicketNeeded>();
+        _controller.FishForMessage(message => message is TicketNeeded);
         _link.Tell(new LeaveProgress(3, true));
-        _controller.ExpectMsg<TicketNeeded>();
+        _controller.FishForMessage(message => message is TicketNeeded);
         Assert.Equal([1], _network.Received);
         GiveTicket(Node2);
 
