@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Disk;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Recovery;
+using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
 using ActorBroker.Versions;
@@ -96,7 +97,7 @@ internal sealed class ReplicaJournal(PartitionActor actor)
     public void AfterMessage(object message)
     {
         _activationFlush?.AfterMessage(message);
-        StoreChangedFacts();
+        StoreChangedFacts(isDecision: message is RepairDamage);
     }
 
     /// <returns>Whether the replica can continue without the event. The log's own files still have the facts of a background write, and
@@ -131,7 +132,8 @@ internal sealed class ReplicaJournal(PartitionActor actor)
     }
 
     /// <summary>Most facts are second copies, so requests do not wait for them.</summary>
-    private void StoreChangedFacts()
+    /// <param name="isDecision">An operator has made the change, and is told only when it is durable.</param>
+    private void StoreChangedFacts(bool isDecision = false)
     {
         if (_persisting > 0 || actor.State is not IActiveState { Replica.Facts: var facts } || facts == Facts
             || _stored is not IWholeState last || !PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts))
@@ -139,7 +141,7 @@ internal sealed class ReplicaJournal(PartitionActor actor)
             return;
         }
 
-        if (facts.Flushing != Facts?.Flushing || facts.Losses != Facts?.Losses)
+        if (isDecision || facts.Flushing != Facts?.Flushing || facts.Losses != Facts?.Losses)
         {
             PersistThen(last, static () => { });
         }

@@ -127,7 +127,16 @@ internal sealed class ReplicaRepair(IReplicaView actor, Replica replica)
         }
 
         Update();
-        _tracker.Await(command.Id, client, command.Loss, [.. command.ObjectOutcomes ?? [], .. CutTail.OnRepair(command.Loss)]);
+        var endsAlarm = CutTail.IsRaised && command.Loss != LossPolicy.Keep;
+        DamageEvent[] outcomes = [.. command.ObjectOutcomes ?? [], .. CutTail.OnRepair(command.Loss)];
+        if (endsAlarm)
+        {
+            // Continues once the journal has the change. After a crash, its older facts would bring the alarm back.
+            actor.ActorContext.Self.Tell(command with { ObjectOutcomes = [.. outcomes] }, client);
+            return;
+        }
+
+        _tracker.Await(command.Id, client, command.Loss, [.. outcomes]);
     }
 
     private void Update()
