@@ -9,10 +9,16 @@ namespace ActorBroker.Log.Files;
 /// handle.</remarks>
 internal sealed class DiskFile : ILogFile
 {
+    /// <summary>How long a successful write vouches for the file, see <see cref="Overwrite"/>.</summary>
+    private const int TrustedMs = 250;
+
     private readonly OpenFiles _open;
     private readonly bool _isDurable;
     private SafeFileHandle? _handle;
     private volatile IOException? _lostWrite;
+    private MappedPage? _page;
+    private long _trustedUntil;
+    private bool _hasTriedMapping;
     private bool _wasUsed;
     private bool _isClosed;
 
@@ -146,6 +152,22 @@ internal sealed class DiskFile : ILogFile
         }
     }
 
+    /// <summary>Replaces the content of a small file whose length never changes. Frequent calls need almost no system calls.</summary>
+    /// <remarks>A mapping can report an error only by ending the process. It is therefore used only shortly after an ordinary write, which
+    /// has loaded the page and reserved its space, or else has thrown.</remarks>
+    public void Overwrite(ReadOnlySpan<byte> bytes)
+    {
+        var now = Environment.TickCount64;
+        if (now < _trustedUntil && (_page ??= MapOnce()) is { } page)
+        {
+            page.Write(bytes);
+            return;
+        }
+
+        Write(bytes, 0);
+        _trustedUntil = now + TrustedMs;
+    }
+
     public void SetLength(long length)
     {
         while (true)
@@ -197,6 +219,7 @@ internal sealed class DiskFile : ILogFile
     public void Dispose()
     {
         _isClosed = true;
+        _page?.Dispose();
         _open.Remove(this);
         Interlocked.Exchange(ref _handle, null)?.Dispose();
     }
@@ -224,6 +247,20 @@ internal sealed class DiskFile : ILogFile
     private static bool IsIOFailure(Exception cause) => cause is IOException or UnauthorizedAccessException or ObjectDisposedException;
 
     private bool WasEvicted(SafeFileHandle? handle) => handle is { IsClosed: true } && !_isClosed;
+
+    private MappedPage? MapOnce()
+    {
+        if (_hasTriedMapping) return null;
+        _hasTriedMapping = true;
+        try
+        {
+            return MappedPage.TryMap(Handle());
+        }
+        catch (Exception cause) when (IsIOFailure(cause))
+        {
+            return null;    // the write reports the error, or reopens an evicted handle
+        }
+    }
 
     private SafeFileHandle Handle()
     {

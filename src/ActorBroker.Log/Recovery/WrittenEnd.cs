@@ -49,7 +49,9 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
         ReadOnlySpan<long> values =
             [offsets.End.Value, epoch.Value, offsets.Flushed.Value, Offset.Max(_committed, offsets.HighWatermark).Value];
         Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
-        (_file ??= files.Open(FilePath)).Write(bytes, 0);
+        _file ??= files.Open(FilePath);
+        if (_file is DiskFile onDisk) onDisk.Overwrite(bytes);
+        else _file.Write(bytes, 0);
     }
 
     /// <summary>Call it after a flush or a commit.</summary>
