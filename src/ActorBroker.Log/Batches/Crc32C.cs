@@ -10,11 +10,10 @@ namespace ActorBroker.Log;
 /// therefore split into three interleaved stripes, which are combined by advancing each stripe's checksum over zero bytes.</remarks>
 public static class Crc32C
 {
-    private const int StripeBytes = 512;
+    private const int StripeBytes = 256;
     private const int StepBytes = sizeof(ulong);
 
-    /// <summary>For each byte of a checksum and each value of that byte: its effect after <see cref="StripeBytes"/> zero bytes.</summary>
-    private static readonly uint[] StripeShiftTable = BuildStripeShiftTable();
+    private static readonly CrcShift OverStripe = new(StripeBytes);
 
     /// <summary>Checksum of <paramref name="bytes"/>; 0 for no bytes. Allocates nothing.</summary>
     public static uint Of(ReadOnlySpan<byte> bytes) => Append(0, bytes);
@@ -23,6 +22,11 @@ public static class Crc32C
     internal static uint Append(uint checksum, ReadOnlySpan<byte> bytes)
     {
         var crc = ~checksum;
+        for (; bytes.Length >= WideCrc.BlockBytes && WideCrc.IsSupported; bytes = bytes[WideCrc.BlockBytes..])
+        {
+            crc = WideCrc.Append(crc, bytes);
+        }
+
         while (BitConverter.IsLittleEndian && bytes.Length >= 3 * StripeBytes)
         {
             crc = ThreeStripes(crc, bytes[..(3 * StripeBytes)]);
@@ -53,29 +57,6 @@ public static class Crc32C
             c = BitOperations.Crc32C(c, words[(2 * Steps) + at]);
         }
 
-        return ShiftOverStripe(ShiftOverStripe(crc) ^ b) ^ c;
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static uint ShiftOverStripe(uint crc)
-    {
-        var table = StripeShiftTable;
-        return table[(int)(crc & 255)]
-            ^ table[256 + (int)((crc >> 8) & 255)]
-            ^ table[512 + (int)((crc >> 16) & 255)]
-            ^ table[768 + (int)(crc >> 24)];
-    }
-
-    private static uint[] BuildStripeShiftTable()
-    {
-        var table = new uint[4 * 256];
-        for (var i = 0; i < table.Length; i++)
-        {
-            var crc = (uint)(i & 255) << (8 * (i >> 8));
-            for (var at = 0; at < StripeBytes; at += StepBytes) crc = BitOperations.Crc32C(crc, 0UL);
-            table[i] = crc;
-        }
-
-        return table;
+        return OverStripe.Apply(OverStripe.Apply(crc) ^ b) ^ c;
     }
 }

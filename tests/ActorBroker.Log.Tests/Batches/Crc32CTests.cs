@@ -9,7 +9,7 @@ public sealed class Crc32CTests
         for (var length = 0; length <= bytes.Length; length++)
         {
             var slice = bytes.AsSpan(bytes.Length - length);
-            if (length < 40 || length % 7 == 0 || length % 512 < 10) Assert.Equal(BitByBit(slice), Crc32C.Of(slice));
+            if (length < 40 || length % 7 == 0 || length % 256 < 10) Assert.Equal(BitByBit(slice), Crc32C.Of(slice));
         }
     }
 
@@ -19,6 +19,18 @@ public sealed class Crc32CTests
         var bytes = Samples.Make("random", seed: 7, size: 3600);
 
         Assert.Equal(BitByBit(bytes), Crc32C.Append(Crc32C.Of(bytes.AsSpan(0, 1701)), bytes.AsSpan(1701)));
+    }
+
+    [Fact]
+    public void Wide_blocks_match_the_bitwise_computation_at_any_alignment_and_after_earlier_bytes()
+    {
+        var bytes = Samples.Make("random", seed: 7, size: (3 * WideCrc.BlockBytes) + 40);
+        var expected = BitByBit(bytes);
+
+        for (var split = 0; split < bytes.Length; split += split < 80 ? 1 : 997)
+        {
+            Assert.Equal(expected, Crc32C.Append(Crc32C.Of(bytes.AsSpan(0, split)), bytes.AsSpan(split)));
+        }
     }
 
     private static uint BitByBit(ReadOnlySpan<byte> bytes)
