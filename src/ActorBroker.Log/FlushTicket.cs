@@ -10,7 +10,7 @@ public sealed class FlushTicket
     private readonly string? _folder;
     private readonly List<SharedFile> _held;
     private readonly Action<LogIOException> _failed;
-    private int _hasRun;
+    private Use _use;
 
     /// <param name="folder">The directory to flush; null if no file was created or deleted in it.</param>
     /// <param name="others">Other files to flush, such as the producer snapshot. Null entries are ignored.</param>
@@ -30,6 +30,13 @@ public sealed class FlushTicket
         }
     }
 
+    private enum Use
+    {
+        None,
+        Run,
+        Cancelled,
+    }
+
     /// <summary>Everything before this offset is durable after <see cref="Run"/>.</summary>
     public Offset End { get; }
 
@@ -37,6 +44,9 @@ public sealed class FlushTicket
 
     /// <summary>The producer snapshot that it flushes, or <see cref="Offset.None"/>.</summary>
     internal Offset Snapshot { get; init; }
+
+    /// <summary>See <see cref="AbortedTransactions.Additions"/>.</summary>
+    internal long Aborts { get; init; }
 
     /// <summary>What opening the log has left to its first flush, if anything. It is sealed.</summary>
     internal DeferredFlush? Deferred { get; init; }
@@ -54,7 +64,9 @@ public sealed class FlushTicket
     /// <exception cref="LogIOException">A disk operation failed. The log refuses further work until it is reopened.</exception>
     public void Run()
     {
-        Check.That(Interlocked.Exchange(ref _hasRun, 1) == 0);
+        var before = Interlocked.CompareExchange(ref _use, Use.Run, Use.None);
+        Check.That(before != Use.Run);
+        if (before == Use.Cancelled) return;
         try
         {
             Deferred?.Run();
@@ -71,6 +83,13 @@ public sealed class FlushTicket
         {
             foreach (var file in _held) file.Release();
         }
+    }
+
+    /// <summary>Releases the files, unless <see cref="Run"/> has begun. A later run does nothing, and the ticket must not be
+    /// completed.</summary>
+    public void Cancel()
+    {
+        if (Interlocked.CompareExchange(ref _use, Use.Cancelled, Use.None) == Use.None) _held.ForEach(static file => file.Release());
     }
 
     /// <param name="Segment">A segment that was written to.</param>

@@ -22,6 +22,19 @@ public sealed class PartitionLogFlushTests
     }
 
     [Fact]
+    public void A_cancelled_flush_releases_its_files_and_does_not_run()
+    {
+        var log = _fixture.Written(3, flush: false);
+        var ticket = log.BeginFlush();
+        log.Dispose();
+
+        ticket.Cancel();
+        ticket.Run();
+
+        Assert.Equal((0, false), (_fixture.Disk.OpenFiles, ticket.IsDone));
+    }
+
+    [Fact]
     public void A_flush_on_another_thread_covers_what_was_written_before_it_began()
     {
         var log = _fixture.Written(3, flush: false);

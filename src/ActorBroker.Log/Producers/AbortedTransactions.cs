@@ -24,7 +24,11 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
 
     private SharedFile? _file;
     private int _count = -1;
-    private bool _isDirty;
+    private long _additions;
+    private long _flushedAdditions;
+
+    /// <summary>Counts the entries that this instance has written.</summary>
+    public long Additions => _additions;
 
     /// <summary>The offset of the newest abort marker, or <see cref="Offset.None"/>.</summary>
     public Offset Newest
@@ -60,7 +64,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
         Span<byte> entry = stackalloc byte[EntryBytes];
         Encode(entry, aborted, lastStableOffset);
         File.Write(entry, (long)Count * EntryBytes);
-        (_count, _isDirty) = (Count + 1, true);
+        (_count, _additions) = (Count + 1, _additions + 1);
     }
 
     /// <summary>The aborted transactions that have a record or their marker between two offsets.</summary>
@@ -107,19 +111,18 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
         Replace(alive);
     }
 
-    /// <summary>The file, for a flush; null: all of it is durable, or about to be.</summary>
-    public SharedFile? ShareIfDirty()
-    {
-        if (!_isDirty) return null;
-        _isDirty = false;
-        return _file!.Share();
-    }
+    /// <summary>The file, for a flush; null if all of it is durable. A flush that has only begun does not count, because a later one may
+    /// end first.</summary>
+    public SharedFile? ShareIfDirty() => _flushedAdditions < _additions ? _file!.Share() : null;
+
+    /// <param name="additions">The value of <see cref="Additions"/> when the flush began.</param>
+    public void Flushed(long additions) => _flushedAdditions = Math.Max(_flushedAdditions, additions);
 
     public void Clear()
     {
         Dispose();
         files.DeleteFile(PathOfFile);
-        (_count, _isDirty) = (0, false);
+        (_count, _flushedAdditions) = (0, _additions);
     }
 
     public void Dispose()
@@ -156,7 +159,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
     {
         Dispose();
         files.Replace(PathOfFile, entries);
-        (_count, _isDirty) = (-1, false);
+        (_count, _flushedAdditions) = (-1, _additions);
     }
 
     /// <returns>False if the file was rebuilt. Entries may then have other indexes: those of deleted records are not restored.</returns>

@@ -27,6 +27,7 @@ internal sealed class FlushProgress(
         return new FlushTicket(files, changedFolder, segments.FolderChanges, parts, sideFiles, offsets.End, _generation, failed)
         {
             Snapshot = snapshots.Unflushed,
+            Aborts = aborted?.Additions ?? 0,
             Deferred = checkpoints.Deferred,
         };
     }
@@ -46,6 +47,7 @@ internal sealed class FlushProgress(
         _folderChangesFlushed = Math.Max(_folderChangesFlushed, ticket.FolderChanges);
         offsets.FlushedTo(ticket.End);
         snapshots.Flushed(ticket.Snapshot);
+        aborted?.Flushed(ticket.Aborts);
     }
 
     public bool IsRecoveryPointDue(LogSettings settings) => !settings.DefersCheckpoints

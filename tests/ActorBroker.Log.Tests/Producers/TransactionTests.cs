@@ -131,6 +131,20 @@ public sealed class TransactionTests
         Assert.Equal(-1, Assert.Single(table.All).LastTransactionNumber);
     }
 
+    [Fact]
+    public void A_flush_that_overtakes_another_also_covers_the_aborted_transactions()
+    {
+        var log = _fixture.Open();
+        Write(log, 7);
+        End(log, 7, isCommitted: false, number: 1);
+        _ = log.BeginFlush();
+
+        log.Close();
+        _fixture.Crash(CrashKind.LoseUnflushed);
+
+        Assert.NotEmpty(_fixture.Disk.Peek(PathOf(AbortedTransactions.FileName)));
+    }
+
     private static byte[] Transactional(long producer, short epoch, int sequence)
     {
         var writer = new BatchWriter { IsTransactional = true, ProducerId = producer, ProducerEpoch = epoch, BaseSequence = sequence };
