@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Scheduling;
 
@@ -8,6 +9,9 @@ namespace ActorBroker.Scheduling;
 internal sealed class Epoll
 {
     public const int EventBytesMax = 16;
+
+    /// <summary>The ID of the event that <see cref="Wake"/> causes. No socket may have it.</summary>
+    public const long WakeId = 0;
 
     private const int CloseOnExec = 0x80000;
     private const int AddOperation = 1;
@@ -21,12 +25,19 @@ internal sealed class Epoll
 
     private readonly int _descriptor;
 
+    /// <summary>An eventfd. Each write is an edge, so it is never read.</summary>
+    private readonly SafeFileHandle _wakeUps = new(CreateEvent(0, CloseOnExec), ownsHandle: true);
+
     private Epoll(int descriptor) => _descriptor = descriptor;
 
     public static bool IsSupported => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
 
     /// <returns>Null where the system has no epoll, or refuses another one.</returns>
-    public static Epoll? TryCreate() => IsSupported && Create(CloseOnExec) is >= 0 and var descriptor ? new(descriptor) : null;
+    public static Epoll? TryCreate()
+    {
+        var epoll = IsSupported && Create(CloseOnExec) is >= 0 and var descriptor ? new Epoll(descriptor) : null;
+        return epoll?.TryAdd(epoll._wakeUps, WakeId) == true ? epoll : null;
+    }
 
     /// <summary>Decodes one of the events that <see cref="Wait"/> has stored.</summary>
     public static (long Id, bool IsClosed) EventAt(ReadOnlySpan<byte> events, int index)
@@ -36,13 +47,10 @@ internal sealed class Epoll
     }
 
     /// <returns>False: the system refuses, as when fs.epoll.max_user_watches is reached.</returns>
-    public bool TryAdd(Socket socket, long id)
-    {
-        Span<byte> interest = stackalloc byte[EventBytes];
-        MemoryMarshal.Write(interest, Readable | PeerClosed | EdgeTriggered);
-        MemoryMarshal.Write(interest[^sizeof(long)..], id);
-        return Control(_descriptor, AddOperation, socket.SafeHandle, ref interest[0]) == 0;
-    }
+    public bool TryAdd(Socket socket, long id) => TryAdd(socket.SafeHandle, id);
+
+    /// <summary>Makes a <see cref="Wait"/> report <see cref="WakeId"/>.</summary>
+    public void Wake() => Check.That(WriteEvent(_wakeUps, 1) == 0);
 
     /// <returns>The number of events, which can be 0 even without a timeout.</returns>
     public int Wait(Span<byte> events, int timeoutMs)
@@ -52,11 +60,25 @@ internal sealed class Epoll
         return Math.Max(count, 0);
     }
 
+    private bool TryAdd(SafeHandle source, long id)
+    {
+        Span<byte> interest = stackalloc byte[EventBytes];
+        MemoryMarshal.Write(interest, Readable | PeerClosed | EdgeTriggered);
+        MemoryMarshal.Write(interest[^sizeof(long)..], id);
+        return Control(_descriptor, AddOperation, source, ref interest[0]) == 0;
+    }
+
+    [DllImport("libc", EntryPoint = "eventfd")]
+    private static extern int CreateEvent(uint count, int flags);
+
+    [DllImport("libc", EntryPoint = "eventfd_write")]
+    private static extern int WriteEvent(SafeHandle descriptor, ulong count);
+
     [DllImport("libc", EntryPoint = "epoll_create1")]
     private static extern int Create(int flags);
 
     [DllImport("libc", EntryPoint = "epoll_ctl")]
-    private static extern int Control(int epoll, int operation, SafeSocketHandle socket, ref byte interest);
+    private static extern int Control(int epoll, int operation, SafeHandle source, ref byte interest);
 
     [DllImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
     private static extern int WaitForEvents(int epoll, ref byte events, int eventsMax, int timeoutMs);

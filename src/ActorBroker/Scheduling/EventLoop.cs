@@ -16,6 +16,10 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
 {
     private const int EventsPerRound = 64;
 
+    /// <summary>A round may last for so many ticks of the watchdog while its thread is runnable. That thread mostly waits for a core, and
+    /// the thread pool would need more CPU time for the same work.</summary>
+    private const int RunnableTicksMax = 4;
+
     /// <summary>One in this many mailboxes goes to the thread pool's shared queue. A pool thread empties its own queue first, so a busy
     /// session could otherwise keep peer links waiting in the shared queue.</summary>
     private const int LocalRunMax = 32;
@@ -27,9 +31,16 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
     [ThreadStatic]
     private static EventLoop? _current;
 
+    [ThreadStatic]
+    private static EventLoopGroup? _postsTo;
+
     private readonly ConcurrentDictionary<long, SocketReadiness> _sockets = new();
     private readonly ConcurrentQueue<Work> _ready = new();
     private readonly ConcurrentQueue<Work> _last = new();
+    private readonly ConcurrentQueue<Work> _posted = new();
+    private bool _isWakePending;
+    private KernelThread? _thread;
+    private int _ticksInRound;
     private IRunnable? _running;
     private long _lastId;
 
@@ -49,6 +60,10 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
         {
             (runsLast ? loop._last : loop._ready).Enqueue(new Work(run, mailbox));
         }
+        else if (_postsTo?.FindLoadedLoop(mailbox) is { } other)
+        {
+            other.Post(new Work(run, mailbox));
+        }
         else
         {
             ThreadPool.UnsafeQueueUserWorkItem(run, mailbox, preferLocal: !runsLast && ++_pooled % LocalRunMax != 0);
@@ -58,6 +73,10 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
     /// <summary>Sends whatever the running mailbox schedules from now on to the thread pool. Call it when that work is large enough to gain
     /// from other cores.</summary>
     public static void Offload() => _current = null;
+
+    /// <summary>Sends whatever this thread schedules from now on to the group's loops, as long as they are under load. It is for threads
+    /// that wait for the disk, whose results a loop handles in one round.</summary>
+    public static void PostFromThisThread(EventLoopGroup? group) => _postsTo = group;
 
     /// <returns>Null: the system refuses.</returns>
     public SocketReadiness? TryAdd(Socket socket)
@@ -78,27 +97,33 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
     {
         var events = new byte[EventsPerRound * Epoll.EventBytesMax];
         var context = ExecutionContext.Capture()!;
+        _thread = KernelThread.FindCurrent();
         while (true)
         {
             RunRound(events, context);
         }
     }
 
-    /// <summary>Called on each tick of the watchdog. While one round lasts from tick to tick, the thread pool gets the loop's queued
-    /// mailboxes and new requests.</summary>
+    /// <summary>Called on each tick of the watchdog. While one round lasts from tick to tick and its thread is blocked, the thread
+    /// pool gets the loop's queued mailboxes and new requests.</summary>
     /// <returns>Whether the loop has worked since the last tick.</returns>
     public bool ReplaceThreadIfStalled()
     {
         var round = Volatile.Read(ref _round);
         if (round != _checkedRound)
         {
-            _checkedRound = round;
+            (_checkedRound, _ticksInRound) = (round, 0);
             return true;
         }
 
         if (long.IsEvenInteger(round))
         {
             return false;
+        }
+
+        if (_stalledRound != round && ++_ticksInRound < RunnableTicksMax && _thread is { IsRunnable: true })
+        {
+            return true;
         }
 
         Volatile.Write(ref _stalledRound, round);
@@ -129,6 +154,24 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
         Interlocked.Increment(ref _round);
     }
 
+    private void Post(Work work)
+    {
+        _posted.Enqueue(work);
+        if (!Interlocked.Exchange(ref _isWakePending, true))
+        {
+            epoll.Wake();
+        }
+    }
+
+    private void SchedulePosted()
+    {
+        Interlocked.Exchange(ref _isWakePending, false);
+        while (_posted.TryDequeue(out var work))
+        {
+            Schedule(work.Run, work.Mailbox);
+        }
+    }
+
     private bool TryTake(out Work work) => _ready.TryDequeue(out work) || _last.TryDequeue(out work);
 
     private void Signal(ReadOnlySpan<byte> events, int count)
@@ -136,7 +179,11 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
         for (var i = 0; i < count; i++)
         {
             var (id, isClosed) = Epoll.EventAt(events, i);
-            if (_sockets.TryGetValue(id, out var socket))
+            if (id == Epoll.WakeId)
+            {
+                SchedulePosted();
+            }
+            else if (_sockets.TryGetValue(id, out var socket))
             {
                 socket.Signal(isClosed);
             }

@@ -49,6 +49,10 @@ internal sealed class EventLoopGroup
     /// <inheritdoc cref="EventLoop.TryAdd"/>
     public SocketReadiness? TryAdd(Socket socket) => _loops[Interlocked.Increment(ref _added) % _loops.Length].TryAdd(socket);
 
+    /// <returns>Null unless the loops are under load, because they would only pass the mailbox on to the thread pool.</returns>
+    public EventLoop? FindLoadedLoop(object mailbox) =>
+        Volatile.Read(ref _isWatching) ? _loops[(uint)mailbox.GetHashCode() % _loops.Length] : null;
+
     private bool TryBeginRound()
     {
         if (Volatile.Read(ref _isWatching))

@@ -5,9 +5,13 @@ namespace ActorBroker.Scheduling;
 
 /// <summary>Runs actors on dedicated threads that sleep as soon as they are idle. The threads of Akka's ForkJoinDispatcher spin after each
 /// timer tick.</summary>
-internal sealed class OnDemandExecutor(string id, int threadsMax) : ExecutorService(id)
+/// <param name="repliesOnLoops">See <see cref="EventLoop.PostFromThisThread"/>.</param>
+internal sealed class OnDemandExecutor(string id, int threadsMax, bool repliesOnLoops = false) : ExecutorService(id)
 {
-    private readonly OnDemandThreads _threads = new(id, threadsMax);
+    private readonly OnDemandThreads _threads = new(id, threadsMax)
+    {
+        OnThreadStart = repliesOnLoops ? static () => EventLoop.PostFromThisThread(EventLoopGroup.Shared) : null,
+    };
 
     public override void Execute(IRunnable run) => _threads.Enqueue(run);
 
@@ -21,6 +25,6 @@ internal sealed class OnDemandExecutor(string id, int threadsMax) : ExecutorServ
 internal sealed class OnDemandExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    public override ExecutorService Produce(string id) =>
-        new OnDemandExecutor(id, Math.Max(1, Config.GetInt("dedicated-thread-pool.thread-count")));
+    public override ExecutorService Produce(string id) => new OnDemandExecutor(
+        id, Math.Max(1, Config.GetInt("dedicated-thread-pool.thread-count")), Config.GetBoolean("replies-on-event-loops"));
 }

@@ -274,7 +274,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         }
 
         var room = Quotas.IsPaused ? _received.FreeForFrame : _received.Free;
-        var count = _reader.Read(room.Span, isPeer: PeerAuth?.Peer is not null);
+        var count = _reader.Read(room.Span);
         if (count == ReceiveOutcome.End)
         {
             OnConnectionEnded();

@@ -11,10 +11,9 @@ internal sealed class ConnectionReader(IClientConnection connection, Action onRe
     /// <summary>After a read of this size more has probably arrived, so the next read is tried without a wait.</summary>
     private const int BulkBytes = 4 * ByteSizes.KiB;
 
-    /// <summary>From this size on, a read is worth moving the work off the event loop's thread. The threshold for peers is higher, because
-    /// their reads consist of small batches for many partitions.</summary>
-    private const int ClientOffloadBytes = 8 * ByteSizes.KiB;
-    private const int PeerOffloadBytes = 48 * ByteSizes.KiB;
+    /// <summary>From this size on, a read is worth moving the work off the event loop's thread. A lower threshold would also move the
+    /// backlog after a short pause, which the loop clears faster.</summary>
+    private const int OffloadBytes = 48 * ByteSizes.KiB;
 
     private ValueTaskAwaiter _wait;
     private bool _mayHaveMore;
@@ -48,11 +47,11 @@ internal sealed class ConnectionReader(IClientConnection connection, Action onRe
     }
 
     /// <returns>The number of bytes, or a <see cref="ReceiveOutcome"/>.</returns>
-    public int Read(Span<byte> buffer, bool isPeer)
+    public int Read(Span<byte> buffer)
     {
         var count = connection.Receive(buffer);
         _mayHaveMore = count >= Math.Min(buffer.Length, BulkBytes);
-        if (count >= (isPeer ? PeerOffloadBytes : ClientOffloadBytes))
+        if (count >= OffloadBytes)
         {
             EventLoop.Offload();
         }

@@ -2,6 +2,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Frames;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Wire;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Sessions;
 
@@ -9,6 +10,9 @@ namespace ActorBroker.Sessions;
 internal sealed class RequestDispatcher(
     ClientSessionActor session, RequestTable table, ReplyQueue requests, RequestMemory memory, ClientLog log)
 {
+    /// <summary>A client's request of this size has enough work for a pool thread. A peer's consists of many small batches.</summary>
+    private const int OffloadBytes = 8 * ByteSizes.KiB;
+
     /// <summary>Closes the connection if a request is too large for its API or client. The request need not have arrived.</summary>
     public bool RefuseTooLarge(ApiKey? key, int bytes)
     {
@@ -77,6 +81,10 @@ internal sealed class RequestDispatcher(
         if (!RequestTable.IsForPeers(header.Key))
         {
             session.Quotas.Resolve(header.ClientId, session.Authentication.Permissions.User);
+            if (frame.Length >= OffloadBytes)
+            {
+                EventLoop.Offload();
+            }
         }
 
         Add(request);

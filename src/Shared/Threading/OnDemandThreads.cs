@@ -17,6 +17,9 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
     private int _threads;
     private bool _isWaking;
 
+    /// <summary>Runs on each new thread, before its first item.</summary>
+    public Action? OnThreadStart { get; init; }
+
     /// <inheritdoc cref="Enqueue(IThreadPoolWorkItem)"/>
     public void Enqueue(Action work) => Enqueue(new ActionItem(work));
 
@@ -24,27 +27,34 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
     /// queued.</exception>
     public void Enqueue(IThreadPoolWorkItem item)
     {
+        AutoResetEvent? next;
         lock (_gate)
         {
             _queue.Enqueue(item);
-            WakeOne();
+            next = ClaimThread();
         }
+
+        next?.Set();
     }
 
-    private void WakeOne()
+    /// <returns>The signal of an idle thread, if one has to wake up. The caller sets it after leaving the lock, which that thread needs
+    /// at once.</returns>
+    private AutoResetEvent? ClaimThread()
     {
         if (_isWaking || _queue.Count == 0)
         {
-            return;
+            return null;
         }
 
         if (_idle.Count > 0)
         {
             _isWaking = true;
-            _idle[^1].Set();
+            var signal = _idle[^1];
             _idle.RemoveAt(_idle.Count - 1);
+            return signal;
         }
-        else if (_threads < threadsMax)
+
+        if (_threads < threadsMax)
         {
             try
             {
@@ -56,10 +66,13 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
                 // The system's thread limit is reached. A running thread takes the item later.
             }
         }
+
+        return null;
     }
 
     private void Work()
     {
+        OnThreadStart?.Invoke();
         using var signal = new AutoResetEvent(false);
         do
         {
@@ -68,22 +81,26 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
                 item.Execute();
             }
         }
-        while (signal.WaitOne(IdleTimeout) || !TryRetire(signal));
+        while (signal.WaitOne(IdleTimeout) || (!TryRetire(signal) && signal.WaitOne()));
     }
 
     private IThreadPoolWorkItem? TakeOrIdle(AutoResetEvent signal, bool wasWoken)
     {
+        IThreadPoolWorkItem? item;
+        AutoResetEvent? next;
         lock (_gate)
         {
             _isWaking &= !wasWoken;
-            if (!_queue.TryDequeue(out var item))
+            if (!_queue.TryDequeue(out item))
             {
                 _idle.Add(signal);
             }
 
-            WakeOne();    // the item may block this thread, so another thread must take the rest of the queue
-            return item;
+            next = ClaimThread();    // the item may block this thread, so another thread must take the rest of the queue
         }
+
+        next?.Set();
+        return item;
     }
 
     private bool TryRetire(AutoResetEvent signal)
@@ -92,8 +109,7 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
         {
             if (!_idle.Remove(signal))
             {
-                signal.Reset();    // woken just after the timeout
-                return false;
+                return false;    // claimed just after the timeout
             }
 
             _threads--;

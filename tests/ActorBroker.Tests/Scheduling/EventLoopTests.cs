@@ -54,7 +54,23 @@ public sealed class EventLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task A_blocked_mailbox_holds_up_neither_queued_mailboxes_nor_other_sockets()
+    public async Task Every_posted_mailbox_runs_and_under_load_on_a_loop()
+    {
+        var (client, server) = Connect();
+        using var deadline = new CancellationTokenSource(TimeLimit);
+        for (var runsOnLoop = 0; runsOnLoop < 200;)
+        {
+            await client.SendAsync(new byte[1], deadline.Token);
+            await ReadAsync(server, new byte[100]);
+            var ranOnLoop = await Task.WhenAll(PostAsync(), PostAsync()).WaitAsync(deadline.Token);
+            runsOnLoop += ranOnLoop.Count(each => each);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_blocked_or_computing_mailbox_holds_up_neither_other_mailboxes_nor_other_sockets(bool computes)
     {
         var (client, server) = Connect();
         var (otherClient, otherServer) = Connect();
@@ -73,6 +89,7 @@ public sealed class EventLoopTests : IDisposable
                     if (isOnLoop)
                     {
                         Schedule(() => queuedRan.SetResult(true));
+                        while (computes && !release.Task.IsCompleted) _ = Log.Crc32C.Of(new byte[1000]);
                         ((IAsyncResult)release.Task).AsyncWaitHandle.WaitOne();
                     }
                 }));
@@ -84,6 +101,7 @@ public sealed class EventLoopTests : IDisposable
             await otherClient.SendAsync(new byte[3]);
             Assert.Equal(3, await ReadAsync(otherServer, new byte[100]));
             Assert.True(await queuedRan.Task.WaitAsync(TimeLimit));
+            Assert.False(await PostAsync().WaitAsync(TimeLimit));
         }
         finally
         {
@@ -92,6 +110,16 @@ public sealed class EventLoopTests : IDisposable
     }
 
     private static TaskCompletionSource<bool> Signal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <returns>Whether the mailbox has run on a loop.</returns>
+    private static Task<bool> PostAsync()
+    {
+        var ran = Signal();
+        EventLoop.PostFromThisThread(Loops);
+        Schedule(() => ran.SetResult(!Thread.CurrentThread.IsThreadPoolThread));
+        EventLoop.PostFromThisThread(null);
+        return ran.Task;
+    }
 
     private static void OnReadable(ValueTask wait, Action then) => wait.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(then);
 
