@@ -16,7 +16,10 @@ internal sealed record Flushed(FlushTicket Ticket);
 /// <summary>Reply: the flush failed, so the durable state is unknown.</summary>
 internal sealed record FlushFailed(FlushTicket Ticket, LogIOException Cause);
 
-/// <summary>Runs flushes, log maintenance and the steps of repairs, one at a time, on the I/O dispatcher, which may block.</summary>
+/// <summary>Command: forward a message, which thereby follows the work that was queued before it.</summary>
+internal sealed record PassOn(object Message, IActorRef To);
+
+/// <summary>Runs flushes, log maintenance and the steps of repairs, one at a time, on a dispatcher that may block.</summary>
 internal sealed class FlushActor : ReceiveActor
 {
     public FlushActor()
@@ -31,6 +34,7 @@ internal sealed class FlushActor : ReceiveActor
         });
         Receive<RunRepairStep>(command => Sender.Tell(new RepairStepEnded(command.Step, Try(command.Step.Run))));
         Receive<ReleaseRepair>(command => command.Repair.Dispose());
+        Receive<PassOn>(command => command.To.Forward(command.Message));
     }
 
     private static LogIOException? Try(Action work)

@@ -48,6 +48,8 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
 
     public ReopenBackoff Backoff => field ??= new ReopenBackoff(PartitionContext.Storage);
 
+    public PartitionFlushes Flushers => field ??= new PartitionFlushes(ActorContext, PartitionContext.Flusher);
+
     public ILoggingAdapter Logger => Log;
 
     public IPartitionState State { get; private set; }
@@ -179,7 +181,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         (State as IActiveState)?.Replica.CheckForDamage();
     }
 
-    /// <summary>The only child is the worker of a key index, whose jobs a restart would lose.</summary>
+    /// <summary>The children are a flusher and the worker of a key index, whose jobs a restart would lose.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => Escalation;
 
     protected override void PostStop()

@@ -12,8 +12,9 @@ internal sealed record BrokerRelease(string Name, int Version, int Format, param
     /// <summary>Every program writes at least its formats, so older directories and clusters move up to it by themselves.</summary>
     public static readonly BrokerRelease OldestRollbackTarget = new("1.3.0", 11, Format: 6);
 
-    public static readonly BrokerRelease Current =
-        new("1.4.0", 12, Format: 7, "broker.cluster.auto-finalize", "broker.cluster.trash-retention", "broker.disk-probe-dispatcher");
+    public static readonly BrokerRelease Current = new(
+        "1.4.0", 12, Format: 7, "broker.cluster.auto-finalize", "broker.cluster.trash-retention", "broker.disk-probe-dispatcher",
+        "broker.flush-dispatcher");
 
     public static readonly IReadOnlyList<BrokerRelease> All =
         [OldestPeer, new("1.1.0", 9, Format: 4), new("1.2.0", 10, Format: 5), OldestRollbackTarget, Current];

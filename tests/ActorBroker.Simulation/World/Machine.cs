@@ -11,7 +11,10 @@ internal sealed class Machine : Setup
     public static readonly TimeSpan FlushTimeUsual = TimeSpan.FromMilliseconds(5);
 
     private static readonly string[] DiskDispatchers =
-        ["broker.io-dispatcher", "broker.journal-dispatcher", "broker.metadata-io-dispatcher", "broker.disk-probe-dispatcher"];
+    [
+        "broker.io-dispatcher", "broker.flush-dispatcher", "broker.journal-dispatcher", "broker.metadata-io-dispatcher",
+        "broker.disk-probe-dispatcher",
+    ];
 
     /// <summary>Akka passes no setup to schedulers and loggers, so they find their machine here.</summary>
     [ThreadStatic]

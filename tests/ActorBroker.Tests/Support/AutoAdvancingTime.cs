@@ -19,7 +19,7 @@ internal sealed class AutoAdvancingTime : IDisposable
     [
         "akka.actor.default-dispatcher", "akka.actor.internal-dispatcher", "broker.control-dispatcher", "broker.io-dispatcher",
         "broker.journal-dispatcher", "broker.partition-dispatcher", "broker.internal-partition-dispatcher",
-        "broker.session-dispatcher", "broker.peer-link-dispatcher", "broker.disk-probe-dispatcher",
+        "broker.session-dispatcher", "broker.peer-link-dispatcher", "broker.disk-probe-dispatcher", "broker.flush-dispatcher",
     ];
 
     /// <summary>Hands this instance to the scheduler that is being constructed, because an actor system cannot pass custom arguments to its

@@ -363,6 +363,7 @@ internal sealed class Replica : IReplicatedLogHost
     public void Release()
     {
         Flushes.End();
+        _pendingFlush?.Cancel();    // a flusher that stops with this actor would never release its files
         Maintenance.Stop();
         Tier.Stop();
         Keys?.Close();
@@ -424,7 +425,7 @@ internal sealed class Replica : IReplicatedLogHost
     void IReplicatedLogHost.Flush(FlushTicket ticket)
     {
         _pendingFlush = ticket;
-        PartitionContext.Flusher.Tell(new RunFlush(ticket), _actor.ActorContext.Self);
+        _actor.Flushers.Run(ticket, isAwaited: Raft.CountsOnlyFlushed);
     }
 
     /// <summary>The state reads the commit offset in <see cref="AfterRaftStep"/>.</summary>

@@ -136,7 +136,7 @@ internal sealed class FailedState : IPartitionState
         if (_actor.Backoff.TryBegin() && (!_probesDisk || CanWrite()))
         {
             // Recovery must know the outcome of a flush that is still running.
-            _actor.PartitionContext.Flusher.Tell(new Identify(_retryTick), _actor.ActorContext.Self);
+            _actor.Flushers.NotifyWhenIdle(_retryTick!);
         }
         else
         {
