@@ -7,8 +7,8 @@ namespace ActorBroker.Sessions.Fetching;
 
 /// <summary>A connection's fetches that stay parked (waiting for records) in their partition actors between requests. A partition replies
 /// only on a change, so idle partitions cost no messages.</summary>
-/// <remarks>Owner: the session's actor. Serves one request at a time, and only requests for many partitions: with few, a direct fetch saves
-/// a round trip.</remarks>
+/// <remarks>Owner: the session's actor. Serves one request at a time, and only requests for several partitions: with one, a direct fetch
+/// saves a round trip.</remarks>
 /// <param name="limit">Limits the parked fetches of all connections.</param>
 internal sealed class PersistentFetches(IActorRef session, SharedLimit limit)
 {

@@ -52,15 +52,12 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
     }
 
     /// <summary>One fetch request in progress.</summary>
-    /// <remarks>If there are few partitions and their limits fit into the response, each replies as soon as it has enough data. Otherwise
+    /// <remarks>A single partition whose limit fits into the response replies as soon as it has enough data. If there are several,
     /// they first report their available bytes, and those with data are read in request order while space remains, so that empty partitions
     /// reserve no space. The fetches of unread partitions stay parked (waiting in their partition actors) for the next request.</remarks>
     /// <param name="session">Null for a sessionless fetch, which lists all its partitions.</param>
     private sealed class Operation(PendingRequest request, FetchRequest body, FetchSession? session) : IReplyTarget
     {
-        /// <summary>Up to this many partitions can be fetched directly, without persistent fetches.</summary>
-        private const int FewPartitions = 8;
-
         private readonly List<PartitionFetch> _parts = [];
         private readonly FetchResponse _response = new();
         private PersistentFetches? _persistentFetches;
@@ -82,7 +79,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             var allowed = request.Quotas.BurstOf(QuotaKey.ConsumerByteRate, request.Node.Settings.FetchBytesMax);
             var bytesMax = Math.Clamp(body.MaxBytes, 1, allowed);    // the first batch is returned whole even above this limit
             _budget = new FetchBudget(bytesMax);
-            _fitsInResponse = wanted <= bytesMax && partitions.Count <= FewPartitions;
+            _fitsInResponse = wanted <= bytesMax && partitions.Count == 1;
             _bytesLeft = Math.Min(wanted, bytesMax);
             request.Reserve(_bytesLeft);
             foreach (var partition in partitions)
