@@ -10,11 +10,19 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
 {
     private const int ReceiveBytes = 64 * ByteSizes.KiB;
 
+    /// <summary>The size of a read that follows a full one.</summary>
+    private const int BulkReceiveBytes = 4 * ReceiveBytes;
+
+    /// <summary>A record's header ends with the 16-bit length of its body (RFC 8446, 5.1).</summary>
+    private const int HeaderBytes = 5;
+
     /// <summary>Concurrent, because a read can write too: it queues the response to a TLS key update for the next send.</summary>
     private readonly ConcurrentQueue<ReadOnlyMemory<byte>> _written = [];
     private readonly List<ReadOnlyMemory<byte>> _sending = [];
     private ArraySegment<byte> _received;
-    private bool _mayHaveMore;
+    private int _lastReadBytes;
+    private int _headerLeft = HeaderBytes;
+    private int _bodyLeft;
 
     /// <summary>Only the handshake sends by flushing. Later, a reader's flush would race with the sender.</summary>
     public bool SendsOnFlush { get; set; } = true;
@@ -102,7 +110,7 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
     {
         while (true)
         {
-            if (!_mayHaveMore)
+            if (_lastReadBytes < TlsRecords.BytesMax)
             {
                 var wait = socket.WaitAsync();
                 await (cancel.CanBeCanceled ? new(wait.AsTask().WaitAsync(cancel)) : wait).ConfigureAwait(false);
@@ -118,9 +126,9 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
             }
 
             cancel.ThrowIfCancellationRequested();
-            var rented = BufferPool<byte>.Shared.Rent(ReceiveBytes);
-            var count = socket.Receive(rented);
-            _mayHaveMore = count >= TlsRecords.BytesMax;
+            var rented = BufferPool<byte>.Shared.Rent(_lastReadBytes >= ReceiveBytes ? BulkReceiveBytes : ReceiveBytes);
+            var count = _lastReadBytes = socket.Receive(rented);
+            InlineReadsLeft -= (count - 1) / ReceiveBytes;    // a bulk read counts as several
             if (count > 0)
             {
                 _received = new(rented, 0, count);
@@ -135,9 +143,25 @@ internal sealed class CiphertextStream(IClientConnection socket) : Stream
         }
     }
 
+    /// <summary>A read ends with its record, because <c>SslStream</c> would copy a partial next one once more to make room.</summary>
+    /// <returns>How many of the bytes belong to the current record.</returns>
+    private int AdvanceInRecord(ReadOnlySpan<byte> bytes)
+    {
+        var header = Math.Min(_headerLeft, bytes.Length);
+        foreach (var next in bytes[..header])
+        {
+            _bodyLeft = (ushort)((_bodyLeft << 8) | next);
+        }
+
+        var body = Math.Min(_bodyLeft, bytes.Length - header);
+        _bodyLeft -= body;
+        _headerLeft = _headerLeft == header && _bodyLeft == 0 ? HeaderBytes : _headerLeft - header;
+        return header + body;
+    }
+
     private int Take(Span<byte> buffer)
     {
-        var count = Math.Min(buffer.Length, _received.Count);
+        var count = AdvanceInRecord(_received.AsSpan(0, Math.Min(buffer.Length, _received.Count)));
         _received.AsSpan(0, count).CopyTo(buffer);
         _received = _received[count..];
         if (_received.Count == 0)
