@@ -8,8 +8,8 @@ namespace ActorBroker.Partitions;
 
 /// <summary>A mailbox queue that allocates nothing before the first message, and little after it. Akka's starts with 32 slots, a
 /// kilobyte.</summary>
-/// <remarks>Thread-safe; the lock covers only an array operation. It also orders enqueueing and dequeueing, so a sender that finds the
-/// actor running can rely on it seeing the message.</remarks>
+/// <remarks>Thread-safe; the lock covers only an array operation. The count rises with a memory barrier, so a sender that finds
+/// the actor running can rely on it seeing the message.</remarks>
 internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
     /// <summary>Larger buffers, left by a burst, are trimmed when the queue is empty.</summary>
@@ -19,28 +19,21 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
     private readonly Lock _gate = new();
     private Stack<Envelope>? _first;
     private bool _opensOrClosesLog;
+    private int _count;
 
     public bool HasMessages => Count > 0;
 
     /// <summary>The next turn probably waits for fsyncs. Only a hint for choosing its thread, so it is read without the lock.</summary>
     public bool OpensOrClosesLog => _opensOrClosesLog;
 
-    public int Count
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _messages.Count + (_first?.Count ?? 0);
-            }
-        }
-    }
+    public int Count => Volatile.Read(ref _count);
 
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
         lock (_gate)
         {
             _messages.Enqueue(envelope);
+            Interlocked.Increment(ref _count);
             _opensOrClosesLog |= envelope.Message is ReplicaAssignment or Passivate or ClosePartition or DeletePartition;
         }
     }
@@ -51,16 +44,24 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
         lock (_gate)
         {
             (_first ??= []).Push(envelope);
+            Interlocked.Increment(ref _count);
         }
     }
 
     public bool TryDequeue(out Envelope envelope)
     {
+        if (Count == 0 && !_opensOrClosesLog)
+        {
+            envelope = default;
+            return false;
+        }
+
         lock (_gate)
         {
             if (_first is { } first)
             {
                 envelope = first.Pop();
+                _count--;
                 _first = first.Count > 0 ? first : null;
                 return true;
             }
@@ -71,6 +72,7 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
                 return false;
             }
 
+            _count--;
             if (_messages.Count == 0 && _messages.Capacity > CapacityKept)
             {
                 _messages.TrimExcess();

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Raft;
 using ActorBroker.Storage;
 using Akka.Actor;
 
@@ -14,14 +15,14 @@ internal sealed class PeerChannel
 {
     /// <summary>One request holds at most this (a single larger message excepted).</summary>
     private const int RequestBytesMax = ByteSizes.MiB;
-    private const int RequestsInFlightMax = 32;
+    private const int RequestsInFlightMax = 128;
     private const int BytesInFlightMax = 4 * ByteSizes.MiB;
 
     /// <summary>About a millisecond of a gigabit link.</summary>
     private const int LowLatencyBytesMax = 128 * ByteSizes.KiB;
 
     /// <summary>A request asks for a response after this many requests, bytes or this much time without one.</summary>
-    private const int RequestsUnacknowledgedMax = 7;
+    private const int RequestsUnacknowledgedMax = 63;
     private const int BytesUnacknowledgedMax = 256 * ByteSizes.KiB;
     private static readonly TimeSpan UnacknowledgedMax = TimeSpan.FromMilliseconds(100);
 
@@ -43,7 +44,7 @@ internal sealed class PeerChannel
     /// <summary>The unacknowledged requests, oldest first.</summary>
     private readonly Queue<PeerRequest> _inFlight = [];
 
-    /// <summary>The number of queued or unacknowledged Raft messages per partition.</summary>
+    /// <summary>The number of queued or unacknowledged append requests per partition.</summary>
     private readonly Dictionary<(Guid Topic, int Partition), int> _envelopesOf = [];
     private IPeerConnection? _connection;
     private byte[] _openedWith = [];
@@ -100,7 +101,7 @@ internal sealed class PeerChannel
 
     public bool Uses(IPeerConnection connection) => _connection == connection;
 
-    /// <summary>Whether this connection has queued or unacknowledged messages of the partition.</summary>
+    /// <summary>Whether this connection has queued or unacknowledged append requests of the partition.</summary>
     public bool HasEnvelopeOf(Guid topic, int partition) => _envelopesOf.ContainsKey((topic, partition));
 
     public void Add(InboundPeerRpc rpc) => _rpcs.Add(rpc, rpc.Body.Length);
@@ -118,7 +119,11 @@ internal sealed class PeerChannel
     /// <summary>Takes ownership of the records.</summary>
     public void Add(ReplicaEnvelope envelope)
     {
-        CollectionsMarshal.GetValueRefOrAddDefault(_envelopesOf, (envelope.TopicId, envelope.Partition), out _)++;
+        if (envelope.Message is AppendRequest)
+        {
+            CollectionsMarshal.GetValueRefOrAddDefault(_envelopesOf, (envelope.TopicId, envelope.Partition), out _)++;
+        }
+
         _envelopes.Add(envelope, ReplicaEnvelopeCodec.BytesOf(envelope));
     }
 
@@ -283,7 +288,7 @@ internal sealed class PeerChannel
     private void Forget(ReplicaEnvelope envelope)
     {
         var key = (envelope.TopicId, envelope.Partition);
-        if (--CollectionsMarshal.GetValueRefOrNullRef(_envelopesOf, key) == 0)
+        if (envelope.Message is AppendRequest && --CollectionsMarshal.GetValueRefOrNullRef(_envelopesOf, key) == 0)
         {
             _envelopesOf.Remove(key);
         }

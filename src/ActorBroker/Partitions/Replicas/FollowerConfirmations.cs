@@ -55,8 +55,7 @@ internal sealed class FollowerConfirmations(ReplicatedLog raft)
         }
 
         follower.Target ??= raft.End;
-        if (raft.Followers.Any(status => status.Id == response.From && status.State == ProgressState.Replicate
-            && status.DurableEnd >= follower.Target))
+        if (HasReached(response.From, follower.Target.Value))
         {
             follower.CaughtUpAt ??= raft.Ticks;
             follower.IsConfirmed = response.SentAt > follower.CaughtUpAt;
@@ -89,6 +88,9 @@ internal sealed class FollowerConfirmations(ReplicatedLog raft)
 
         return hasConfirmed;
     }
+
+    private bool HasReached(ReplicaId replica, long end) =>
+        raft.Followers.Any(status => status.Id == replica && status.State == ProgressState.Replicate && status.DurableEnd >= end);
 
     private Follower Of(ReplicaId replica) => _followers.TryGetValue(replica, out var found) ? found : _followers[replica] = new Follower();
 

@@ -128,8 +128,8 @@ internal sealed class LeaderState : IActiveState
     public void OnTick() => Membership.OnTick();
 
     /// <summary>Produce path 4/8 (b): has all staged batches proposed and written together, and then flushes or acknowledges
-    /// them. It runs on the <see cref="DrainTick"/> that is queued behind the appends, or once enough bytes are staged. Next:
-    /// <see cref="ReplicatedLog.ProposeStaged"/>.</summary>
+    /// them. It runs on the <see cref="DrainTick"/> that is queued behind the appends, at once if the mailbox is empty, or once
+    /// enough bytes are staged. Next: <see cref="ReplicatedLog.ProposeStaged"/>.</summary>
     public void WriteStagedBatches()
     {
         if (_stagedBatches.Count == 0)
@@ -513,7 +513,7 @@ internal sealed class LeaderState : IActiveState
 
         _stagedBatches.Add(batch);
         _stagedBytes += batch.Length;
-        if (_stagedBytes >= PartitionContext.Settings.WriteBytesMax)
+        if (_stagedBytes >= PartitionContext.Settings.WriteBytesMax || _actor.ActorContext is ActorCell { HasMessages: false })
         {
             WriteStagedBatches();
         }

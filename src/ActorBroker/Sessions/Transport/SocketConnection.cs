@@ -14,7 +14,7 @@ internal sealed class SocketConnection : IClientConnection, IHalfClosable
     /// <summary>Segments up to this size are coalesced, because copying them is cheaper than a vectored send.</summary>
     private const int CopiedBytesMax = 2 * ByteSizes.KiB;
 
-    private const int CoalesceBufferBytes = 32 * ByteSizes.KiB;
+    private const int CoalesceBufferBytes = 64 * ByteSizes.KiB;
 
     private readonly Socket _socket;
     private readonly SocketReadiness? _readiness;
