@@ -49,6 +49,7 @@ internal static class Program
         ["missed-changes"] = (seed, nodes, trace) => new MissedChanges(seed, nodes, trace),
         ["impatient-operator"] = (seed, nodes, trace) => new ImpatientOperator(seed, nodes, trace),
         ["lost-records"] = (seed, nodes, trace) => new LostRecords(seed, Math.Max(nodes, 5), trace),
+        ["hot-path"] = (seed, _, trace) => new HotPath(seed, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["validated-topics"] = (seed, nodes, trace) => new ValidatedTopics(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),

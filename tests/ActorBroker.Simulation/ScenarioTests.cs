@@ -7,6 +7,10 @@ namespace ActorBroker.Simulation;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ScenarioTests(ITestOutputHelper output)
 {
+    [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
+    public Task The_hot_path_has_gained_nothing() => A_scenario_keeps_its_invariants("hot-path", seeds: 1);
+
     [Theory]
     [InlineData("stale-markers", 2)]
     [InlineData("lost-records", 3)]

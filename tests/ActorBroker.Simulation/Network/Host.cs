@@ -20,5 +20,8 @@ internal sealed class Host(string name)
     /// <summary>The number of socket writes and Akka.Remote messages that this host has sent.</summary>
     public long MessagesSent { get; set; }
 
+    /// <summary>How often its processes have read from a connection.</summary>
+    public long Reads { get; set; }
+
     public override string ToString() => Name;
 }

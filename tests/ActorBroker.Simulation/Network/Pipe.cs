@@ -55,6 +55,7 @@ internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string na
     /// <returns>0 if no data is available.</returns>
     public int Receive(Span<byte> buffer)
     {
+        to.Reads++;
         var count = 0;
         while (count < buffer.Length && _arrived.TryPeek(out var bytes))
         {

@@ -47,6 +47,9 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
     /// <summary>Sees every message, with the path of its recipient.</summary>
     public Action<string, object>? Observe { get; set; }
 
+    /// <summary>Sees the bytes that each turn of an actor has allocated, with its path.</summary>
+    public Action<string, long>? ObserveAllocation { get; set; }
+
     /// <summary>Whether the run has ended.</summary>
     public bool IsOver { get; set; }
 
@@ -168,7 +171,9 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
             {
                 _last = name;
                 AddTrace(machine.Name, name);
+                var allocated = GC.GetAllocatedBytesForCurrentThread();
                 mailbox.Run();
+                ObserveAllocation?.Invoke(name, GC.GetAllocatedBytesForCurrentThread() - allocated);
             }
 
             return;
