@@ -22,13 +22,14 @@ public sealed class BenchSuiteTests
         Assert.True(exitCode == 0, output);
         Assert.Contains("serves no CreateTopics: topic ", output, StringComparison.Ordinal);
         Assert.Contains("serves no DeleteTopics: topic ", output, StringComparison.Ordinal);
+        Assert.Contains("and without flush.messages=1", output, StringComparison.Ordinal);
         var medians = output.Split('\n').Where(line => line.StartsWith('{')).Select(line => JsonDocument.Parse(line).RootElement)
             .Where(line => line.TryGetProperty("median", out _))
             .ToDictionary(line => line.GetProperty("load").GetString()!, line => line.GetProperty("median"));
         Assert.Equal(
             [
                 "batches-16k", "end-to-end", "fetch", "idle-connections", "large-batches", "many-batches", "many-clients", "one-in-flight",
-                "replicated-clients", "replicated-end-to-end", "requests", "small-records",
+                "replicated-clients", "replicated-durable", "replicated-end-to-end", "replicated-light", "requests", "small-records",
             ],
             medians.Keys.Order(StringComparer.Ordinal));
         Assert.All(["requests", "fetch", "end-to-end"], load => Assert.True(medians[load].GetProperty("records").GetInt64() > 0));

@@ -31,8 +31,10 @@ internal sealed class BenchTopic : IAsyncDisposable
     /// <param name="mustKeep">Keeps the topic on disposal.</param>
     /// <param name="warnings">Receives warnings about unsupported requests and failed deletions.</param>
     /// <param name="replicas">Null for the broker's default.</param>
+    /// <param name="configs">The topic's settings. Ignored with auto-creation, with a warning.</param>
     public static async Task<BenchTopic> CreateAsync(
-        BrokerAdmin admin, int partitions, bool mustKeep, TextWriter warnings, CancellationToken cancellationToken, int? replicas = null)
+        BrokerAdmin admin, int partitions, bool mustKeep, TextWriter warnings, CancellationToken cancellationToken, int? replicas = null,
+        Dictionary<string, string>? configs = null)
     {
         var controller = await admin.Brokers.ConnectToControllerAsync(cancellationToken);
         var mayDelete = controller.Versions.Choose(ApiKey.DeleteTopics) is not null;
@@ -42,9 +44,9 @@ internal sealed class BenchTopic : IAsyncDisposable
         {
             if (controller.Versions.Choose(ApiKey.CreateTopics) is { } version)
             {
-                await topic.CreateAsync(partitions, replicas, version, cancellationToken);
+                await topic.CreateAsync(partitions, replicas, configs, version, cancellationToken);
             }
-            else await topic.AutoCreateAsync(partitions, cancellationToken);
+            else await topic.AutoCreateAsync(partitions, configs, cancellationToken);
             var info = await admin.AwaitTopicAsync(topic.Name, partitionsMin: 1, cancellationToken);
             await admin.OffsetsAsync(topic.Name, info.Numbers(), OffsetSpec.Earliest, cancellationToken);
             return topic;
@@ -77,14 +79,15 @@ internal sealed class BenchTopic : IAsyncDisposable
         }
     }
 
-    private async Task CreateAsync(int partitions, int? replicas, short version, CancellationToken cancellationToken)
+    private async Task CreateAsync(
+        int partitions, int? replicas, Dictionary<string, string>? configs, short version, CancellationToken cancellationToken)
     {
         const short DefaultsVersion = 4;
         await _admin.CreateTopicAsync(
-            new NewTopic(Name, partitions, replicas ?? (version >= DefaultsVersion ? -1 : 1)), ct: cancellationToken);
+            new NewTopic(Name, partitions, replicas ?? (version >= DefaultsVersion ? -1 : 1), configs), ct: cancellationToken);
     }
 
-    private async Task AutoCreateAsync(int partitions, CancellationToken cancellationToken)
+    private async Task AutoCreateAsync(int partitions, Dictionary<string, string>? configs, CancellationToken cancellationToken)
     {
         var backoff = new Backoff(_admin.Options.Clock, _admin.Options.RequestTimeout);
         while (true)
@@ -94,7 +97,8 @@ internal sealed class BenchTopic : IAsyncDisposable
             {
                 await _warnings.WriteLineAsync(
                     $"warning: this broker serves no CreateTopics: topic '{Name}' was auto-created, with "
-                        + $"{MessageFormat.Count(response.Partitions.Count, "partition")} instead of {partitions}");
+                        + $"{MessageFormat.Count(response.Partitions.Count, "partition")} instead of {partitions}"
+                    + string.Concat(configs?.Select(each => $", and without {each.Key}={each.Value}") ?? []));
                 return;
             }
 

@@ -27,15 +27,21 @@ internal sealed class SuiteRunner(
 
     /// <summary>Sends from as many connections as there are partitions, spread evenly over the leaders.</summary>
     /// <param name="isReplicated">Three replicas, or one per broker, and acks=all; otherwise one replica and acks=1.</param>
-    public async Task<RunResult> ProduceFromManyAsync(int connections, int batchBytes, int inFlight, bool isReplicated, long records)
+    /// <param name="configs">The topic's settings.</param>
+    public async Task<RunResult> ProduceFromManyAsync(
+        int connections, int batchBytes, int inFlight, bool isReplicated, long records, Dictionary<string, string>? configs = null)
     {
         var brokers = await CountBrokersAsync();
-        await using var topic = await NewTopicAsync(connections, isReplicated ? Math.Min(brokers, ReplicasMax) : 1);
+        await using var topic = await NewTopicAsync(connections, isReplicated ? Math.Min(brokers, ReplicasMax) : 1, configs);
         var perLeader = Math.Max(1, connections / brokers);
         var settings = new ProduceSettings(isReplicated ? AllAcks : (short)1, RecordBytes, batchBytes, perLeader, inFlight);
         return meter.Stop(await new ProduceRun(admin, topic.Name, settings)
             .RunAsync(meter.Start(() => Load(Scaled(records), durationMax)), cancellationToken));
     }
+
+    /// <summary>Sends single records to replicas that flush before they acknowledge. Kafka knows the setting too.</summary>
+    public Task<RunResult> ProduceDurablyAsync(int connections, long records) =>
+        ProduceFromManyAsync(connections, batchBytes: 1, inFlight: 1, isReplicated: true, records, new() { ["flush.messages"] = "1" });
 
     /// <summary>Reads a log that was just written, from its beginning to its end.</summary>
     public async Task<RunResult> FetchAsync()
@@ -90,8 +96,8 @@ internal sealed class SuiteRunner(
 
     private async Task<int> CountBrokersAsync() => Math.Max(1, (await admin.Brokers.MetadataAsync([], cancellationToken)).Brokers.Count);
 
-    private Task<BenchTopic> NewTopicAsync(int partitions = 1, int? replicas = null) =>
-        BenchTopic.CreateAsync(admin, partitions, mustKeep: false, warnings, cancellationToken, replicas);
+    private Task<BenchTopic> NewTopicAsync(int partitions = 1, int? replicas = null, Dictionary<string, string>? configs = null) =>
+        BenchTopic.CreateAsync(admin, partitions, mustKeep: false, warnings, cancellationToken, replicas, configs);
 
     private Workload Load(long? records, TimeSpan? duration) => new(admin.Options.Clock, records, duration, rate: 0);
 

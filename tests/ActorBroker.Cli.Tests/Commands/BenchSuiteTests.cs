@@ -14,7 +14,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
         var lines = (await RunAsync($"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --runs 1 {Small}")).Ok().Lines;
 
         Assert.Matches("^LOAD +METRIC +a +b$", lines[0]);
-        Assert.Equal(12, lines[1..].Count(line => line[0] != ' '));
+        Assert.Equal(14, lines[1..].Count(line => line[0] != ' '));
         Assert.All(lines[1..], line => Assert.DoesNotContain(" - ", line, StringComparison.Ordinal));
         Assert.Empty(await BenchTopicsAsync());
     }
