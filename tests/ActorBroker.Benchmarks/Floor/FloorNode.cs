@@ -14,7 +14,8 @@ namespace ActorBroker.Benchmarks.Floor;
 /// replicated loads of <c>bench suite</c>.</summary>
 /// <param name="firstPort">Node n serves clients on this port plus n, and the other nodes three ports above.</param>
 /// <param name="node">0, 1 or 2.</param>
-internal sealed class FloorNode(int firstPort, int node)
+/// <param name="flushing">How a topic with <c>flush.messages=1</c> becomes durable, see <see cref="FloorFlusher"/>.</param>
+internal sealed class FloorNode(int firstPort, int node, string flushing)
 {
     public const int Ports = 2 * Nodes;
 
@@ -29,11 +30,14 @@ internal sealed class FloorNode(int firstPort, int node)
     private readonly HashSet<FloorConnection> _unsent = [];
     private readonly long[] _acknowledged = new long[Nodes - 1];
     private readonly Queue<Forwarded> _forwarded = [];
+    private readonly Queue<(FloorConnection Leader, Task Flush)> _received = [];
     private long _committed;
     private long _lastId;
 
     /// <summary>Connected on first use, when all three nodes are running.</summary>
     private FloorConnection[] Followers => field ??= [.. Enumerable.Range(0, Nodes - 1).Select(ConnectFollower)];
+
+    private FloorFlusher Flusher => field ??= new(flushing, _epoll.Wake);
 
     /// <summary>Never returns.</summary>
     public int Run()
@@ -41,6 +45,7 @@ internal sealed class FloorNode(int firstPort, int node)
         Listen(firstPort + node, client => ReadFrames(client, ServeClient));
         Listen(firstPort + Nodes + node, leader => ReadFrames(leader, ServeLeader));
         Console.WriteLine($"ready kafka=127.0.0.1:{firstPort + node} pid={Environment.ProcessId}");
+        _onReadable.Add(Epoll.WakeId, static () => { });
         var events = new byte[64 * Epoll.EventBytesMax];
         while (true)
         {
@@ -50,6 +55,7 @@ internal sealed class FloorNode(int firstPort, int node)
                 _onReadable[Epoll.EventAt(events, i).Id]();
             }
 
+            Acknowledge();
             Commit();
             _consumer.Respond(isOverdue: count == 0)?.Flush();
             foreach (var connection in _unsent)
@@ -143,7 +149,7 @@ internal sealed class FloorNode(int firstPort, int node)
         {
             var (partition, batch) = request is ProduceRequest { TopicData: [{ PartitionData: [var data] } topic] }
                 && topic.Name == _consumer.Topic ? (data.Index, data.Records?.ToArray()) : default;
-            _forwarded.Enqueue(new Forwarded(client, header, response, partition, batch));
+            _forwarded.Enqueue(new Forwarded(client, header, response, partition, batch, _topics.FlushAsync(request, Flusher)));
             foreach (var follower in followers)
             {
                 follower.Output.Write(frame.Span);
@@ -164,9 +170,19 @@ internal sealed class FloorNode(int firstPort, int node)
 
     private void ServeLeader(FloorConnection leader, ReadOnlyMemory<byte> frame)
     {
-        _topics.Serve(Decode(frame, out _));
-        leader.Output.Write<byte>([1]);
-        _unsent.Add(leader);
+        var request = Decode(frame, out _);
+        _topics.Serve(request);
+        _received.Enqueue((leader, _topics.FlushAsync(request, Flusher)));
+    }
+
+    private void Acknowledge()
+    {
+        while (_received.TryPeek(out var next) && next.Flush.IsCompleted)
+        {
+            _received.Dequeue();
+            next.Leader.Output.Write<byte>([1]);
+            _unsent.Add(next.Leader);
+        }
     }
 
     private bool ReadAcks(FloorConnection follower, int number)
@@ -177,12 +193,12 @@ internal sealed class FloorNode(int firstPort, int node)
         return count > 0;
     }
 
-    /// <summary>Responds to a produce request once one follower has acknowledged it, and to a topic creation or deletion once both
+    /// <summary>Responds to a produce request once two nodes have it, and to a topic creation or deletion once all
     /// have.</summary>
     private void Commit()
     {
         while (_forwarded.TryPeek(out var next)
-            && _committed < (next.Response is ProduceResponse ? _acknowledged.Max() : _acknowledged.Min()))
+            && _committed < (next is { Response: ProduceResponse, Flush.IsCompleted: true } ? _acknowledged.Max() : _acknowledged.Min()))
         {
             _forwarded.Dequeue();
             _committed++;
@@ -197,5 +213,5 @@ internal sealed class FloorNode(int firstPort, int node)
 
     /// <param name="Batch">Null unless the consumer reads its topic.</param>
     private readonly record struct Forwarded(
-        FloorConnection Client, RequestHeader Header, IResponse Response, int Partition, byte[]? Batch);
+        FloorConnection Client, RequestHeader Header, IResponse Response, int Partition, byte[]? Batch, Task Flush);
 }

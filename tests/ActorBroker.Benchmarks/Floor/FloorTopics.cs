@@ -9,6 +9,8 @@ namespace ActorBroker.Benchmarks.Floor;
 /// <param name="nodes">The number of nodes. They listen on consecutive ports, and lead the partitions in turn.</param>
 internal sealed class FloorTopics(int firstPort, int nodes = 1)
 {
+    private const string NoFlushes = "only the floor of three processes flushes: start floor PORT 0, 1 and 2";
+
     private static readonly (ApiKey Key, short VersionMax)[] Served =
     [
         (ApiKey.Produce, 12), (ApiKey.ListOffsets, 7), (ApiKey.Metadata, 9), (ApiKey.ApiVersions, 4), (ApiKey.CreateTopics, 4),
@@ -32,10 +34,18 @@ internal sealed class FloorTopics(int firstPort, int nodes = 1)
             Topics = [.. (metadata.Topics ?? []).Select(topic => Describe(topic.Name!))],
         },
         ListOffsetsRequest { Topics: [var topic] } => StartOffsets(topic),
-        CreateTopicsRequest { Topics: [var topic] } => Create(topic.Name, topic.NumPartitions),
+        CreateTopicsRequest { Topics: [var topic] } =>
+            Create(topic.Name, topic.NumPartitions, topic.Configs.Exists(each => each is { Name: "flush.messages", Value: "1" })),
         DeleteTopicsRequest { TopicNames: [var name] } => Delete(name),
         _ => throw new NotSupportedException($"the floor serves only some loads of bench, not this {request?.GetType().Name}"),
     };
+
+    /// <returns>Completes when a served request's records are as durable as their topic demands.</returns>
+    public Task FlushAsync(IRequest? request, FloorFlusher flusher) =>
+        request is ProduceRequest { TopicData: [{ PartitionData: [var data] } topic] }
+        && _topics.GetValueOrDefault(topic.Name)?[data.Index] is { IsDurable: true } file
+            ? file.FlushAsync(flusher, data.Records.GetValueOrDefault().Span)
+            : Task.CompletedTask;
 
     private static ListOffsetsResponse StartOffsets(ListOffsetsRequest.ListOffsetsTopic topic)
     {
@@ -60,9 +70,14 @@ internal sealed class FloorTopics(int firstPort, int nodes = 1)
         ? new() { Name = name, Partitions = [.. Enumerable.Range(0, files.Length).Select(Partition)] }
         : new() { Name = name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
 
-    private CreateTopicsResponse Create(string name, int partitions)
+    private CreateTopicsResponse Create(string name, int partitions, bool isDurable)
     {
-        _topics[name] = [.. Enumerable.Range(0, partitions).Select(_ => new PartitionFile())];
+        if (isDurable && nodes == 1)
+        {
+            return new() { Topics = [new() { Name = name, ErrorCode = (short)ErrorCode.InvalidConfig, ErrorMessage = NoFlushes }] };
+        }
+
+        _topics[name] = [.. Enumerable.Range(0, partitions).Select(_ => new PartitionFile { IsDurable = isDurable })];
         return new() { Topics = [new() { Name = name }] };
     }
 
@@ -79,6 +94,10 @@ internal sealed class FloorTopics(int firstPort, int nodes = 1)
             File.OpenHandle(Path.GetTempFileName(), FileMode.Open, FileAccess.Write, options: FileOptions.DeleteOnClose);
 
         private long _length;
+
+        public bool IsDurable { get; init; }
+
+        public Task FlushAsync(FloorFlusher flusher, ReadOnlySpan<byte> bytes) => flusher.FlushAsync(_file, bytes);
 
         public void Append(ReadOnlySpan<byte> bytes) =>
             RandomAccess.Write(_file, bytes, Interlocked.Add(ref _length, bytes.Length) - bytes.Length);
