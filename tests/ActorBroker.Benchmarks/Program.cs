@@ -1,6 +1,7 @@
 using ActorBroker.Benchmarks.Abuse;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Benchmarks.Connectors;
+using ActorBroker.Benchmarks.Core;
 using ActorBroker.Benchmarks.Delays;
 using ActorBroker.Benchmarks.Fleet;
 using ActorBroker.Benchmarks.Floor;
@@ -25,6 +26,7 @@ using ActorBroker.Benchmarks.WebConsole;
 return args switch
 {
     ["native", .. var rest] => await NativeBenchmark.RunAsync(rest),
+    ["core", .. var rest] => await CoreBenchmark.RunAsync(rest),
     ["share-groups"] => await ShareBenchmark.RunAsync(),
     ["transactions"] => await TransactionBenchmark.RunAsync(),
     ["streams-member"] => await StandbyBenchmark.RunMemberAsync(),
@@ -70,6 +72,7 @@ static int Usage()
 {
     Console.Error.WriteLine("""
         usage: ActorBroker.Benchmarks SCENARIO, where SCENARIO is one of:
+          core --tool PATH --node FOLDER... [--only replicated|durable|single]... [--sets N]
           native
           table [--megabytes N]
           table-commits PYTHON
@@ -100,7 +103,7 @@ static int Usage()
           scale [--partitions N] [--filled N] [--logs DIR] [--set path=value]
           kill [--times N] [--seed N]
           abuse [--seconds-factor F] [--only KIND]
-          floor PORT [0|1|2]
+          floor PORT [0|1|2 [flush-partitions|flush-shared-log]]
           postgres|mysql CONNECTION_STRING
           mongodb URL [--rows N] [--redis HOST:PORT] [--seconds N]
           persistence [--only writes|recovery] [--seconds N] [--events N]

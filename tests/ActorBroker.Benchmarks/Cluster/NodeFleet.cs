@@ -25,6 +25,9 @@ internal sealed class NodeFleet : IDisposable
         _seedPorts = [.. _slots.Values.Select(place => place.AkkaPort)];
     }
 
+    /// <summary>The folder of another build, or null.</summary>
+    public string? Program { get; init; }
+
     /// <summary>The node IDs, in ascending order.</summary>
     public int[] Ids => [.. _slots.Keys.Order()];
 
@@ -61,7 +64,7 @@ internal sealed class NodeFleet : IDisposable
             .. _settings.SelectMany(setting => new[] { "--set", setting }),
         ];
         place.Process?.Dispose();
-        place.Process = new NodeProcess(arguments, Path.Combine(_logs ?? _folder.FullName, $"node-{Text(id)}.log"));
+        place.Process = new NodeProcess(arguments, Path.Combine(_logs ?? _folder.FullName, $"node-{Text(id)}.log"), Program);
     }
 
     /// <summary>Kills a node (kill -9) and deletes its data.</summary>

@@ -42,6 +42,8 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Completes when the node reports that it is ready.</summary>
     public Task Ready => _ready.Task;
 
+    public int Id => _process.Id;
+
     /// <summary>User and system time since the process began.</summary>
     public TimeSpan Cpu
     {

@@ -10,35 +10,18 @@ internal static class SlowDiskBenchmark
 {
     private const int Partitions = 12;
 
-    private const string Library = """
-        #include <sys/syscall.h>
-        #include <unistd.h>
-        int fsync(int file) { if (access(SWITCH, F_OK) == 0) sleep(2); return syscall(SYS_fsync, file); }
-        """;
-
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
 
     public static async Task<int> RunAsync()
     {
-        var folder = Directory.CreateTempSubdirectory("actorbroker-bench-").FullName;
-        try
-        {
-            var slow = Path.Combine(folder, "slow");
-            await File.WriteAllTextAsync($"{slow}.c", Library);
-            await Peer.RunAsync("gcc", "-shared", "-fPIC", $"-DSWITCH=\"{slow}\"", $"{slow}.c", "-o", $"{slow}.so");
-            Environment.SetEnvironmentVariable("LD_PRELOAD", $"{slow}.so");
-            using var timeout = new CancellationTokenSource(3 * Duration);
-            using var fleet = new NodeFleet(3, ["broker.cluster.records-per-snapshot=10"], logs: null);
-            await fleet.StartAsync(timeout.Token);
-            return await MeasureAsync(fleet, slow, timeout.Token).WaitAsync(timeout.Token);
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        using var slow = await SlowFlushes.PreloadAsync(delayMs: 2000);
+        using var timeout = new CancellationTokenSource(3 * Duration);
+        using var fleet = new NodeFleet(3, ["broker.cluster.records-per-snapshot=10"], logs: null);
+        await fleet.StartAsync(timeout.Token);
+        return await MeasureAsync(fleet, slow, timeout.Token).WaitAsync(timeout.Token);
     }
 
-    private static async Task<int> MeasureAsync(NodeFleet fleet, string slowSwitch, CancellationToken end)
+    private static async Task<int> MeasureAsync(NodeFleet fleet, SlowFlushes slow, CancellationToken end)
     {
         using var system = ActorSystem.Create("bench", $"actorbroker.client.contact-points = [\"127.0.0.1:{fleet.KafkaPort(1)}\"]");
         var client = BrokerClient.Get(system);
@@ -54,9 +37,9 @@ internal static class SlowDiskBenchmark
         await WriteForAsync(steady, TimeSpan.FromSeconds(3), end);
         var (before, epochsBefore) = (await client.Admin.DescribeQuorumAsync(ct: end), await EpochsAsync());
 
-        await File.WriteAllTextAsync(slowSwitch, "", end);
+        slow.Begin();
         using var slowPhase = new CancellationTokenSource(Duration);
-        using var recovery = slowPhase.Token.Register(() => File.Delete(slowSwitch));    // also if the load is stuck
+        using var recovery = slowPhase.Token.Register(slow.End);    // also if the load is stuck
         Console.WriteLine($"slow fsyncs begin; the metadata is {before}");
         var writing = WriteForAsync(steady, Duration, end);
         List<Task> firstRecords = [];

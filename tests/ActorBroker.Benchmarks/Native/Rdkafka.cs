@@ -16,7 +16,7 @@ internal sealed class Rdkafka
         var program = Path.Combine(AppContext.BaseDirectory, "rdkafka_load");
         try
         {
-            await Peer.RunAsync("/bin/sh", "-c", $"gcc -O2 '{source}' -o '{program}' $(pkg-config --cflags --libs rdkafka)");
+            await Peer.RunAsync("/bin/sh", "-c", $"gcc -O2 -pthread '{source}' -o '{program}' $(pkg-config --cflags --libs rdkafka)");
             return new Rdkafka(program);
         }
         catch (InvalidOperationException)
@@ -33,8 +33,12 @@ internal sealed class Rdkafka
     /// <summary>Sends 10,000 records of 100 bytes per second for five seconds, without lingering.</summary>
     /// <returns>The p50, p99 and maximum acknowledgement latency, in milliseconds.</returns>
     public async Task<double[]> SingleAsync(string broker, string topic, int partitions) =>
-        [.. (await Peer.RunAsync(_program, "single", broker, topic, "50000", "100", Text(partitions), "all")).Split(' ')
-            .Select(part => double.Parse(part, CultureInfo.InvariantCulture))];
+        ParseLatencies(await Peer.RunAsync(_program, "single", broker, topic, "50000", "100", Text(partitions), "all"));
+
+    /// <summary>Sends 1,000 records of 1 KB per second to a consumer, with linger.ms=1.</summary>
+    /// <returns>The p50, p99 and maximum end-to-end latency, in milliseconds.</returns>
+    public async Task<double[]> LightAsync(string broker, string topic, int partitions, int count) =>
+        ParseLatencies(await Peer.RunAsync(_program, "light", broker, topic, Text(count), "1024", Text(partitions), "all"));
 
     /// <summary>Reads partition 0.</summary>
     /// <param name="count">Records.</param>
@@ -44,6 +48,9 @@ internal sealed class Rdkafka
 
     private async Task<double> RunAsync(params string[] words) =>
         double.Parse(await Peer.RunAsync(_program, words), CultureInfo.InvariantCulture);
+
+    private static double[] ParseLatencies(string line) =>
+        [.. line.Split(' ').Select(part => double.Parse(part, CultureInfo.InvariantCulture))];
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }
