@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
@@ -6,6 +7,7 @@ namespace ActorBroker.Scheduling;
 
 /// <summary>A Linux epoll instance that reports when sockets become readable, edge-triggered. It lives as long as the process.</summary>
 /// <remarks>Any thread. Closing a socket removes it.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "It lives as long as the process.")]
 internal sealed class Epoll
 {
     public const int EventBytesMax = 16;
