@@ -111,6 +111,7 @@ public sealed record BrokerSettings(
             ObjectStore = ObjectStoreSettings.Read(at.At("object-store")),
         };
         RequireSeeds(config);
+        ValidateThreadCounts(config, at);
         ValidateSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);
         if (settings.Security.Tls is { Authorities: null } && config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
@@ -128,6 +129,18 @@ public sealed record BrokerSettings(
                 settings.OpenFilesMax + settings.HttpConnectionsMax, OpenFileLimit.Allowed ?? int.MaxValue),
         };
         return settings with { Kafka = kafka };
+    }
+
+    /// <summary>A dispatcher reads its settings for its first actor, when an error would fail a request instead of the start.</summary>
+    private static void ValidateThreadCounts(Config config, SettingsReader at)
+    {
+        _ = at.At("storage").Count("ack-flush-threads", 1, 256);
+        var paths = config.GetValue("broker").GetObject().Items.Keys.Where(name => name.EndsWith("-dispatcher", StringComparison.Ordinal))
+            .Select(name => $"{name}.dedicated-thread-pool.thread-count");
+        foreach (var path in paths.Where(path => config.HasPath($"broker.{path}")))
+        {
+            _ = at.Count(path, int.MinValue, int.MaxValue);
+        }
     }
 
     /// <summary>Rejects an incomplete security configuration, which would only look secure.</summary>

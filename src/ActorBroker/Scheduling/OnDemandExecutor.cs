@@ -25,6 +25,10 @@ internal sealed class OnDemandExecutor(string id, int threadsMax, bool repliesOn
 internal sealed class OnDemandExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    public override ExecutorService Produce(string id) => new OnDemandExecutor(
-        id, Math.Max(1, Config.GetInt("dedicated-thread-pool.thread-count")), Config.GetBoolean("replies-on-event-loops"));
+    private int Threads => Config.HasPath("thread-count-setting")
+        ? Prerequisites.Settings.Config.GetInt(Config.GetString("thread-count-setting"))
+        : Config.GetInt("dedicated-thread-pool.thread-count");
+
+    public override ExecutorService Produce(string id) =>
+        new OnDemandExecutor(id, Math.Max(1, Threads), Config.GetBoolean("replies-on-event-loops"));
 }

@@ -52,7 +52,8 @@ internal static class CoreBenchmark
             ? $"'{unknown.Key}' is not one of --tool, --node, --only and --sets"
         : options["--only"].Except(Parts.Keys).FirstOrDefault() is { } part
             ? $"--only '{part}' is not one of {string.Join(", ", Parts.Keys)}"
-        : !File.Exists(options["--tool"].LastOrDefault()) ? "--tool must be the path of the published actorbroker tool"
+        : !File.Exists(options["--tool"].LastOrDefault())
+            ? $"--tool '{options["--tool"].LastOrDefault()}' does not exist: name the published actorbroker tool"
         : builds.DefaultIfEmpty("").FirstOrDefault(folder => !File.Exists($"{folder}/actorbroker-node.dll")) is { } missing
             ? $"--node '{missing}' is not the folder of a published node"
         : builds.DistinctBy(Path.GetFileName).Count() < builds.Length ? "two --node folders have the same name, which heads their column"

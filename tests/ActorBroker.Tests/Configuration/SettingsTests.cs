@@ -23,6 +23,10 @@ public sealed class SettingsTests
         "broker.topics.default-partitions=20000", "broker.topics.default-partitions = 20000 is above the limit of 10000. Lower it.")]
     [InlineData(
         "broker.topics.default-replication-factor=0", "broker.topics.default-replication-factor = 0 is below the limit of 1. Raise it.")]
+    [InlineData("broker.storage.ack-flush-threads=257", "broker.storage.ack-flush-threads = 257 is above the limit of 256. Lower it.")]
+    [InlineData(
+        "broker.validation-dispatcher.dedicated-thread-pool.thread-count=abc",
+        "broker.validation-dispatcher.dedicated-thread-pool.thread-count = abc is not a whole number")]
     [InlineData("broker.storage.flush-threads=65", "broker.storage.flush-threads = 65 is above the limit of 64. Lower it.")]
     [InlineData("broker.log.flush-policy=sometimes", "broker.log.flush-policy = sometimes is unknown. Use one of: ")]
     [InlineData(
