@@ -45,6 +45,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
     private readonly IActorRef _flusher;
     private readonly IActorRef _writer;
     private MetadataStore? _store;
+    private long _openedAt;
     private TimeSpan _nextDamageWarning;
     private (int Node, TimeSpan Until) _ignored;
 
@@ -140,6 +141,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
         _recovery.Repair?.OnTick();
         if (Log is { } log)
         {
+            log.Replica.MayBeRestored &= _storage.Clock.GetElapsedTime(_openedAt) < NodeStart.WaitForAllReplicas;
             log.RunOrQueue(replica => replica.Tick());
             _fetcher.OnTick();
             _scrub.OnTick(_store!);
@@ -317,6 +319,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
         EndAtStart = store.MayLackTail || state.Power.MayLackTail ? 0 : store.End;
         var options = RaftTiming.ForBoot(settings.Timing.Metadata, History.HasRebooted);
         Log = new MetadataLog(self, options, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
+        (Log.Replica.MayBeRestored, _openedAt) = (History.HasRebooted, _storage.Clock.GetTimestamp());
         _storage.Identity?.Require(Image.ClusterVersion);
         Log.Begin();
         _context.Links.Attach(Image);
