@@ -75,7 +75,7 @@ public sealed class ApacheKafkaTests
     [Trait(Tier.Name, Tier.Integration)]
     [InlineData("bench produce --records 100 --partitions 2", true)]
     [InlineData("bench suite --runs 1 --scale 0.001 --duration 1", false)]
-    public async Task Bench_waits_for_its_topics_and_uses_only_standard_requests_and_no_settings(string line, bool isLagLong)
+    public async Task Bench_waits_for_its_topics_and_uses_only_standard_requests_and_settings(string line, bool isLagLong)
     {
         await using var kafka = await StaleMetadataProxy.StartAsync(isLagLong ? LongLag : ShortLag);
 
@@ -85,7 +85,8 @@ public sealed class ApacheKafkaTests
         Assert.Equal(
             [ApiKey.ListOffsets, ApiKey.Metadata, ApiKey.ApiVersions, ApiKey.CreateTopics, ApiKey.DeleteTopics],
             kafka.Requests.Select(each => each.Key).Distinct().Order());
-        Assert.All(kafka.Requests.Select(each => each.Request).OfType<CreateTopicsRequest>(), each => Assert.Empty(each.Topics[0].Configs));
+        var settings = kafka.Requests.Select(each => each.Request).OfType<CreateTopicsRequest>().SelectMany(each => each.Topics[0].Configs);
+        Assert.Equal(line.Contains("suite", StringComparison.Ordinal) ? ["flush.messages"] : [], settings.Select(each => each.Name));
     }
 
     [Fact]
