@@ -22,6 +22,9 @@ internal sealed class HistoryCheck(ControllerContext context)
 
     public long ProducerIdsEnd => HistoryMark.Decode(_stored)?.ProducerIdsEnd ?? 0;
 
+    /// <summary>Whether a metadata log with this end may be an older copy: the node has applied more, or has rebooted.</summary>
+    public bool MayBeRestored(long logEnd) => HasRebooted || HistoryMark.Decode(_stored)?.Version > logEnd;
+
     /// <summary>Call it when the node has registered, and so has applied everything that was committed before its start.</summary>
     public void Verify(MetadataLog log)
     {

@@ -319,7 +319,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
         EndAtStart = store.MayLackTail || state.Power.MayLackTail ? 0 : store.End;
         var options = RaftTiming.ForBoot(settings.Timing.Metadata, History.HasRebooted);
         Log = new MetadataLog(self, options, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
-        (Log.Replica.MayBeRestored, _openedAt) = (History.HasRebooted, _storage.Clock.GetTimestamp());
+        (Log.Replica.MayBeRestored, _openedAt) = (History.MayBeRestored(store.End), _storage.Clock.GetTimestamp());
         _storage.Identity?.Require(Image.ClusterVersion);
         Log.Begin();
         _context.Links.Attach(Image);
