@@ -33,6 +33,9 @@ internal sealed class LogOpener
     private bool _isStartFromFacts;
     private bool _isLastEpochGuessed;
 
+    /// <summary>The tail is cut off, and the note that could prove it an interrupted write has damage that no crash explains.</summary>
+    private bool _isCutUnexplained;
+
     public LogOpener(ILogFiles files, string folder, LogSettings settings, TimeProvider clock, RecoveryOptions? options)
     {
         (_files, _folder, _settings, _clock, _options) = (files, folder, settings, clock, options);
@@ -351,7 +354,8 @@ internal sealed class LogOpener
     private void Repair(Offset end, Offset start)
     {
         Check.That(_scan is not null);
-        if (_scan.MayLackTail || _lostEnd is not null) LostTail.Mark(_files, _folder, HasCutDamage, _lostEnd);
+        _isCutUnexplained = _scan.Reason is not null && _writtenEnd.WasDamaged && HasKeptWrites;
+        if (_scan.MayLackTail || _isCutUnexplained || _lostEnd is not null) LostTail.Mark(_files, _folder, HasCutDamage, _lostEnd);
         if (_checkpoints.SmallClose is not null && _epochs.IsVerified) _epochs.Save();    // the marker may hold the only copy
         _checkpoints.RemoveCleanClose();
         for (var i = _inventory.Segments.Count - 1; i > _scan.LastSegment; i--)
@@ -503,7 +507,8 @@ internal sealed class LogOpener
             LostEnd = _lostEnd,
             HasLostWrites = _note?.Written.EndOffset > end,
             Committed = _note?.Committed ?? Offset.Zero,
-            MayLackTail = _scan?.MayLackTail == true || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed,
+            MayLackTail = _scan?.MayLackTail == true || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed
+                || _isCutUnexplained,
         };
     }
 }

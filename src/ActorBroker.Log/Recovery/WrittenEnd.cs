@@ -19,15 +19,22 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     /// <summary>The highest offset that was committed before the log was opened. The high watermark begins lower.</summary>
     private Offset _committed;
 
+    /// <summary>Whether <see cref="Read"/> has found a file that holds no note.</summary>
+    public bool WasDamaged { get; private set; }
+
     private string FilePath => outside ?? Path.Combine(folder, FileName);
 
     private int ValueCount => outside is null ? InsideValueCount : OutsideValueCount;
 
     /// <returns>Null if the file is missing or damaged.</returns>
-    public Note? Read() =>
-        Checkpoint.Read(files, FilePath, CheckpointKind.WrittenEnd, ValueCount, out _) is [var end, var epoch, var flushed, .. var rest]
+    public Note? Read()
+    {
+        var values = Checkpoint.Read(files, FilePath, CheckpointKind.WrittenEnd, ValueCount, out var isDamaged);
+        WasDamaged = isDamaged;
+        return values is [var end, var epoch, var flushed, .. var rest]
             ? new(new EpochEnd(new LeaderEpoch((int)epoch), new Offset(end)), new Offset(flushed), new Offset(rest.FirstOrDefault()))
             : null;
+    }
 
     /// <summary>Continues from a recovered log. After a reboot the note may claim too much, and the next opening would trust it.</summary>
     public void Resume(Note? found, LogOffsets offsets, LeaderEpoch epoch, Offset committed)
