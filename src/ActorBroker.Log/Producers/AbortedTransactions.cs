@@ -24,11 +24,10 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
 
     private SharedFile? _file;
     private int _count = -1;
-    private long _additions;
     private long _flushedAdditions;
 
     /// <summary>Counts the entries that this instance has written.</summary>
-    public long Additions => _additions;
+    public long Additions { get; private set; }
 
     /// <summary>The offset of the newest abort marker, or <see cref="Offset.None"/>.</summary>
     public Offset Newest
@@ -64,7 +63,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
         Span<byte> entry = stackalloc byte[EntryBytes];
         Encode(entry, aborted, lastStableOffset);
         File.Write(entry, (long)Count * EntryBytes);
-        (_count, _additions) = (Count + 1, _additions + 1);
+        (_count, Additions) = (Count + 1, Additions + 1);
     }
 
     /// <summary>The aborted transactions that have a record or their marker between two offsets.</summary>
@@ -113,7 +112,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
 
     /// <summary>The file, for a flush; null if all of it is durable. A flush that has only begun does not count, because a later one may
     /// end first.</summary>
-    public SharedFile? ShareIfDirty() => _flushedAdditions < _additions ? _file!.Share() : null;
+    public SharedFile? ShareIfDirty() => _flushedAdditions < Additions ? _file!.Share() : null;
 
     /// <param name="additions">The value of <see cref="Additions"/> when the flush began.</param>
     public void Flushed(long additions) => _flushedAdditions = Math.Max(_flushedAdditions, additions);
@@ -122,7 +121,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
     {
         Dispose();
         files.DeleteFile(PathOfFile);
-        (_count, _flushedAdditions) = (0, _additions);
+        (_count, _flushedAdditions) = (0, Additions);
     }
 
     public void Dispose()
@@ -159,7 +158,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder, Segmen
     {
         Dispose();
         files.Replace(PathOfFile, entries);
-        (_count, _flushedAdditions) = (-1, _additions);
+        (_count, _flushedAdditions) = (-1, Additions);
     }
 
     /// <returns>False if the file was rebuilt. Entries may then have other indexes: those of deleted records are not restored.</returns>

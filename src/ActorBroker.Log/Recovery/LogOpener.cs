@@ -33,8 +33,8 @@ internal sealed class LogOpener
     private bool _isStartFromFacts;
     private bool _isLastEpochGuessed;
 
-    /// <summary>The tail is cut off, and the note that could prove it an interrupted write has damage that no crash explains.</summary>
-    private bool _isCutUnexplained;
+    /// <summary>Whether this recovery has written the <see cref="LostTail"/> marker.</summary>
+    private bool _hasMarkedLostTail;
 
     public LogOpener(ILogFiles files, string folder, LogSettings settings, TimeProvider clock, RecoveryOptions? options)
     {
@@ -354,8 +354,11 @@ internal sealed class LogOpener
     private void Repair(Offset end, Offset start)
     {
         Check.That(_scan is not null);
-        _isCutUnexplained = _scan.Reason is not null && _writtenEnd.WasDamaged && HasKeptWrites;
-        if (_scan.MayLackTail || _isCutUnexplained || _lostEnd is not null) LostTail.Mark(_files, _folder, HasCutDamage, _lostEnd);
+
+        // Only the note could prove a cut tail to be an interrupted write, and no crash explains damage to it.
+        var isCutUnexplained = _scan.Reason is not null && _writtenEnd.WasDamaged && HasKeptWrites;
+        _hasMarkedLostTail = _scan.MayLackTail || isCutUnexplained || _lostEnd is not null;
+        if (_hasMarkedLostTail) LostTail.Mark(_files, _folder, HasCutDamage, _lostEnd);
         if (_checkpoints.SmallClose is not null && _epochs.IsVerified) _epochs.Save();    // the marker may hold the only copy
         _checkpoints.RemoveCleanClose();
         for (var i = _inventory.Segments.Count - 1; i > _scan.LastSegment; i--)
@@ -507,8 +510,7 @@ internal sealed class LogOpener
             LostEnd = _lostEnd,
             HasLostWrites = _note?.Written.EndOffset > end,
             Committed = _note?.Committed ?? Offset.Zero,
-            MayLackTail = _scan?.MayLackTail == true || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed
-                || _isCutUnexplained,
+            MayLackTail = _hasMarkedLostTail || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed,
         };
     }
 }

@@ -45,7 +45,7 @@ internal sealed class PeerChannel
     private readonly Queue<PeerRequest> _inFlight = [];
 
     /// <summary>The number of queued or unacknowledged append requests per partition.</summary>
-    private readonly Dictionary<(Guid Topic, int Partition), int> _envelopesOf = [];
+    private readonly Dictionary<(Guid Topic, int Partition), int> _appendsOf = [];
     private IPeerConnection? _connection;
     private byte[] _openedWith = [];
     private PeerHeartbeat? _heartbeat;
@@ -102,7 +102,7 @@ internal sealed class PeerChannel
     public bool Uses(IPeerConnection connection) => _connection == connection;
 
     /// <summary>Whether this connection has queued or unacknowledged append requests of the partition.</summary>
-    public bool HasEnvelopeOf(Guid topic, int partition) => _envelopesOf.ContainsKey((topic, partition));
+    public bool HasAppendOf(Guid topic, int partition) => _appendsOf.ContainsKey((topic, partition));
 
     public void Add(InboundPeerRpc rpc) => _rpcs.Add(rpc, rpc.Body.Length);
 
@@ -121,7 +121,7 @@ internal sealed class PeerChannel
     {
         if (envelope.Message is AppendRequest)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_envelopesOf, (envelope.TopicId, envelope.Partition), out _)++;
+            CollectionsMarshal.GetValueRefOrAddDefault(_appendsOf, (envelope.TopicId, envelope.Partition), out _)++;
         }
 
         _envelopes.Add(envelope, ReplicaEnvelopeCodec.BytesOf(envelope));
@@ -288,9 +288,9 @@ internal sealed class PeerChannel
     private void Forget(ReplicaEnvelope envelope)
     {
         var key = (envelope.TopicId, envelope.Partition);
-        if (envelope.Message is AppendRequest && --CollectionsMarshal.GetValueRefOrNullRef(_envelopesOf, key) == 0)
+        if (envelope.Message is AppendRequest && --CollectionsMarshal.GetValueRefOrNullRef(_appendsOf, key) == 0)
         {
-            _envelopesOf.Remove(key);
+            _appendsOf.Remove(key);
         }
     }
 

@@ -212,7 +212,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         else
         {
             var followsRecords = envelope.Message is AppendRequest { MayOvertake: false }
-                && _records.HasEnvelopeOf(envelope.TopicId, envelope.Partition);
+                && _records.HasAppendOf(envelope.TopicId, envelope.Partition);
             (envelope.Records is not null || followsRecords ? _records : _smallMessages).Add(envelope);
         }
 

@@ -6,7 +6,7 @@ namespace ActorBroker.Scheduling;
 /// <summary>Runs actors on dedicated threads that sleep as soon as they are idle. The threads of Akka's ForkJoinDispatcher spin after each
 /// timer tick.</summary>
 /// <param name="repliesOnLoops">See <see cref="EventLoop.PostFromThisThread"/>.</param>
-internal sealed class OnDemandExecutor(string id, int threadsMax, bool repliesOnLoops = false) : ExecutorService(id)
+internal sealed class OnDemandExecutor(string id, int threadsMax, bool repliesOnLoops) : ExecutorService(id)
 {
     private readonly OnDemandThreads _threads = new(id, threadsMax)
     {
