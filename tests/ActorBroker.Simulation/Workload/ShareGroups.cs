@@ -71,11 +71,22 @@ internal sealed class ShareGroups(int seed, int nodeCount, Trace trace) : Cluste
 
         _checker.Problems(await Client.Admin.ReadDeadLettersAsync(DeadLetters).ToListAsync()).ToList().ForEach(Report);
         await stopped.CheckAsync();
-        if (!await WithinAsync(TimeSpan.FromSeconds(45), () => Nodes.All(node =>
-            node.Directory.Find(new TopicPartition(StoppedShareGroup.Name, 0))?.Actor is null or PartitionRef { IsPassivated: true })))
+        await ExpectPassivationAsync(new TopicPartition(StoppedShareGroup.Name, 0));
+    }
+
+    /// <summary>After a late reassignment, the leader stays active until it has handed over. The idle time then begins again.</summary>
+    private async Task ExpectPassivationAsync(TopicPartition partition)
+    {
+        var epoch = Epoch();
+        if (!await IsPassivatedInTimeAsync() && (Epoch() == epoch || !await IsPassivatedInTimeAsync()))
         {
             Report("a share group without members keeps its partition active");
         }
+
+        int? Epoch() => Nodes.Max(node => node.Directory.Find(partition)?.Epoch.Value);
+
+        Task<bool> IsPassivatedInTimeAsync() => WithinAsync(TimeSpan.FromSeconds(45), () => Nodes.All(node =>
+            node.Directory.Find(partition)?.Actor is null or PartitionRef { IsPassivated: true }));
     }
 
     private async Task<long?> LagAsync() =>
