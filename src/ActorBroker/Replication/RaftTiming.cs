@@ -25,6 +25,7 @@ internal sealed record RaftTiming
             ElectionTicksMin = electionTicks,
             ElectionTicksMax = electionTicks * 7 / 4,
             HeartbeatTicks = HeartbeatTicks,
+            RetriesSplitVotes = true,
             QuietTicks = 5,    // unquiescing a group costs less than ticking it
             BytesInFlightMax = 2 * ByteSizes.MiB,    // all partitions share one connection
         };
