@@ -13,7 +13,10 @@ internal readonly record struct RecordDetails(TypedValue? Key = null, TypedValue
 
     /// <summary>The record is a change event of a table. If it is routed by a field's value, its target topic is remembered, because a
     /// later delete may lack that field.</summary>
-    public bool IsChange { get; init; }
+    public bool IsChange => Table is not null;
+
+    /// <summary>The table whose change the record is.</summary>
+    public Capture.SourceTable? Table { get; init; }
 
     /// <summary>The record deletes a row from the targets that it has left, so the filter and the route do not apply.</summary>
     public RowMove? Move { get; init; }

@@ -12,6 +12,9 @@ public abstract class SourceConnector : Connector
     /// <summary>Whether the source itself deletes the rows that leave the filter or their route. Its other records are events.</summary>
     internal virtual bool DeletesMovedRows => false;
 
+    /// <summary>Whether the source copies tables, and has <see cref="KnownLosses"/> among its offsets.</summary>
+    internal bool StoresLosses => DeletesMovedRows;
+
     /// <summary>Whether the source's offsets include its <see cref="SourceResources"/>.</summary>
     internal virtual bool CreatesResources => false;
 
@@ -31,6 +34,10 @@ public abstract class SourceConnector : Connector
     /// <summary>Cleans up at the source when the connector is deleted; may be called repeatedly. Create anything that needs this cleanup
     /// only after the first batch, because the method is not called for a connector that has stored no offset.</summary>
     public virtual Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Called with each measurement while the source is paused or failing, because the evidence of a loss can vanish.</summary>
+    /// <exception cref="LostChangesException">The server cannot continue from the offsets.</exception>
+    internal virtual Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>The topics, before routing, that the stored offsets show the source to have written.</summary>
     internal virtual IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) => [];

@@ -21,6 +21,7 @@ internal static class ConnectCommand
             Delete(io),
             Offsets(io),
             Snapshot(io),
+            ConnectAcceptCommand.Create(io),
             ConnectVerifyCommand.Create(io),
         ];
         Array.ForEach(all, command.Add);

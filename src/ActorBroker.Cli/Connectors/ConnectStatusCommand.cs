@@ -1,9 +1,12 @@
+extern alias Connect;
+
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;
+using Connect::ActorBroker.Connect.Running;
 
 namespace ActorBroker.Cli.Connectors;
 
@@ -26,7 +29,8 @@ internal static class ConnectStatusCommand
             foreach (var connector in connectors.OrderBy(connector => connector.Name, StringComparer.Ordinal))
             {
                 var status = ConnectorReports.CurrentStatus(connector, statuses, io.Clock);
-                var lag = status?.Lag is not { } behind ? "-" : behind.Unit == "bytes" ? MessageFormat.Size(behind.Amount)
+                var lag = status?.Lag is not { Unit: not KnownLosses.UnknownLag } behind ? "-"
+                    : behind.Unit == "bytes" ? MessageFormat.Size(behind.Amount)
                     : $"{behind.Amount} {behind.Unit}";
                 table.Add(
                     connector.Name, connector.Kind, ColouredCell.State(StateOf(connector, status)), status?.Worker, lag, status?.Records,
@@ -55,7 +59,7 @@ internal static class ConnectStatusCommand
         ["kind"] = connector.Kind,
         ["state"] = StateOf(connector, status),
         ["worker"] = status?.Worker,
-        ["lag"] = status?.Lag?.Amount,
+        ["lag"] = status?.Lag?.Unit == KnownLosses.UnknownLag ? null : status?.Lag?.Amount,
         ["lagUnit"] = status?.Lag?.Unit,
         ["records"] = status?.Records,
         ["deadLetters"] = status?.DeadLetters,

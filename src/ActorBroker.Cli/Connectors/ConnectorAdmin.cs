@@ -60,13 +60,24 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
     }
 
     /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them.</summary>
-    public async Task ChangeAsync(ConnectorDescription connector)
+    /// <param name="accepted">The names of <see cref="KnownLosses"/> to end.</param>
+    public async Task ChangeAsync(ConnectorDescription connector, IReadOnlyList<string>? accepted = null)
     {
         var old = await FindAsync(connector.Name);
-        var (stored, error) = await PutAsync(await WithSettingsAsync(connector, old));
+        var before = await catalog.ReadPositionsAsync(old, ct: context.Cancellation);
+        connector = await WithSettingsAsync(connector, old);
+        if (accepted is not null) await PauseAndSetAsync(connector, accepted, _ => null);
+        var (stored, error) = await PutAsync(connector);
         var isUndone = error is not null && (stored.Lineage != old.Lineage
             ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).IsEmpty
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
+
+        // A stop that the new settings caused or ended says nothing about the server of the old ones.
+        if (isUndone && before.ContainsKey(KnownLosses.Stop) != (await LossesAsync(old)).Contains(KnownLosses.Stop))
+        {
+            await PauseAndSetAsync(old, [KnownLosses.Stop], before.GetValueOrDefault);
+        }
+
         if (isUndone) await catalog.PutAsync(old, context.Cancellation);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);
         if (error is not null)
@@ -75,6 +86,12 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
                 $"connector {old.Name} {(isUndone ? "is left as it was" : "is failing, and is being retried")}: {error}");
         }
     }
+
+    public async Task<List<string>> LossesAsync(ConnectorDescription connector) =>
+    [
+        .. (await catalog.ReadPositionsAsync(connector, waitsForTransactions: true, context.Cancellation)).Keys
+            .Where(KnownLosses.IsLoss).Order(StringComparer.Ordinal),
+    ];
 
     public async Task DeleteAsync(ConnectorDescription connector)
     {
@@ -101,6 +118,14 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
 
     private static string RequireValidName(string name) =>
         ConnectorCatalog.ProblemWith(name) is { } problem ? throw new UsageException(problem) : name;
+
+    /// <summary>Sets offsets. A running connector would not notice that, and so would not store the same loss a second time.</summary>
+    private async Task PauseAndSetAsync(ConnectorDescription connector, IEnumerable<string> names, Func<string, string?> valueOf)
+    {
+        var paused = await catalog.PutAsync(connector with { Goal = ConnectorGoal.Pause }, context.Cancellation);
+        await WaitAsync(async () => await StatusAsync(paused) is { State: ConnectorState.Paused });
+        foreach (var name in names) await catalog.PositionsOf(connector).WriteAsync(name, valueOf(name), context.Cancellation);
+    }
 
     /// <summary>Deletes a connector that failed to start. Its settings may hold a secret, so they are stored again only if the worker needs
     /// them to clean up at the source.</summary>

@@ -50,7 +50,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     public void Truncate(SourceTable table, in ChangeOrigin origin)
     {
         Add(new(table, origin, "t"));
-        Alarms.ClearAfterTruncate(table);
+        Alarms.Clear(table);
 
         // The truncate event also removes the rows of other tables that are routed to the same topic, so they are read again. Tables
         // without a key are left out, because their snapshot would begin with another truncate event.

@@ -2,32 +2,56 @@ using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Capture;
 
-/// <summary>Reports where a topic differs from its table. Each alarm is stored among the connector's offsets, so it lasts until its cause
-/// is removed.</summary>
+/// <summary>The <see cref="KnownLosses"/> of a source's tables.</summary>
 internal sealed class SourceAlarms(string connector, ChangeRecords records, SourceProgress progress)
 {
     /// <summary>Names the offset that lists what patterns select but the connector cannot capture.</summary>
     public const string Skipped = "skipped";
 
-    private const string Keys = $"{SourceRun.AlarmOffset}keys ", Partition = $"{SourceRun.AlarmOffset}partition ";
-    private const string Dropped = $"{SourceRun.AlarmOffset}dropped ", Attached = $"{SourceRun.AlarmOffset}attached ";
-    private const string Route = $"{SourceRun.AlarmOffset}route ";
-    private const int ListedMax = 5;
+    /// <summary>Marks a dropped table whose loss has been raised, so that the user can accept it.</summary>
+    private const string Gone = "gone ";
 
-    /// <returns>Null without an alarm.</returns>
-    public static string? Read(IReadOnlyDictionary<string, string> offsets)
-    {
-        var alarms = offsets
-            .Where(each => each.Key == Skipped || each.Key.StartsWith(SourceRun.AlarmOffset, StringComparison.Ordinal))
-            .OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => each.Value).ToList();
-        return alarms.Count == 0 ? null : string.Join("; ", alarms.Take(ListedMax))
-            + (alarms.Count > ListedMax ? $"; `actorbroker connect offsets` shows {alarms.Count - ListedMax} more" : "");
-    }
+    private const string Keys = $"{KnownLosses.Prefix}keys ", Partition = $"{KnownLosses.Prefix}partition ";
+    private const string Dropped = $"{KnownLosses.Prefix}dropped ", Route = $"{KnownLosses.Prefix}route ";
+    private const int ListedMax = 10;
+
+    /// <summary>The alarm about the tables that cannot be captured at present, or null. The framework reports the losses.</summary>
+    public static string? Read(IReadOnlyDictionary<string, string> offsets) => offsets.GetValueOrDefault(Skipped);
 
     /// <summary>The alarms about tables that the settings select, but the connector does not capture.</summary>
     public static IEnumerable<string> OfUncaptured(IReadOnlyDictionary<string, string> offsets) => offsets
-        .Where(each => each.Key == Skipped || each.Key.StartsWith(Dropped, StringComparison.Ordinal))
+        .Where(each => each.Key == Skipped || each.Key.StartsWith(Gone, StringComparison.Ordinal))
         .Select(each => each.Value);
+
+    /// <summary>The command that reads a table again, quoted for a shell.</summary>
+    public static string Command(string connector, string table) => $"`actorbroker connect snapshot {connector} " + (
+        table.All(each => char.IsLetterOrDigit(each) || each is '.' or '_' or '-') ? $"{table}`"
+        : $"'{table.Replace("'", @"'\''", StringComparison.Ordinal)}'`");
+
+    public void SetSkipped(IReadOnlyCollection<string> problems) =>
+        progress[Skipped] = problems.Count == 0 ? null : $"not captured: {string.Join("; ", problems.Take(ListedMax))}";
+
+    /// <param name="cause">One word. A table has one loss for each cause.</param>
+    public void Raise(SourceTable table, string cause, string because) => progress[KnownLosses.NameOf(cause, $"{table}")] ??=
+        $"the copy of {table} may differ, because {because}: {Command(table)} truncates it and reads it again";
+
+    /// <summary>The same for a cause that concerns every table. All get one text, which the status shows once.</summary>
+    public void RaiseForAll(IEnumerable<SourceTable> tables, string cause, string because)
+    {
+        foreach (var table in tables)
+        {
+            progress[KnownLosses.NameOf(cause, $"{table}")] ??= $"the copies of {table.Schema}.* may differ, because {because}: "
+                + $"{Command(connector, $"{table.Schema}.*")} truncates them and reads them again";
+        }
+    }
+
+    /// <summary>Raises a loss if the table's topic has rows from before a reset. A first snapshot with a truncate event ends it.</summary>
+    public void RaiseIfInherited(SourceTable table)
+    {
+        var name = WrittenTopics.InheritedPrefix + records.TopicOf(table);
+        if (progress[name] is not null && !table.IsOutbox) RaiseForAll([table], "reset", "their topics have rows from before a reset");
+        progress[name] = null;
+    }
 
     public void RaiseStaleKeys(SourceTable table) => progress[Keys + table] =
         $"the keys of {table} have changed, or it left the publication for a while, so its sinks may keep old rows: "
@@ -37,51 +61,61 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         $"a partition of {table} was dropped, detached or truncated, and its sinks keep the rows: {Command(table)} removes them, "
         + "and the setting dropped-partitions=keep accepts them";
 
-    public void RaiseAttachedPartition(SourceTable table) => progress[Attached + table] =
-        $"a partition with rows was attached to {table}, and its topic lacks them: {Command(table)} reads them";
+    public void RaiseAttachedPartition(SourceTable table) =>
+        Raise(table, "attached", $"a partition with rows was attached to {table}, and its topic lacks them");
 
     public void RaiseUnknownRoute(SourceTable table) => progress[Route + table] ??=
         $"an update of {table} lacks the old value of its route's field, so the row may remain in another topic: "
         + $"run `{records.Dialect.FullBeforeImageStatement(table)}`, and then {Command(table)}, which removes such rows; "
         + "if the field never changes, set moved-rows=keep";
 
-    /// <summary>Whether an alarm reports rows that only a truncate event removes.</summary>
-    public bool HasSurplusRows(SourceTable table) => HasDroppedPartition(table) || progress[Route + table] is not null;
+    /// <summary>Whether a requested snapshot must begin with a truncate event.</summary>
+    public bool HasLoss(SourceTable table) => LossesOf(table).Count > 0;
 
     public bool HasDroppedPartition(SourceTable table) => progress[Partition + table] is not null;
 
     public void ClearDroppedPartition(SourceTable table) => progress[Partition + table] = null;
 
-    /// <summary>Clears the alarms about obsolete rows. Called after a truncate event, which removes those rows from the sinks.</summary>
-    public void ClearAfterTruncate(SourceTable table) =>
-        (progress[Keys + table], progress[Partition + table], progress[Route + table]) = (null, null, null);
-
-    /// <summary>Clears the alarms about rows that the topic lacks. Called before a snapshot of all rows, which raises the alarm about
-    /// rejected rows again if a row is still rejected.</summary>
-    public void ClearMissing(SourceTable table)
+    /// <summary>Call it after a truncate event that a snapshot follows, or if the table's next record is sure to be one.</summary>
+    public void Clear(SourceTable table)
     {
-        progress[Attached + table] = null;
+        LossesOf(table).ForEach(name => progress[name] = null);
 
         // SourceRun sets this offset directly in the batches, so SourceProgress may not have it.
-        var name = SourceRun.RejectionAlarmOf(records.TopicOf(table));
-        progress[name] = null;
-        progress.Batch.Positions[name] = null;
+        progress.Batch.Positions[SourceRun.RejectionAlarmOf(records.TopicOf(table))] = null;
     }
 
-    /// <summary>Keeps the alarms of the captured tables, and raises one for each table that the settings still select but that was dropped
-    /// or renamed.</summary>
+    /// <summary>Raises a loss for each table that the settings still select but that was dropped or renamed. Ends the other losses of
+    /// tables that are no longer captured, because such a table returns with a truncate event.</summary>
     public void Retain(SourceTable[] captured, IReadOnlyList<string> dropped)
     {
-        foreach (var prefix in (string[])[Keys, Partition, Attached]) progress.Retain(prefix, captured.Select(table => $"{table}"));
-        progress.Retain(Route, captured.Where(_ => records.MovesRowsBetweenTopics).Select(table => $"{table}"));
-        progress.Retain(SourceRun.RejectionAlarmOf(""), captured.Select(records.TopicOf));
-        progress.Retain(Dropped, dropped);
-        foreach (var name in dropped)
+        Array.ForEach(captured, RaiseIfInherited);
+        var retired = progress.NamesAfter(SnapshotPosition.Prefix).Except(captured.Select(table => $"{table}"))
+            .Where(name => SnapshotPosition.Parse(progress[SnapshotPosition.Prefix + name]).Id == 0)
+            .SelectMany(name => (string[])[name, RouteTemplate.Escape($"{connector}.{name}")]).ToHashSet();
+        foreach (var name in LossesOf(retired.Contains).Where(name => !name.StartsWith(Dropped, StringComparison.Ordinal)))
         {
-            progress[Dropped + name] = $"{name} was dropped or renamed, and its topic and sinks keep the rows: "
+            progress[name] = null;
+        }
+
+        if (!records.MovesRowsBetweenTopics) progress.Retain(Route, []);
+        progress.Retain(Dropped, dropped);
+        progress.Retain(Gone, dropped);
+        foreach (var name in dropped.Where(name => progress[Gone + name] is null))
+        {
+            progress[Gone + name] = progress[Dropped + name] = $"{name} was dropped or renamed, and its topic and sinks keep the rows: "
                 + "add it to exclude-tables to accept that";
         }
     }
 
-    public string Command(SourceTable table) => $"`actorbroker connect snapshot {connector} {table}`";
+    public string Command(SourceTable table) => Command(connector, $"{table}");
+
+    private List<string> LossesOf(SourceTable table)
+    {
+        var topic = records.TopicOf(table);
+        return LossesOf(subject => subject == table.ToString() || subject == topic);
+    }
+
+    private List<string> LossesOf(Func<string, bool> isSubject) =>
+        [.. progress.Losses.Where(name => isSubject(KnownLosses.SubjectOf(name)))];
 }

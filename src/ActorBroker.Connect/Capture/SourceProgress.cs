@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Capture;
 
@@ -33,8 +34,12 @@ internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
 {
     private readonly Dictionary<string, string> _offsets = stored.ToDictionary();
     private readonly Dictionary<string, SnapshotPosition> _snapshots = [];
+    private readonly HashSet<string> _losses = [.. stored.Keys.Where(KnownLosses.IsLoss)];
 
     public SourceBatch Batch { get; private set; } = new();
+
+    /// <summary>The names of the <see cref="KnownLosses"/>.</summary>
+    public IEnumerable<string> Losses => _losses;
 
     public string? this[string name]
     {
@@ -44,6 +49,8 @@ internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
             if (this[name] != value) Batch.Positions[name] = value;
             if (value is null) _offsets.Remove(name);
             else _offsets[name] = value;
+            if (value is null) _losses.Remove(name);
+            else if (KnownLosses.IsLoss(name)) _losses.Add(name);
         }
     }
 

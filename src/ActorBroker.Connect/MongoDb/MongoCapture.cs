@@ -187,9 +187,8 @@ internal sealed class MongoCapture(
         if (capture.DetectKeyChange(table, origin) && after is not null) return;
         if (after is null)
         {
-            if (_progress[table].IsStale || capture.Alarms.HasSurplusRows(table)) capture.Truncate(table, origin);
+            if (_progress[table].IsStale) capture.Truncate(table, origin);
             _progress[table] = _progress[table] with { IsStale = false };
-            capture.Alarms.ClearMissing(table);
         }
 
         foreach (var document in chunk.Documents)

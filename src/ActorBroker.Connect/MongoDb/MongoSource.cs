@@ -46,7 +46,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         await stream.CheckHistoryAsync(position, ct);
         var collections = new CapturedCollections(capture, _settings);
         var replaced = await PlanAsync(capture, collections, listed, position, ct);
-        ScheduleRequests(capture.Progress, collections);
+        ScheduleRequests(capture, collections, isFirstStart: stored is null);
         await collections.CheckPartitionsAsync(ct);
         var images = new ImageDemand(_mongo, _settings, capture.Progress);
         await images.ReviewAsync(position, ct);
@@ -204,14 +204,21 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         return replaced;
     }
 
-    private void ScheduleRequests(SourceProgress progress, CapturedCollections collections)
+    /// <summary>A request stays in the settings, so its token is stored. Tokens from before an offset reset are ignored.</summary>
+    private void ScheduleRequests(ChangeCapture capture, CapturedCollections collections, bool isFirstStart)
     {
+        var progress = capture.Progress;
         foreach (var (pattern, token) in _settings.SnapshotRequests.Where(each => progress[RequestPrefix + each.Key] != each.Value))
         {
+            progress[RequestPrefix + pattern] = token;
+            if (isFirstStart) continue;
             SourceTable[] tables = [.. collections.All.Select(each => each.Table).Where(table => _settings.Matches(pattern, table.Name))];
             if (tables is []) throw new ConnectorException($"{pattern} is not a collection that the connector captures");
-            foreach (var table in tables) collections.Reread(table);
-            progress[RequestPrefix + pattern] = token;
+            foreach (var table in tables)
+            {
+                collections.Reread(table);
+                if (capture.Alarms.HasLoss(table)) progress[table] = progress[table] with { IsStale = true };
+            }
         }
     }
 }

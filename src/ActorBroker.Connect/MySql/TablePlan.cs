@@ -100,7 +100,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             foreach (var table in tables.Where(table => table.Id != 0))
             {
                 var at = _progress[table];
-                var isStale = at.IsStale || capture.Alarms.HasSurplusRows(table) || HasUnloggedCascade(table);
+                var isStale = at.IsStale || capture.Alarms.HasLoss(table) || HasUnloggedCascade(table);
                 _progress[table] = at with { IsStale = isStale, IsRepeated = at.IsRepeated || at.IsDone, IsDone = false, After = null };
             }
         }

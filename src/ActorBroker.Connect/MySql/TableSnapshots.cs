@@ -111,7 +111,6 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
         }
 
         if (at.Shape != table.Shape) at = at with { After = null };
-        if (at.After is null) capture.Alarms.ClearMissing(table);
         _progress[table] = at with { Shape = table.Shape, Layout = new("", "", []) { TopicPartitions = partitions } };
     }
 

@@ -135,7 +135,7 @@ internal sealed class CapturePlan(CaptureContext capture)
 
             foreach (var table in tables)
             {
-                var at = _progress[table] with { IsStale = _progress[table].IsStale || capture.Alarms.HasSurplusRows(table) };
+                var at = _progress[table] with { IsStale = _progress[table].IsStale || capture.Alarms.HasLoss(table) };
                 _progress[table] = table.HasKey && at is { IsDone: true, IsStale: false }
                     ? at with { Incremental = new() }
                     : at with { IsDone = false, After = null };

@@ -48,7 +48,6 @@ internal sealed class IncrementalSnapshot(CaptureContext capture, SourceTable[] 
         if (chunk.IsStale) return;
         var (at, origin) = (capture.Progress[chunk.Table], capture.SnapshotAt(capture.Progress.Next!.Value));
         capture.Records.ThrowIfMaskedColumnRenamed(chunk.Table, at.Shape);
-        if (at.Incremental!.After is null) capture.Alarms.ClearMissing(chunk.Table);
         foreach (var row in chunk.Rows.Values) capture.Add(new(chunk.Table, origin, "r", After: row));
         capture.Progress[chunk.Table] = capture.Progress[chunk.Table] with { Incremental = chunk.Next };
         if (chunk.Next is not null) return;

@@ -79,7 +79,6 @@ internal sealed class Snapshot(CaptureContext capture) : IAsyncDisposable
 
         var hasNewPartition = before.Edits is { } edits && layout.Edits!.Storage.Files.Keys.Except(edits.Storage.Files.Keys).Any();
         var continues = at.After is not null && at.Shape == table.Shape && layout.ReadsSameAs(before) && !hasNewPartition;
-        if (!continues) capture.Alarms.ClearMissing(table);
         return at with { Shape = table.Shape, Layout = layout, After = continues ? at.After : null };
     }
 

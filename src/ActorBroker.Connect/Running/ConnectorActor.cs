@@ -112,21 +112,28 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         PublishStatus();
         if (_isMeasuring) return;
         _isMeasuring = true;
+        var isIdle = _openedAt is null && _status.State != ConnectorState.Starting;
 
         // A measurement that ignores its cancellation would otherwise freeze the state.
-        _jobs.MeasureAsync(_positions, _end.Token).WaitAsync(StallTime, Clock)
+        _jobs.MeasureAsync(_positions, isIdle, _end.Token).WaitAsync(StallTime, Clock)
             .PipeTo(Self, failure: cause => new LagMeasured(null, Error: cause.Message));
     }
 
     private void OnMeasured(LagMeasured measured)
     {
         _isMeasuring = false;
-        _positions ??= measured.Positions;
+        if (_positions is null || measured.Positions?.ContainsKey(KnownLosses.Stop) == true) _positions = measured.Positions;
         if (_deadLettersInRow >= DeadLettersInRowMax && measured.Lag is { Alarm: null } lag)
         {
             var rejected =
                 $"the last {DeadLettersInRowMax} records were all rejected: see {_description.Name}{InternalNames.DeadLettersSuffix}";
             measured = measured with { Lag = lag with { Alarm = rejected } };
+        }
+
+        if (measured.Losses is { } losses)
+        {
+            var known = measured.Lag ?? new(0, KnownLosses.UnknownLag);
+            measured = measured with { Lag = known with { Alarm = known.Alarm is { } other ? $"{other}; {losses}" : losses } };
         }
 
         if (measured.Lag?.Alarm is { } alarm && alarm != _status.Lag?.Alarm) _log.Warning("Connector {0}: {1}", _description.Name, alarm);
@@ -157,8 +164,9 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         if (_status == _published && Clock.GetElapsedTime(_publishedAt) < StatusIntervalMax) return;
         (_published, _publishedAt) = (_status, Clock.GetTimestamp());
         _workerContext.Meter.SetStatus(_description.Name, _task.Index, _metered = _status);
+        var lag = _status.Lag is { } measured && measured.Alarm == _status.Error ? measured with { Alarm = null } : _status.Lag;
         var record = _workerContext.Catalog.RecordOf(
-            _task.NameIn(_description), _status with { Time = Clock.GetUtcNow(), Tasks = _task.Count });
+            _task.NameIn(_description), _status with { Time = Clock.GetUtcNow(), Tasks = _task.Count, Lag = lag });
         ((Task)_producer.SendAsync(record)).PipeTo(Self);
     }
 

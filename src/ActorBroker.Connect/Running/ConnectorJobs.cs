@@ -14,6 +14,9 @@ internal sealed record LagMeasured(
     /// <summary>A topic setting has disabled the connector. It is reported as paused, because released clients know no other
     /// state.</summary>
     public bool IsDisabled { get; init; }
+
+    /// <summary>The alarm about <see cref="KnownLosses"/>, which is known even if the measurement failed.</summary>
+    public string? Losses { get; init; }
 }
 
 /// <summary>Invokes a connector's code. Each call creates a new instance, runs outside any actor, and redacts secrets from
@@ -46,16 +49,15 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         {
             await using var transactions = new ConnectorTransactions(workerContext, description, common, onProgress, task);
             await transactions.TakeOverAsync(ct);
-            var admin = workerContext.Client.Admin;
-            await (connector is SourceConnector source
-                ? new SourceRun(source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin)).RunAsync(ct)
+            await (connector is SourceConnector source ? RunSourceAsync(source, common, transactions, ct)
                 : connector is SelfRunningConnector selfRunning ? selfRunning.RunAsync(transactions, ct)
                 : new SinkRun(workerContext, (SinkConnector)connector, common, transactions).RunAsync(ct));
         });
     }
 
     /// <param name="offsets">The connector's offsets; null if they are not loaded yet.</param>
-    public async Task<LagMeasured> MeasureAsync(ImmutableDictionary<string, string>? offsets, CancellationToken ct)
+    /// <param name="isIdle">No run is reading, so the offsets are the latest.</param>
+    public async Task<LagMeasured> MeasureAsync(ImmutableDictionary<string, string>? offsets, bool isIdle, CancellationToken ct)
     {
         using var timeout = new CancellationTokenSource(MeasureTimeout, workerContext.Options.Clock);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -64,14 +66,31 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         var isPaused = description.Goal == ConnectorGoal.Pause;
         offsets ??= await _resources.AddToAsync(
             await workerContext.Catalog.ReadPositionsAsync(description, isPaused, limit.Token), limit.Token);
-        LagMeasured measured = null!;
-        await WithConnectorAsync(async (connector, common) => measured = connector is SinkConnector sink
-            ? new(
-                await SinkRun.MeasureAsync(workerContext.Client.Admin, common, task, offsets, limit.Token), offsets,
-                sink.Batching.Linger)
-            : connector is SelfRunningConnector selfRunning ? await selfRunning.MeasureAsync(offsets, limit.Token)
-            : new(await ((SourceConnector)connector).MeasureAsync(offsets, limit.Token), offsets));
-        return measured;
+        LagMeasured measured = new(null, offsets);
+        var storesLosses = false;
+        try
+        {
+            await WithConnectorAsync(async (connector, common) =>
+            {
+                storesLosses = connector is SinkConnector or SourceConnector { StoresLosses: true };
+                measured = connector is SinkConnector sink
+                    ? new(
+                        await SinkRun.MeasureAsync(workerContext.Client.Admin, common, task, offsets, limit.Token), offsets,
+                        sink.Batching.Linger)
+                    : connector is SelfRunningConnector selfRunning ? await selfRunning.MeasureAsync(offsets, limit.Token)
+                    : await MeasureSourceAsync((SourceConnector)connector, common, offsets, isIdle, limit.Token);
+            });
+        }
+        catch (ConnectorException failure)
+        {
+            measured = measured with { Error = failure.Message };
+        }
+
+        if (!storesLosses || !measured.Positions!.Keys.Any(KnownLosses.IsLoss)) return measured;
+
+        // Another task may have ended the loss.
+        var latest = task.Count == 1 ? measured.Positions : await workerContext.Catalog.ReadPositionsAsync(description, true, ct);
+        return measured with { Losses = KnownLosses.AlarmOf(description.Name, latest) };
     }
 
     public async Task WithConnectorAsync(Func<Connector, CommonSettings, Task> work)
@@ -99,11 +118,59 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         catch (Exception cause)
         {
             var root = cause.GetBaseException().Message;
-            var namesRoot = cause is ConnectorException || cause.Message.Contains(root, StringComparison.Ordinal);
+            var namesRoot = cause is ConnectorException or LostChangesException
+                || cause.Message.Contains(root, StringComparison.Ordinal);
             var reason = settings.WithoutSecrets(namesRoot ? cause.Message : $"{cause.Message}: {root}");
             throw new ConnectorException(reason[..Math.Min(reason.Length, ReasonLengthMax)].ReplaceLineEndings(" "));
         }
     }
+
+    private async Task RunSourceAsync(
+        SourceConnector source, CommonSettings common, ConnectorTransactions transactions, CancellationToken ct)
+    {
+        if (transactions.Positions.TryGetValue(KnownLosses.Stop, out var stop)) throw new ConnectorException(stop);
+        var admin = workerContext.Client.Admin;
+        var written = new WrittenTopics(workerContext.Client, workerContext.Catalog, description.Name);
+        try
+        {
+            await new SourceRun(source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin), written)
+                .RunAsync(ct);
+        }
+        catch (LostChangesException lost) when (!transactions.Positions.IsEmpty)
+        {
+            // In a transaction, because a run that was replaced has an outdated position, and must not stop its successor.
+            stop = StopOf(lost, common);
+            await transactions.StoreAsync([], [], new Dictionary<string, string?> { [KnownLosses.Stop] = stop }, ct);
+            throw new ConnectorException(stop);
+        }
+    }
+
+    private async Task<LagMeasured> MeasureSourceAsync(
+        SourceConnector source, CommonSettings common, ImmutableDictionary<string, string> offsets, bool isIdle, CancellationToken ct)
+    {
+        try
+        {
+            var lag = await source.MeasureAsync(offsets, ct);
+            if (isIdle) await source.CheckPositionAsync(offsets, ct);
+            return new(lag, offsets);
+        }
+        catch (LostChangesException lost) when (isIdle)
+        {
+            if (offsets.ContainsKey(KnownLosses.Stop)) return new(null, offsets);
+            var stored = await workerContext.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
+            if (!stored.TryGetValue(KnownLosses.Stop, out var stop))
+            {
+                // A run has moved on meanwhile, or the offsets were reset.
+                if (stored.IsEmpty || stored.Remove(SourceResources.Name).Except(offsets).Any()) throw;
+                await workerContext.Catalog.PositionsOf(description).WriteAsync(KnownLosses.Stop, stop = StopOf(lost, common), ct);
+            }
+
+            return new(null, offsets.SetItem(KnownLosses.Stop, stop));
+        }
+    }
+
+    private string StopOf(LostChangesException lost, CommonSettings common) =>
+        KnownLosses.StopOf(description, MessageFormat.Shorten(common.WithoutSecrets(lost.Message), ReasonLengthMax / 2));
 
     /// <param name="offsetsId">The ID of a set of offsets. Each offset reset starts a new set.</param>
     private async Task<IReadOnlyDictionary<string, string>> ReadOffsetsAsync(string offsetsId, CancellationToken ct) =>

@@ -13,7 +13,8 @@ internal sealed class ConnectorMeter : IDisposable
 
     public ConnectorMeter()
     {
-        Gauge("lag", "Lag behind the source, in the connector's unit.", status => status.Lag?.Amount);
+        Gauge("lag", "Lag behind the source, in the connector's unit.",
+            status => status.Lag?.Unit == KnownLosses.UnknownLag ? null : status.Lag?.Amount);
         Flag(
             "stuck", "1 while the connector is failing or stalled.",
             status => status.State is ConnectorState.Failing or ConnectorState.Stalled);

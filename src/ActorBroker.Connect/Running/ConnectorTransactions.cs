@@ -100,6 +100,15 @@ internal sealed class ConnectorTransactions(
         IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> offsets,
         int done, CancellationToken ct)
     {
+        await StoreAsync(records, rejections, offsets, ct);
+        onProgress(new Progressed(Positions, done, rejections.Count));
+    }
+
+    /// <summary>Commits without reporting the connector as running.</summary>
+    public async Task StoreAsync(
+        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> offsets,
+        CancellationToken ct)
+    {
         List<ProducerRecord<byte[], byte[]>> all = [.. records];
         foreach (var rejection in rejections) all.Add(await DeadLetterAsync(rejection, ct));
         var after = Positions;
@@ -116,7 +125,7 @@ internal sealed class ConnectorTransactions(
             await transaction.CommitAsync(ct);
         }
 
-        onProgress(new Progressed(Positions = after, done, rejections.Count));
+        Positions = after;
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();

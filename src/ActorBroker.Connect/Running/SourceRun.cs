@@ -1,3 +1,4 @@
+using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
 using Record = ActorBroker.Client.ProducerRecord<byte[], byte[]>;
@@ -7,30 +8,37 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Transforms and encodes the batches of a source, and commits each in one transaction.</summary>
 internal sealed class SourceRun(
     SourceConnector source, Transforms transforms, ConnectorTransactions transactions, SourceResources resources, TopicTables tables,
-    KeyedTopics keyed)
+    KeyedTopics keyed, WrittenTopics written)
 {
     /// <summary>The prefix of offsets whose values are alarms.</summary>
-    public const string AlarmOffset = "alarm ";
+    public const string AlarmOffset = KnownLosses.Prefix;
 
     /// <summary>The prefix of the offsets <c>route TOPIC TARGET</c>, which record the targets of field-based routing.</summary>
     private const string RouteOffset = "route";
     private readonly List<Record> _records = [];
     private readonly HashSet<string> _compacted = [];
     private readonly HashSet<(string Topic, string Target)> _routes = [];
+    private (string Topic, string Target) _lastWritten;
 
     /// <summary>Names the offset that is set when a change of the table with this topic becomes a dead letter.</summary>
-    public static string RejectionAlarmOf(string topic) => $"{AlarmOffset}rejected {topic}";
+    public static string RejectionAlarmOf(string topic) => KnownLosses.NameOf("rejected", topic);
 
     public async Task RunAsync(CancellationToken ct)
     {
-        foreach (var name in transactions.Positions.Keys.Where(_ => transforms.RoutesByField))
+        var inherited = source.StoresLosses ? await InheritAsync(ct) : [];
+        var positions = transactions.Positions.SetItems(inherited);
+        foreach (var name in positions.Keys.Where(_ => transforms.RoutesByField))
         {
             if (name.Split(' ') is [RouteOffset, var topic, var target]) _routes.Add((topic, target));
         }
 
-        var written = source.TopicsIn(transactions.Positions).Select(transforms.Route).Concat(_routes.Select(route => route.Target));
-        await tables.ConfigureExistingAsync(written, ct);
-        var positions = source.CreatesResources ? await resources.AddToAsync(transactions.Positions, ct) : transactions.Positions;
+        var targets = source.TopicsIn(positions).Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
+        await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
+        if (source.CreatesResources) positions = await resources.AddToAsync(positions, ct);
+
+        // Releases before 1.4 did not record their topics.
+        if (source.StoresLosses) targets.ForEach(each => written.Add(each.Topic, each.Target));
+        await written.StoreAsync(ct);
         await foreach (var batch in source.ReadAsync(positions, ct))
         {
             if (batch.IsResourcesOnly)
@@ -43,16 +51,35 @@ internal sealed class SourceRun(
             {
                 var rejected = batch.Rejections.Count;
                 await TransformAsync(batch, batch.Records[i], batch.Details[i], ct);
-                if (batch.Rejections.Count > rejected && batch.Details[i].IsChange) RaiseAlarm(batch, batch.Records[i].Topic);
+                if (batch.Rejections.Count == rejected || batch.Details[i].Table is not { } table) continue;
+                RaiseAlarm(batch, batch.Records[i].Topic, $"{table}");
             }
 
+            foreach (var (name, value) in inherited) batch.Positions.TryAdd(name, value);
+            inherited.Clear();
+            await written.StoreAsync(ct);
             await transactions.CommitAsync(_records, batch.Rejections, batch.Positions, _records.Count + batch.RecordsWrittenDirectly, ct);
             _records.Clear();
         }
     }
 
-    private static void RaiseAlarm(SourceBatch batch, string topic) => batch.Positions[RejectionAlarmOf(topic)] =
-        $"{topic} lacks a value or a change that became a dead letter: correct the cause, and run `actorbroker connect snapshot`";
+    /// <summary>The offsets with which a source begins if its topics have rows from before a reset.</summary>
+    private async Task<Dictionary<string, string>> InheritAsync(CancellationToken ct)
+    {
+        Dictionary<string, string> offsets = [];
+        foreach (var (topic, target) in (await written.LoadAsync(ct)).Where(_ => transactions.Positions.IsEmpty))
+        {
+            if (!transforms.CanRoute(topic, target)) continue;
+            offsets[WrittenTopics.InheritedPrefix + topic] = "true";
+            if (transforms.RoutesByField) offsets[$"{RouteOffset} {topic} {target}"] = "used";
+        }
+
+        return offsets;
+    }
+
+    private static void RaiseAlarm(SourceBatch batch, string topic, string table) => batch.Positions[RejectionAlarmOf(topic)] =
+        $"{topic} lacks a value or a change that became a dead letter: correct the cause, and run "
+        + SourceAlarms.Command(topic.Split('.')[0], table);
 
     private static void Reject(SourceBatch batch, in TransformRecord record, string problem) => batch.Rejections.Add(new Rejection(
         record.TypedKey is { } key ? RowJson.ToBytes(key.Type, key.Value) : record.Key,
@@ -90,6 +117,12 @@ internal sealed class SourceRun(
         else
         {
             await AddAsync(batch, record, changed, details, ct);
+            if (details.IsChange && (record.Topic, changed.Topic) != _lastWritten)
+            {
+                _lastWritten = (record.Topic, changed.Topic);
+                written.Add(record.Topic, changed.Topic);
+            }
+
             var holdsRows = details.IsChange || (changed.IsRow && await keyed.HoldsRowsAsync(changed.Topic, exists: true, ct));
             if (holdsRows && transforms.RoutesByField && _routes.Add((record.Topic, changed.Topic)))
             {

@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
@@ -82,6 +83,13 @@ internal sealed class Transforms
             : target;
         return _routes.Keys.Append(origin).Distinct().Where(topic => Route(topic) == target);
     }
+
+    /// <summary>Whether some record of a topic could get this target.</summary>
+    public bool CanRoute(string topic, string target) =>
+        FileSystemName.MatchesSimpleExpression(
+            RouteFieldsOf(topic).Aggregate(
+                RoutePatternOf(topic), (pattern, name) => pattern.Replace($"{{field:{name}}}", "*", StringComparison.Ordinal)),
+            target, ignoreCase: false);
 
     /// <summary>Equal for topics whose records can have the same target.</summary>
     public string RoutePatternOf(string topic) => TemplateOf(topic)?.Fill(topic) ?? topic;

@@ -1,0 +1,46 @@
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>The offsets that say why a copy may differ from its source. Unlike an alarm about a server's state, a loss outlasts its cause:
+/// only a truncate event or <c>connect accept</c> deletes it.</summary>
+internal static class KnownLosses
+{
+    public const string Prefix = "alarm ";
+
+    /// <summary>The loss of a source's position, which concerns all its tables. See <see cref="LostChangesException"/>.</summary>
+    public const string Stop = $"{Prefix}stopped *";
+
+    /// <summary>The unit of a lag that could not be measured, and is reported only for its alarm.</summary>
+    public const string UnknownLag = "unknown";
+
+    private const int ListedMax = 5;
+
+    /// <param name="cause">One word.</param>
+    /// <param name="subject">A table or a topic.</param>
+    public static string NameOf(string cause, string subject) => $"{Prefix}{cause} {subject}";
+
+    public static bool IsLoss(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
+
+    public static string SubjectOf(string name) => name.Split(' ', 3)[^1];
+
+    /// <returns>Null without a loss.</returns>
+    public static string? AlarmOf(string connector, IReadOnlyDictionary<string, string> offsets)
+    {
+        if (offsets.TryGetValue(Stop, out var stop)) return stop;
+        var losses = offsets.Where(each => IsLoss(each.Key)).OrderBy(each => each.Key, StringComparer.Ordinal)
+            .Select(each => each.Value).Distinct().ToList();
+        return losses.Count == 0 ? null : string.Join("; ", losses.Take(ListedMax))
+            + (losses.Count > ListedMax ? $"; `actorbroker connect offsets {connector}` shows {losses.Count - ListedMax} more" : "")
+            + $". To keep the copy as it is, run `actorbroker connect accept {connector}`";
+    }
+
+    /// <summary>The value of <see cref="Stop"/>.</summary>
+    public static string StopOf(ConnectorDescription connector, string because)
+    {
+        var skipsSnapshot = connector.Settings.GetValueOrDefault("snapshot") == "never" || connector.Settings.ContainsKey("slot");
+        return $"{because.TrimEnd('.')}. The copy may differ, so the connector stays stopped: `actorbroker connect offsets "
+            + $"{connector.Name} --reset --set truncate-first=on{(skipsSnapshot ? " --set snapshot=initial" : "")}` reads all tables "
+            + $"again. If the server has every change after all, `actorbroker connect accept {connector.Name}` tries the position again";
+    }
+}

@@ -1,0 +1,49 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>Remembers the topics in which a database source has put rows. The topics outlast a reset of its offsets, and the connector
+/// itself, so these entries do too.</summary>
+internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalog, string connector)
+{
+    /// <summary>With a table's topic before routing, names an offset that says that it has rows from before the other offsets.</summary>
+    public const string InheritedPrefix = "inherited ";
+
+    private const string KeyWord = "written";
+
+    private readonly CompactedTopic _store = new(client, $"{catalog.GroupId}.{SourceResources.Name}");
+    private readonly HashSet<(string Topic, string Target)> _known = [];
+    private readonly List<ProducerRecord<string, string>> _unstored = [];
+
+    /// <summary>Reads the entries, and forgets those of deleted topics.</summary>
+    public async Task<List<(string Topic, string Target)>> LoadAsync(CancellationToken ct)
+    {
+        var keys = (await _store.ReadAsync(waitsForTransactions: true, ct)).Keys;
+        var existing = (await client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name).ToHashSet();
+        foreach (var key in keys)
+        {
+            if (key.Split(' ') is not [KeyWord, var name, var topic, var target] || name != connector) continue;
+            if (existing.Contains(target)) _known.Add((topic, target));
+            else _unstored.Add(new(_store.Name, key, null));
+        }
+
+        return [.. _known];
+    }
+
+    /// <param name="topic">Before routing.</param>
+    public void Add(string topic, string target)
+    {
+        if (_known.Add((topic, target))) _unstored.Add(new(_store.Name, $"{KeyWord} {connector} {topic} {target}", "true"));
+    }
+
+    /// <summary>Call it before the rows are committed. It stays out of their transaction, because all connectors read this topic.</summary>
+    public async Task StoreAsync(CancellationToken ct)
+    {
+        if (_unstored.Count == 0) return;
+        await _store.EnsureAsync(ct);
+        await using var producer = client.CreateProducer<string, string>(new() { IsTraced = false });
+        await Task.WhenAll(_unstored.Select(record => producer.SendAsync(record, ct))).WaitAsync(ct);
+        _unstored.Clear();
+    }
+}
