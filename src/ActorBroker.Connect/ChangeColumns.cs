@@ -67,7 +67,8 @@ internal sealed record ChangeColumns(uint Table, long Version, bool HasKey, IRea
         return new(Header, JsonText.BytesOf(json));
     }
 
-    private static ChangeColumns FromBytes(byte[] bytes)
+    /// <exception cref="FormatException">The header is malformed.</exception>
+    public static ChangeColumns FromBytes(byte[] bytes)
     {
         try
         {

@@ -35,7 +35,7 @@ public sealed record RowChange(
     internal bool IsDatabaseChange { get; private init; }
 
     /// <summary>The types of the fields of key and row, as far as schemas declare them.</summary>
-    internal ImmutableDictionary<string, DataType> Types { get; private init; } = [];
+    internal ImmutableDictionary<string, DataType> Types { get; init; } = [];
 
     /// <summary>For an update or delete without a key: the old row, which alone identifies it.</summary>
     internal JsonObject? Before { get; private init; }
@@ -47,6 +47,9 @@ public sealed record RowChange(
     /// <summary>Whether the following records have the same fields, so that a target which refuses them refuses all.</summary>
     internal bool HasFixedFields => IsDatabaseChange || Types.Count > 0;
 
+    internal bool Has(string field) =>
+        Fields.ContainsKey(field) || Key.ContainsKey(field) || Before?.ContainsKey(field) == true || Unchanged.Contains(field);
+
     /// <summary>Appends underscores to the fields whose names a sink or its target reserves.</summary>
     internal RowChange RenameReserved(params ReadOnlySpan<string> names)
     {
@@ -54,11 +57,7 @@ public sealed record RowChange(
         foreach (var name in names)
         {
             var free = name;
-            while (Fields.ContainsKey(free) || Key.ContainsKey(free) || Before?.ContainsKey(free) == true || Unchanged.Contains(free))
-            {
-                free += "_";
-            }
-
+            while (Has(free)) free += "_";
             if (free != name) row = row.RenameField(name, free);
         }
 
@@ -145,7 +144,7 @@ public sealed record RowChange(
                 : Utf8.IsValid(key) && !key.Contains((byte)0) ? Encoding.UTF8.GetString(key) : $"\\x{Convert.ToHexStringLower(key)}",
         };
 
-    private RowChange RenameField(string old, string name)
+    internal RowChange RenameField(string old, string name)
     {
         foreach (var fields in (ReadOnlySpan<JsonObject>)[Key, Fields, Before ?? []])
         {

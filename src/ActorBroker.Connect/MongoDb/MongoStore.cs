@@ -21,6 +21,9 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     private static readonly int[] DocumentErrors = [2, 15, 52, 53, 56, 57, 66, 121, 171, 10334, 11000, 16755, 17419, 17420];
     private readonly MongoConnection _mongo = new(context, "to");
     private readonly RowDocuments _documents = new(context.Settings);
+
+    /// <summary>The collections with a collation, in which different texts can be the same <c>_id</c>.</summary>
+    private readonly HashSet<string> _collated = [];
     private bool _hasTransactions;
 
     public bool TakesOpaqueValues => false;
@@ -43,7 +46,9 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         }
 
         if (known is null) await CreateAsync(target, ct);
-        var id = await _mongo.ListAsync(target, ct) is [var found] && found["type"] == "collection" ? MongoConnection.IdOf(found) : null;
+        var found = await _mongo.ListAsync(target, ct) is [var one] && one["type"] == "collection" ? one : null;
+        if (found?["options"].AsBsonDocument.Contains("collation") == true) _collated.Add(target);
+        var id = found is null ? null : MongoConnection.IdOf(found);
         return id is not null && (known ?? id) == id ? id : throw new ConnectorException(known is null
             ? $"{target} is a view or a time series, and cannot be written by key: give another name with the setting route"
             : $"the collection {target} lacks what was written to it: it was dropped or replaced. {SinkRun.RecoveryAdvice}");
@@ -64,6 +69,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
             {
                 var (change, id) = (changes[i], _documents.IdOf(changes[i]));
                 var document = change.Row.Action == RowAction.Delete ? null : _documents.DocumentOf(change, id);
+                if (document is null && _collated.Contains(change.Target) && await IsOfOtherKeyAsync(change, id, ct)) continue;
                 if (change.Row.Unchanged.Count > 0)
                 {
                     var stored = written.TryGetValue((change.Target, id), out var earlier) ? earlier
@@ -166,6 +172,11 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         var bytes = document.ToBson(writerSettings: new() { MaxDocumentSize = int.MaxValue }).Length;
         if (bytes > DocumentBytesMax) throw new FormatException($"it has {bytes} bytes as BSON, and MongoDB takes {DocumentBytesMax}");
     }
+
+    /// <summary>When a key changes its case, the tombstone of the old spelling may follow the insert from another partition.</summary>
+    private async Task<bool> IsOfOtherKeyAsync(StoreChange delete, BsonValue id, CancellationToken ct) =>
+        await CollectionOf(delete.Target).Find(FilterOf(id)).FirstOrDefaultAsync(ct) is { } stored && stored[Id] != id
+        && stored.GetValue(Origin, null) is BsonString origin && origin.Value != $"{delete.Row.Record.TopicPartition}";
 
     private IMongoCollection<BsonDocument> CollectionOf(string name) => _mongo.Database.GetCollection<BsonDocument>(name);
 

@@ -36,9 +36,9 @@ internal interface ISqlTarget : IAsyncDisposable
     /// <summary>Adds missing columns, and widens those that the sink created. Call it before the methods that take rows.</summary>
     Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct);
 
-    Task<bool> ContainsAsync(string table, string[] key, SqlRow values, CancellationToken ct);
+    Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct);
 
-    Task DeleteAsync(string table, string[] key, IReadOnlyList<SqlRow> keys, CancellationToken ct);
+    Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct);
 
     /// <summary>Deletes the rows that came from a partition.</summary>
     Task DeleteOriginAsync(string table, string origin, CancellationToken ct) =>
@@ -48,7 +48,7 @@ internal interface ISqlTarget : IAsyncDisposable
     Task<bool> DeleteMatchAsync(string table, string[] key, SqlRow values, CancellationToken ct);
 
     /// <param name="rows">With the same fields and different keys. Other columns keep their values.</param>
-    Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct);
+    Task UpsertAsync(string table, SqlKey key, IReadOnlyList<SqlRow> rows, CancellationToken ct);
 
     /// <summary>Begins a transaction in which all queries see the same rows.</summary>
     Task BeginReadAsync(string table, CancellationToken ct);
@@ -65,12 +65,26 @@ internal interface ISqlTarget : IAsyncDisposable
 }
 
 /// <param name="Key">The columns of the primary key.</param>
-internal sealed record TableShape(string[] Key, HashSet<string> Columns)
+/// <param name="Columns">This set and the others compare names as the database does.</param>
+/// <param name="Binary">The columns that can hold bytes.</param>
+internal sealed record TableShape(string[] Key, HashSet<string> Columns, HashSet<string> Binary)
 {
-    /// <param name="columns">One row per column: its name, and "0" unless it is in the primary key.</param>
-    public static TableShape? Of(List<string?[]> columns) => columns.Count == 0 ? null
-        : new([.. columns.Where(column => column[1] != "0").Select(column => column[0]!)], [.. columns.Select(column => column[0]!)]);
+    /// <summary>The decimal columns whose digits follow those of the source.</summary>
+    public HashSet<string> Decimals { get; init; } = [];
+
+    /// <param name="columns">One row per column: its name, "0" unless it is in the primary key, and "1" if it is binary.</param>
+    public static TableShape? Of(List<string?[]> columns, StringComparer names) => columns.Count == 0 ? null : new(
+        [.. columns.Where(column => column[1] != "0").Select(column => column[0]!)],
+        columns.Select(column => column[0]!).ToHashSet(names),
+        columns.Where(column => column[2] == "1").Select(column => column[0]!).ToHashSet(names));
 }
+
+/// <summary>How a statement finds its rows.</summary>
+/// <param name="Names">The columns of the primary key.</param>
+/// <param name="IsExact">A row whose key is equal but spelled otherwise, as in another case, is not found, and an upsert that meets it is a
+/// row error. See <see cref="WaitingRows"/>.</param>
+/// <param name="Origin">The partition that the changes come from.</param>
+internal sealed record SqlKey(string[] Names, bool IsExact, string Origin);
 
 /// <summary>Values by column, with their declared types.</summary>
 internal sealed class SqlRow : Dictionary<string, (JsonNode? Value, DataType? Type)>

@@ -21,6 +21,17 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
 
     private readonly string _family = TypeName.Split('(', ' ')[0];
 
+    /// <summary>Null unless the column holds text.</summary>
+    public string? Collation { get; init; }
+
+    public bool IsBinary => _family is "binary" or "varbinary" or "tinyblob" or "blob" or "mediumblob" or "longblob" or "vector"
+        or "geometry" or "point" or "linestring" or "polygon" or "multipoint" or "multilinestring" or "multipolygon"
+        or "geometrycollection" or "geomcollection";
+
+    /// <summary>Whether different texts can be equal, because the collation ignores case, accents or trailing spaces.</summary>
+    public bool IgnoresSpelling => Collation is not (null or "utf8mb4_nopad_bin" or "utf8mb4_0900_bin")
+        && _family is "char" or "varchar" or "tinytext" or "text" or "mediumtext" or "longtext";
+
     /// <summary>Null if the sink creates no such type.</summary>
     public DataType? Type => TypeName.Split('(', ',', ')') switch
     {
@@ -47,7 +58,7 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
     public bool IsManagedBySink => IsUndecided || (Type is { } type && Comment == MarkOf(type));
 
     /// <summary>Selects the column as a text that is equal for equal values.</summary>
-    public string TextSql => _family.EndsWith("blob", StringComparison.Ordinal) || _family is "binary" or "varbinary" or "bit"
+    public string TextSql => IsBinary || _family == "bit"
         ? $"HEX({MySqlDatabase.Quote(Name)})"
         : $"CAST({MySqlDatabase.Quote(Name)} AS CHAR CHARACTER SET utf8mb4)";
 
@@ -104,9 +115,13 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
             _ => JsonText.TextOf(value),
         };
         if (text is null || (text.Length == 0 && (IsNumber || isTemporal))) return "NULL";
-        if (declared?.Kind == DataKind.Bytes && !IsNumber && !TextSql.StartsWith("CAST", StringComparison.Ordinal))
+        if (declared?.Kind == DataKind.Bytes && IsBinary) return $"X'{Convert.ToHexString(Convert.FromBase64String(text))}'";
+
+        // The server compares a float as a double, and the float nearest to 1.1 is not the double nearest to it.
+        if (TypeName is "float" or "float unsigned" && Number().IsMatch(text)
+            && float.Parse(text, CultureInfo.InvariantCulture) is var single && float.IsFinite(single))
         {
-            return $"X'{Convert.ToHexString(Convert.FromBase64String(text))}'";
+            return ((double)single).ToString("E16", CultureInfo.InvariantCulture);
         }
 
         if (IsNumber)
@@ -116,9 +131,23 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
                 $"column {Name} is {TypeName}, and the value is not {(IsInteger ? "an integer" : "a finite number")}");
         }
 
+        // A zero timestamp cannot be parsed, and MariaDB takes no offset.
+        if (isTemporal && text.EndsWith("+00", StringComparison.Ordinal)) text = text[..^3];
         return _family is "datetime" or "timestamp" && IsoTime.ParseTimestamp(text, isUtc: true) is { } time
             ? time.ToString(@"\'yyyy-MM-dd HH:mm:ss.ffffff\'", CultureInfo.InvariantCulture)
             : MySqlDatabase.Literal(text);
+    }
+
+    /// <summary>The condition that the column has a value, which may be null.</summary>
+    /// <param name="isExact">Whether the spelling must be the same too.</param>
+    public string MatchSql(string value, bool isExact)
+    {
+        var name = MySqlDatabase.Quote(Name);
+        var equal = $"{name} <=> {(_family == "json" ? $"CAST({value} AS JSON)" : value)}";
+        return isExact && IgnoresSpelling ? $"{equal} AND {BytesSql(name)} <=> {BytesSql(value)}" : equal;
+
+        // A CHAR does not keep trailing spaces.
+        string BytesSql(string text) => $"CAST(CONVERT({(_family == "char" ? $"RTRIM({text})" : text)} USING utf8mb4) AS BINARY)";
     }
 
     /// <summary>A number keeps the zeros of the widest decimal when its column becomes text.</summary>

@@ -32,7 +32,8 @@ internal sealed class MySqlSchema(MySqlDatabase database, bool retypes)
             // Field, Type, Collation, Null, Key, Default, Extra, Privileges, Comment; and Table, Non_unique, Key_name, Seq, Column_name.
             var columns = (await database.QueryAsync($"SHOW FULL COLUMNS FROM {Quote(table)}", ct)).Select(row => new MySqlColumn(
                 row[0]!, row[1]!, row[8] ?? "", row is [_, _, _, "NO", _, null, ..],
-                    row[6]?.Contains(" GENERATED", StringComparison.Ordinal) == true));
+                    row[6]?.Contains(" GENERATED", StringComparison.Ordinal) == true)
+            { Collation = row[2] });
             var unique = (await database.QueryAsync($"SHOW INDEX FROM {Quote(table)}", ct)).Where(row => row[1] == "0")
                 .ToLookup(row => row[2] == "PRIMARY", row => row[4]!);
             await RequireTransactionsAsync(table, ct);

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.MySql;
+using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
 using MySqlConnector;
 using static ActorBroker.Connect.MySql.MySqlDatabase;
@@ -58,8 +59,17 @@ internal sealed partial class MySqlTarget : ISqlTarget
         _packetBytesMax = NumberOf(limits[0][0]);
     }
 
-    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) =>
-        await GrantedAsync(() => _schema.DescribeAsync(table, ct)) is { } shape ? new(shape.Key, [.. shape.Columns.Keys]) : null;
+    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct)
+    {
+        if (await GrantedAsync(() => _schema.DescribeAsync(table, ct)) is not { } shape) return null;
+        return new(shape.Key, NamesOf(_ => true), NamesOf(column => column.IsBinary))
+        {
+            Decimals = NamesOf(each => each is { Type.Kind: DataKind.Decimal, IsManagedBySink: true } && each.Type != MySqlColumn.Widest),
+        };
+
+        HashSet<string> NamesOf(Func<MySqlColumn, bool> isWanted) =>
+            shape.Columns.Values.Where(isWanted).Select(column => column.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+    }
 
     public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct) => GrantedAsync(async () =>
     {
@@ -70,12 +80,12 @@ internal sealed partial class MySqlTarget : ISqlTarget
     public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct) =>
         _shape = await GrantedAsync(() => _schema.PrepareAsync(table, columns, ct));
 
-    public async Task<bool> ContainsAsync(string table, string[] key, SqlRow values, CancellationToken ct) =>
-        await RunAsync($"SELECT 1 FROM {Quote(table)} WHERE {Pairs(key, values, "=", " AND ")}", ct) is [_, ..];
+    public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
+        await RunAsync($"SELECT 1 FROM {Quote(table)} WHERE {Match(key.Names, values, key.IsExact)}", ct) is [_, ..];
 
-    public async Task DeleteAsync(string table, string[] key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
+    public async Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
-        foreach (var matches in Join(keys.Select(each => $"({Pairs(key, each, "=", " AND ")})"), " OR "))
+        foreach (var matches in Join(keys.Select(each => $"({Match(key.Names, each, key.IsExact)})"), " OR "))
         {
             await ExecuteAsync($"DELETE FROM {Quote(table)} WHERE {matches}", ct);
         }
@@ -85,11 +95,11 @@ internal sealed partial class MySqlTarget : ISqlTarget
         ExecuteAsync($"DELETE FROM {Quote(table)} WHERE {SqlTable.Origin} = {Literal(origin)}", ct);
 
     public async Task<bool> DeleteMatchAsync(string table, string[] key, SqlRow values, CancellationToken ct) =>
-        await ExecuteAsync($"DELETE FROM {Quote(table)} WHERE {Pairs(values.Keys, values, "<=>", " AND ")} LIMIT 1", ct) > 0;
+        await ExecuteAsync($"DELETE FROM {Quote(table)} WHERE {Match(values.Keys, values, isExact: true)} LIMIT 1", ct) > 0;
 
     /// <summary>ON DUPLICATE KEY would overwrite another row that has the same value in a unique index, and refuses a row that leaves out
     /// an unchanged NOT NULL column. Such tables get an UPDATE and an INSERT for each row.</summary>
-    public async Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
+    public async Task UpsertAsync(string table, SqlKey key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
     {
         string[] names = [.. rows[0].Keys.Where(name => !_shape.Columns[name].IsGenerated)];
         var insert = $"INSERT INTO {Quote(table)} ({Quote(names)}) VALUES";
@@ -97,14 +107,20 @@ internal sealed partial class MySqlTarget : ISqlTarget
         {
             foreach (var row in rows)
             {
-                var update = $"UPDATE {Quote(table)} SET {Pairs(names, row, "=", ", ")} WHERE {Pairs(key, row, "=", " AND ")}";
+                var update = $"UPDATE {Quote(table)} SET {Assignments(names, row)} WHERE {Match(key.Names, row, key.IsExact)}";
                 if (await ExecuteAsync(update, ct) == 0) await ExecuteAsync($"{insert} ({Values(names, row)})", ct);
             }
 
             return;
         }
 
-        var assignments = string.Join(", ", names.Except(key).Select(name => $"{Quote(name)} = VALUES({Quote(name)})"));
+        // A key of another spelling is set to NULL, which the server refuses.
+        var guards = from name in key.Names
+                     let column = _shape.Columns[name]
+                     where key.IsExact && column.IgnoresSpelling
+                     select $"{Quote(name)} = IF({column.MatchSql($"VALUES({Quote(name)})", isExact: true)}, {Quote(name)}, NULL)";
+        var assignments =
+            string.Join(", ", guards.Concat(names.Except(key.Names).Select(name => $"{Quote(name)} = VALUES({Quote(name)})")));
         foreach (var values in Join(rows.Select(row => $"({Values(names, row)})"), ", "))
         {
             await ExecuteAsync($"{insert} {values} ON DUPLICATE KEY UPDATE {assignments}", ct);
@@ -187,8 +203,11 @@ internal sealed partial class MySqlTarget : ISqlTarget
 
     private string Values(string[] names, SqlRow row) => string.Join(", ", names.Select(name => LiteralOf(name, row)));
 
-    private string Pairs(IEnumerable<string> names, SqlRow row, string sign, string separator) =>
-        string.Join(separator, names.Select(name => $"{Quote(name)} {sign} {LiteralOf(name, row)}"));
+    private string Assignments(string[] names, SqlRow row) =>
+        string.Join(", ", names.Select(name => $"{Quote(name)} = {LiteralOf(name, row)}"));
+
+    private string Match(IEnumerable<string> names, SqlRow row, bool isExact) =>
+        string.Join(" AND ", names.Select(name => _shape.Columns[name].MatchSql(LiteralOf(name, row), isExact)));
 
     private Task<List<string?[]>> RunAsync(string sql, CancellationToken ct, params string[] arguments) =>
         GrantedAsync(() => _database.QueryAsync(sql, ct, [.. arguments]));

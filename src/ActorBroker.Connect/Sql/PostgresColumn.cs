@@ -20,6 +20,9 @@ internal sealed record PostgresColumn(string TypeName, string BaseName, string? 
     /// <summary>Null if the sink creates no such type.</summary>
     public DataType? Type { get; } = TypeOf(BaseName);
 
+    /// <summary>Whether different texts can be equal, as in <c>citext</c> or a nondeterministic collation.</summary>
+    public bool IgnoresSpelling { get; init; }
+
     public bool IsJson => BaseName is "json" or "jsonb";
 
     public bool IsUndecided => Comment == OnlyNulls && TypeName == "text";

@@ -65,10 +65,13 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
         SELECT attname, format_type(atttypid, atttypmod),
                CASE typtype WHEN 'd' THEN format_type(typbasetype, typtypmod) ELSE format_type(atttypid, atttypmod) END,
                col_description(attrelid, attnum), typcategory IN ('S', 'V') OR typname IN ('bytea', 'tsvector', 'xml', 'hstore', 'ltree'),
-               attgenerated <> ''
+               attgenerated <> '',
+               typoutput::text LIKE '%citextout' OR (SELECT NOT collisdeterministic FROM pg_collation c WHERE c.oid = attcollation)
         FROM pg_attribute LEFT JOIN pg_type t ON t.oid = atttypid WHERE attrelid = to_regclass($1) AND attnum > 0
         """, ct, Quote(table)))
-            .ToDictionary(row => row[0]!, row => new PostgresColumn(row[1]!, row[2]!, row[3], row[4] == "t", row[5] == "t"));
+            .ToDictionary(
+                row => row[0]!,
+                row => new PostgresColumn(row[1]!, row[2]!, row[3], row[4] == "t", row[5] == "t") { IgnoresSpelling = row[6] == "t" });
 
     private static string CommentOn(string table, string name) => $"COMMENT ON COLUMN {Quote(table)}.{Quote(name)} IS";
 

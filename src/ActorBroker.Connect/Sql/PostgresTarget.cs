@@ -42,9 +42,11 @@ internal sealed class PostgresTarget : ISqlTarget
     }
 
     public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) => TableShape.Of(await QueryAsync("""
-        SELECT attname, (SELECT count(*) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey))
+        SELECT attname, (SELECT count(*) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey)),
+               (SELECT (typoutput = 'byteaout'::regproc OR typelem = 'bytea'::regtype OR typtype = 'c')::int FROM pg_type t
+                WHERE t.oid = atttypid)
         FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
-        """, ct, Quote(table)));
+        """, ct, Quote(table)), StringComparer.Ordinal);
 
     public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct) =>
         _schema.CreateAsync(table, key, ct);
@@ -52,11 +54,12 @@ internal sealed class PostgresTarget : ISqlTarget
     public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct) =>
         _columns = await _schema.PrepareAsync(table, columns, ct);
 
-    public async Task<bool> ContainsAsync(string table, string[] key, SqlRow values, CancellationToken ct) =>
-        await QueryAsync($"SELECT 1 FROM {Quote(table)} t, {InputRowsSql(key)} WHERE {KeyMatchSql(key)}", ct, JsonOf([values])) is [_, ..];
+    public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
+        await QueryAsync($"SELECT 1 FROM {Quote(table)} t, {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}", ct, JsonOf([values]))
+            is [_, ..];
 
-    public Task DeleteAsync(string table, string[] key, IReadOnlyList<SqlRow> keys, CancellationToken ct) =>
-        QueryAsync($"DELETE FROM {Quote(table)} t USING {InputRowsSql(key)} WHERE {KeyMatchSql(key)}", ct, JsonOf(keys));
+    public Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct) =>
+        QueryAsync($"DELETE FROM {Quote(table)} t USING {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}", ct, JsonOf(keys));
 
     /// <summary>Compares text, because nulls must match and some types have no equality.</summary>
     public async Task<bool> DeleteMatchAsync(string table, string[] key, SqlRow values, CancellationToken ct) => await QueryAsync($"""
@@ -67,10 +70,10 @@ internal sealed class PostgresTarget : ISqlTarget
         """, ct, JsonOf([values])) is [_];
 
     /// <summary>Uses UPDATE and INSERT, because ON CONFLICT refuses a row that leaves out an unchanged NOT NULL column.</summary>
-    public Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
+    public Task UpsertAsync(string table, SqlKey key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
     {
         string[] names = [.. rows[0].Keys.Where(name => !_columns[name].IsGenerated)];
-        var assignments = string.Join(", ", names.Except(key).Select(name => $"{Quote(name)} = g.{Quote(name)}"));
+        var assignments = string.Join(", ", names.Except(key.Names).Select(name => $"{Quote(name)} = g.{Quote(name)}"));
         return QueryAsync($"""
             WITH _given AS (SELECT * FROM {InputRowsSql(rows[0].Keys)}),
                  _updated AS (UPDATE {Quote(table)} t SET {assignments} FROM _given g WHERE {KeyMatchSql(key)})
@@ -121,9 +124,16 @@ internal sealed class PostgresTarget : ISqlTarget
     private static object? InputOf(PostgresColumn column, JsonNode? value, DataType? declared) =>
         column.IsJson && value is not null ? new[] { value } : column.InputOf(value, declared);
 
-    private static string KeyMatchSql(string[] key) => $"({Of("t", key)}) = ({Of("g", key)})";
-
     private static string Of(string alias, IEnumerable<string> names) => string.Join(", ", names.Select(name => $"{alias}.{Quote(name)}"));
+
+    /// <summary>A numeric keeps its trailing zeros. They may change with a column's type, so they count only between partitions.</summary>
+    private string KeyMatchSql(SqlKey key) => $"({Of("t", key.Names)}) = ({Of("g", key.Names)})" + string.Concat(
+        from name in key.Names
+        let same = $"t.{Quote(name)}::text COLLATE \"C\" = g.{Quote(name)}::text"
+        where key.IsExact
+        select _columns[name].IgnoresSpelling ? $" AND {same}"
+            : _columns[name].BaseName == "numeric" ? $" AND ({same} OR (t.{SqlTable.Origin} = {Literal(key.Origin)}) IS NOT FALSE)"
+            : "");
 
     /// <summary>The server reads every <c>null</c> as SQL's NULL, so the value of a JSON column travels inside an array.</summary>
     private string InputRowsSql(IEnumerable<string> names)

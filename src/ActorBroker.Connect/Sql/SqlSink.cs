@@ -14,6 +14,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     public const string Positions = "actorbroker_positions";
 
     private readonly ISqlTarget _target;
+    private readonly SourceTypes _sourceTypes;
     private readonly string _name;
     private readonly string _connectorId;
     private readonly string[] _reserved = [SqlTable.Origin, PostgresSchema.Search];
@@ -30,6 +31,9 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             _ => new PostgresTarget(context),
         };
         if (_target is PostgresTarget) _reserved = [.. _reserved, "tableoid", "xmin", "xmax", "cmin", "cmax", "ctid"];
+
+        // A column that cannot be widened later must begin as wide as possible.
+        _sourceTypes = new(new(context.Settings), _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
 
         // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
         (_name, _connectorId) = (context.Name, $"{context.Name}.{context.Lineage}");
@@ -81,6 +85,15 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     protected override ValueTask CloseAsync() => _target.DisposeAsync();
 
+    /// <summary>Names the entry of the table of positions that has a table's <see cref="WaitingRows"/>.</summary>
+    private static string WaitingOf(string table) => $"waiting {table}";
+
+    private async Task StoreWaitingAsync(string table, string? stored, WaitingRows? waiting, bool isShared, CancellationToken ct)
+    {
+        if (waiting?.ToString() is not { } text || text == stored) return;
+        await StoreAsync(isShared ? throw new ExclusiveAccessException() : WaitingOf(table), 0, text, ct);
+    }
+
     private async Task WriteAsync(SinkBatch batch, bool isShared, CancellationToken ct)
     {
         var sinkState = batch.Notes.ToDictionary();
@@ -96,14 +109,19 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             {
                 var table = await ClaimAsync(target, isShared, ct);
                 var (history, shape) = (new TableHistory(sinkState, partition.Key, table), await _target.DescribeAsync(table, ct));
+                _sourceTypes.Declare(rows, shape, history);
+                if (_target is not PostgresTarget) Array.ConvertAll(rows, new ColumnSpelling(shape).Apply).CopyTo(rows, 0);
                 history.Check(shape, next, rows);
                 history.ClearMissingFields(rows, shape);
+                var waiting = (await ReadAsync(WaitingOf(table), ct)).Text;
                 var writer = new SqlTable(_target, table, [.. history.Columns, .. TableHistory.NamesOf(rows)], rejected, isShared)
                 {
                     Connector = _name,
                     RefusesIncompleteRows = batch.MovesRows,
+                    Waiting = waiting is not null || rows.Any(row => row.IsDatabaseChange) ? new(waiting) : null,
                 };
                 await writer.WriteAsync([.. rows.Where(row => row.Record.Offset.Value >= next)], ct);
+                await StoreWaitingAsync(table, waiting, writer.Waiting, isShared, ct);
                 if (await _target.DescribeAsync(table, ct) is not { } after) continue;
                 history.Store(after, end, [.. rows.Where(row => !rejected.ContainsKey(row.Record.Offset.Value))]);
             }

@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
 
@@ -25,6 +26,9 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     /// <summary>The sink's name, for the commands that errors recommend.</summary>
     public required string Connector { get; init; }
 
+    /// <summary>Null unless the table has had change events. Other records replace any row that has an equal key.</summary>
+    public WaitingRows? Waiting { get; init; }
+
     public static bool IsName(string name) =>
         name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= NameBytesMax && !name.Contains('\0', StringComparison.Ordinal);
 
@@ -41,6 +45,17 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         }
 
         await ApplyOrRejectAsync(rows[start..], ct);
+        if (Waiting?.Count > 0 && rows.Any(row => row.Action != RowAction.Upsert || Waiting.Has(row))) await WriteWaitingAsync(ct);
+    }
+
+    /// <summary>Writes the waiting rows whose keys have become free.</summary>
+    public async Task WriteWaitingAsync(CancellationToken ct)
+    {
+        var rows = Waiting!.Rows;
+        foreach (var row in rows.Except(await FindBlockedAsync(rows, ct)))
+        {
+            if (await TryAsync([row], () => ApplyAsync([row], ct), ct) is null) Waiting.Remove(row);
+        }
     }
 
     /// <summary>Reduces the changes to one net result per key. The deletes must be applied before the writes.</summary>
@@ -64,7 +79,14 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         return (deleted, written.Values);
     }
 
-    private static string IdOf(RowChange row, string[] key) => string.Join('\0', key.Select(name => JsonText.TextOf(row.Key[name])));
+    /// <summary>1 and 1.0 are one key.</summary>
+    private static string IdOf(RowChange row, string[] key) => string.Join('\0', key.Select(name =>
+        JsonText.TextOf(row.Key[name])! is var text && row.Key[name]!.GetValueKind() == JsonValueKind.Number
+        && text.AsSpan().ContainsAny(".eE")
+            ? Verification.CanonicalText.OfNumber(text)
+            : text));
+
+    private SqlKey KeyOf(string[] names, RowChange row) => new(names, IsExact: Waiting is not null, $"{row.Record.TopicPartition}");
 
     private void CheckKey(RowChange row, string[] key)
     {
@@ -90,11 +112,38 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     private async Task ApplyOrRejectAsync(RowChange[] rows, CancellationToken ct)
     {
         if (rows.Length == 0) return;
+        if (await TryAsync(rows, () => ApplyAsync(rows, ct), ct) is not { } refusal)
+        {
+            Waiting?.Apply(rows);
+        }
+        else if (rows is not [var one])
+        {
+            await ApplyOrRejectAsync(rows[..(rows.Length / 2)], ct);
+            await ApplyOrRejectAsync(rows[(rows.Length / 2)..], ct);
+        }
+        else if (Waiting is null || one.Action != RowAction.Upsert || await FindBlockedAsync(rows, ct) is [])
+        {
+            rejected[one.Record.Offset.Value] = refusal;
+        }
+        else if (Waiting.IsFull || one.Record.Value?.Length > WaitingRows.BytesMax)
+        {
+            rejected[one.Record.Offset.Value] = $"table {table} has an equal key of another spelling, and only {WaitingRows.BytesMax} "
+                + "bytes of rows can wait for the deletes of such keys: give the table's key a binary collation";
+        }
+        else
+        {
+            Waiting.Add(one);
+        }
+    }
+
+    /// <returns>Why one of the rows was refused, and the work undone; null on success.</returns>
+    private async Task<string?> TryAsync(RowChange[] rows, Func<Task> work, CancellationToken ct)
+    {
         string? refusal = null;
         await target.QueryAsync("SAVEPOINT part", ct);
         try
         {
-            await ApplyAsync(rows, ct);
+            await work();
         }
         catch (Exception failure) when (failure is DataException || target.IsRowError(failure, IsSupplied))
         {
@@ -107,17 +156,28 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         }
 
         await target.QueryAsync("RELEASE SAVEPOINT part", ct);
-        if (refusal is null) return;
-        if (rows is [var one])
+        return refusal;
+
+        bool IsSupplied(string column) => supplied.Contains(column) || rows.Any(row => row.Has(column));
+    }
+
+    /// <summary>Finds the rows for which the table has an equal key of another spelling.</summary>
+    private async Task<List<RowChange>> FindBlockedAsync(RowChange[] rows, CancellationToken ct)
+    {
+        List<RowChange> blocked = [];
+        if (await target.DescribeAsync(table, ct) is not { Key: [_, ..] names }) return blocked;
+        await TryAsync(rows, async () =>
         {
-            rejected[one.Record.Offset.Value] = refusal;
-            return;
-        }
-
-        await ApplyOrRejectAsync(rows[..(rows.Length / 2)], ct);
-        await ApplyOrRejectAsync(rows[(rows.Length / 2)..], ct);
-
-        bool IsSupplied(string column) => supplied.Contains(column) || rows.Any(row => row.Unchanged.Contains(column));
+            Dictionary<string, SqlColumn> needed = new() { [Origin] = new SqlColumn().Add("", TypeWidening.Text) };
+            await target.PrepareAsync(table, needed, ct);
+            foreach (var row in rows.Where(row => names.All(row.Key.ContainsKey)))
+            {
+                var (key, values) = (KeyOf(names, row), new SqlRow().With(row.Key, row));
+                var isTaken = await target.ContainsAsync(table, key with { IsExact = false }, values, ct);
+                if (isTaken && !await target.ContainsAsync(table, key, values, ct)) blocked.Add(row);
+            }
+        }, ct);
+        return blocked;
     }
 
     /// <returns>Whether the table had the old row of a change without a key.</returns>
@@ -140,7 +200,7 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
             var id = IdOf(row, key);
             var isComplete = row.Unchanged.Count == 0 || (exists.TryGetValue(id, out var found)
                 ? found
-                : await target.ContainsAsync(table, key, new SqlRow().With(row.Key, row), ct));
+                : await target.ContainsAsync(table, KeyOf(key, row), new SqlRow().With(row.Key, row), ct));
             if (!isComplete) throw new DataException(SinkBatch.IncompleteRow);
             exists[id] = row.Action == RowAction.Upsert;
         }
@@ -178,7 +238,10 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
 
         if (RefusesIncompleteRows && rows.Any(row => row.Unchanged.Count > 0)) await CheckUnchangedAsync(rows, key, ct);
         var (deleted, written) = Collapse(rows, key, origin);
-        if (deleted.Count > 0) await target.DeleteAsync(table, key, deleted, ct);
-        foreach (var alike in written.GroupBy(row => string.Join('\0', row.Keys))) await target.UpsertAsync(table, key, [.. alike], ct);
+        if (deleted.Count > 0) await target.DeleteAsync(table, KeyOf(key, rows[0]), deleted, ct);
+        foreach (var alike in written.GroupBy(row => string.Join('\0', row.Keys)))
+        {
+            await target.UpsertAsync(table, KeyOf(key, rows[0]), [.. alike], ct);
+        }
     }
 }

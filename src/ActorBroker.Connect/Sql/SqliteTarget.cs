@@ -17,6 +17,7 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
 
     /// <summary>A numeric column keeps only this many digits.</summary>
     private const int DigitsMax = 15;
+    private const string Exactly = " COLLATE BINARY";
     private const int TooBig = 18, Constraint = 19, Mismatch = 20, NotNull = 1299;
     private static readonly string[] NumericTypes = ["INT", "REAL", "FLOA", "DOUB", "NUM", "DEC", "BOOL", "DATE", "TIME"];
     private readonly SqliteConnection _connection = new(
@@ -44,7 +45,8 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
 
     public Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct) => QueryAsync("BEGIN IMMEDIATE", ct);
 
-    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) => TableShape.Of(await ColumnsAsync(table, ct));
+    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) =>
+        TableShape.Of(await ColumnsAsync(table, ct), StringComparer.OrdinalIgnoreCase);
 
     public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct)
     {
@@ -54,7 +56,7 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
 
     public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct)
     {
-        var present = (await ColumnsAsync(table, ct)).ToDictionary(column => column[0]!, column => column[2]!.ToUpperInvariant());
+        var present = (await ColumnsAsync(table, ct)).ToDictionary(column => column[0]!, column => column[3]!.ToUpperInvariant());
         foreach (var name in CheckColumns(present.Keys.Union(columns.Keys)).Skip(present.Count))
         {
             await QueryAsync($"ALTER TABLE {Quote(table)} ADD {Quote(name)} {TypeOf(columns[name])}", ct);
@@ -63,31 +65,31 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         _numeric = [.. present.Keys.Where(name => NumericTypes.Any(type => present[name].Contains(type, StringComparison.Ordinal)))];
     }
 
-    public async Task<bool> ContainsAsync(string table, string[] key, SqlRow values, CancellationToken ct)
+    public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct)
     {
-        await using var find = new SqliteCommand($"SELECT 1 FROM {Quote(table)} WHERE ({Quote(key)}) = ({Placeholders(key)})", _connection);
-        return await Bind(find, key.Select(name => ValueOf(values, name))).ExecuteScalarAsync(ct) is not null;
+        await using var find = new SqliteCommand($"SELECT 1 FROM {Quote(table)} WHERE {MatchSql(key)}", _connection);
+        return await Bind(find, key.Names.Select(name => ValueOf(values, name))).ExecuteScalarAsync(ct) is not null;
     }
 
-    public async Task DeleteAsync(string table, string[] key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
+    public async Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
-        await using var delete = new SqliteCommand($"DELETE FROM {Quote(table)} WHERE ({Quote(key)}) = ({Placeholders(key)})", _connection);
-        foreach (var each in keys) await Bind(delete, key.Select(name => ValueOf(each, name))).ExecuteNonQueryAsync(ct);
+        await using var delete = new SqliteCommand($"DELETE FROM {Quote(table)} WHERE {MatchSql(key)}", _connection);
+        foreach (var each in keys) await Bind(delete, key.Names.Select(name => ValueOf(each, name))).ExecuteNonQueryAsync(ct);
     }
 
     public async Task<bool> DeleteMatchAsync(string table, string[] key, SqlRow values, CancellationToken ct)
     {
         string[] names = [.. values.Keys];
-        var match = $"SELECT {Quote(key)} FROM {Quote(table)} WHERE ({Quote(names)}) IS ({Placeholders(names)}) LIMIT 1";
+        var match = $"SELECT {Quote(key)} FROM {Quote(table)} WHERE ({Quote(names)}) IS ({Placeholders(names, Exactly)}) LIMIT 1";
         await using var delete = new SqliteCommand($"DELETE FROM {Quote(table)} WHERE ({Quote(key)}) = ({match})", _connection);
         return await Bind(delete, names.Select(name => ValueOf(values, name))).ExecuteNonQueryAsync(ct) > 0;
     }
 
-    public async Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
+    public async Task UpsertAsync(string table, SqlKey key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
     {
-        string[] columns = [.. key.Union(rows[0].Keys)];
+        string[] columns = [.. key.Names.Union(rows[0].Keys)];
         await using var update = new SqliteCommand(
-            $"UPDATE {Quote(table)} SET ({Quote(columns)}) = ({Placeholders(columns)}) WHERE ({Quote(key)}) = ({Placeholders(key)})",
+            $"UPDATE {Quote(table)} SET ({Quote(columns)}) = ({Placeholders(columns)}) WHERE {MatchSql(key)}",
             _connection);
         await using var insert = new SqliteCommand(
             $"INSERT INTO {Quote(table)} ({Quote(columns)}) VALUES ({Placeholders(columns)})", _connection);
@@ -156,7 +158,12 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
 
-    private static string Placeholders(string[] columns) => string.Join(", ", columns.Select((_, place) => $"${place + 1}"));
+    private static string Placeholders(string[] columns, string suffix = "") =>
+        string.Join(", ", columns.Select((_, place) => $"${place + 1}{suffix}"));
+
+    /// <summary>Only the first comparison can use an index that has another collation.</summary>
+    private static string MatchSql(SqlKey key) => $"({Quote(key.Names)}) = ({Placeholders(key.Names)})"
+        + (key.IsExact ? $" AND ({Quote(key.Names)}) = ({Placeholders(key.Names, Exactly)})" : "");
 
     private static SqliteCommand Bind(SqliteCommand command, IEnumerable<object> values)
     {
@@ -192,5 +199,5 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         };
 
     private Task<List<string?[]>> ColumnsAsync(string table, CancellationToken ct) =>
-        QueryAsync("SELECT name, pk, type FROM pragma_table_info($1)", ct, table);
+        QueryAsync("SELECT name, pk, type LIKE '%BLOB%' OR type LIKE '%BINARY%', type FROM pragma_table_info($1)", ct, table);
 }

@@ -22,6 +22,13 @@ internal sealed class TableHistory
     /// <summary>The columns that have been written.</summary>
     public HashSet<string> Columns { get; }
 
+    /// <summary>The last <see cref="ChangeColumns"/> header that gave a column its type.</summary>
+    public string? Header
+    {
+        get => _sinkState.TryGetValue($"header of {_name}", out var json) ? json : null;
+        set => _sinkState[$"header of {_name}"] = value!;
+    }
+
     /// <param name="next">The partition's offset as the database has it.</param>
     /// <param name="rows">About to be written.</param>
     public void Check(TableShape? shape, long next, RowChange[] rows)
@@ -41,7 +48,7 @@ internal sealed class TableHistory
                 + $"and is now ({string.Join(", ", shape.Key)}), which the records do not have: restore it");
         }
 
-        if (Columns.Except(shape.Columns).FirstOrDefault(name => rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
+        if (Columns.FirstOrDefault(name => !shape.Columns.Contains(name) && rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
                 + $"add it again, or use the settings pick or rename. {SinkRun.RecoveryAdvice}");

@@ -58,6 +58,20 @@ public sealed class MongoSinkTests(StoreServers servers)
         Assert.Contains("--replSet", await source.ErrorAsync(), StringComparison.Ordinal);
     }
 
+    [SkippableFact]
+    public async Task In_a_collection_that_ignores_case_no_key_removes_or_replaces_another_unnoticed()
+    {
+        var (database, sink) = await CreateAsync(servers.Mongo);
+        await database.RunAsync("""{ create: "items", collation: { locale: "en", strength: 2 } }""");
+        await sink.WriteAsync(("A", "{}"));
+
+        sink.Partition = 1;
+        await sink.WriteAsync(("a", null));
+
+        Assert.Single(await sink.RejectedAsync(("a", "{}")));
+        AssertDocuments(await database.AllAsync("items"), """{ _id: "A" }""");
+    }
+
     private static void AssertDocuments(List<BsonDocument> actual, params string[] expected) =>
         Assert.Equal(expected.Select(each => BsonText.Canonical(BsonDocument.Parse(each))), actual.Select(BsonText.Canonical));
 

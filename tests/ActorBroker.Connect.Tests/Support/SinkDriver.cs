@@ -1,3 +1,6 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
 namespace ActorBroker.Connect.Tests.Support;
 
 /// <summary>Feeds the topic <c>items</c> to a sink, which is restarted for each batch. The sink's state (<c>SinkBatch.Notes</c>) survives,
@@ -6,6 +9,12 @@ internal sealed class SinkDriver(Func<SinkConnector> create)
 {
     private Dictionary<string, string> _sinkState = [];
     private long _next;
+
+    /// <summary>The partition of the next batches.</summary>
+    public int Partition { get; set; }
+
+    /// <summary>The headers of the next records. As from a source, tombstones have none.</summary>
+    public RecordHeader[] Headers { get; set; } = [];
 
     public static (string?, string?) Row(int id, string? value) => ($$"""{"id":{{id}}}""", value);
 
@@ -26,7 +35,9 @@ internal sealed class SinkDriver(Func<SinkConnector> create)
     {
         await using var sink = create();
         var (given, sinkState) = (Batches.At(_next, records), _sinkState.ToDictionary());
-        var batch = new SinkBatch(given.Records, given.Starts) { Notes = sinkState };
+        var partition = new TopicPartition("items", Partition);
+        var placed = given.Records.Select(each => each with { TopicPartition = partition, Headers = each.Value is null ? [] : Headers });
+        var batch = new SinkBatch([.. placed], given.Starts.Values.ToDictionary(_ => partition)) { Notes = sinkState };
         await sink.OpenAsync(default);
         await sink.WriteAsync(batch, default);
         (_sinkState, _next) = (sinkState, _next + records.Length);
