@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect.Schemas;
@@ -24,6 +25,12 @@ internal enum KeyChangeAction
 internal sealed class KeyHistory
 {
     private const int OutdatedMax = 200, ShapesMax = 8;
+
+    /// <summary>The format of keys that have neither a schema nor fields.</summary>
+    private const uint OpaqueFormat = uint.MaxValue;
+
+    /// <summary>Stands for the partition count in the shape of the <see cref="WideSchema"/>.</summary>
+    private const ulong Wide = (ulong)uint.MaxValue << 32;
     private (ulong Shape, int Partition)? _lastShape;
 
     /// <summary><c>table.mode</c> is <c>auto</c>.</summary>
@@ -53,15 +60,25 @@ internal sealed class KeyHistory
     [JsonPropertyName("shapes")]
     public Dictionary<ulong, HashSet<int>> Shapes { get; init; } = [];
 
+    /// <summary>The ID under which keys are stored that have outgrown the first schema, or 0. See <see cref="KeySchemas"/>.</summary>
+    [JsonIgnore]
+    public int WideSchema => FormatOf(isWide: true);
+
+    /// <summary>The schema ID, or the hash, that the shapes of all other keys have; otherwise 0.</summary>
+    [JsonIgnore]
+    public int OnlyFormat => HasSeveralShapes ? 0 : FormatOf(isWide: false);
+
     [JsonIgnore]
     public string? Alarm =>
-        Shapes.Count > 1 ? $"rows may appear twice, because the keys' format or the topic's partition count has changed. {Remedy}"
+        HasSeveralShapes ? $"rows may appear twice, because the keys' format or the topic's partition count has changed. {Remedy}"
         : Incomplete.Count > 0 ? $"the table has missed changes of partition {Incomplete.Min()}: see its dead letters. {Remedy}"
         : Outdated.Count > 0 ? $"the last change of {Outdated.Count} of the keys is a dead letter, so their rows are outdated. "
             + "Change them again, or run `actorbroker connect snapshot SOURCE TABLE`"
         : null;
 
     private static string Remedy => "Run `actorbroker connect offsets SOURCE --reset --set truncate-first=on`";
+
+    private bool HasSeveralShapes => Shapes.Count > (WideSchema == 0 ? 1 : 2);
 
     /// <param name="hasKey">Whether the source table has a key; null for a truncate event without that information.</param>
     /// <param name="isOneTable">Whether the topic is known to have the changes of one database table only.</param>
@@ -95,16 +112,26 @@ internal sealed class KeyHistory
     /// <returns>Whether the key's previous change is in the table.</returns>
     public bool Accept(RowKey key) => !(Outdated.Count > 0 && Outdated.Remove(key)) && !Incomplete.Contains(key.Partition);
 
-    /// <summary>Records a key's shape: the topic's partition count, and the key's schema ID or field names. If either changes, the same
+    /// <summary>Records a key's shape: the topic's partition count, and the key's schema or field names. If either changes, the same
     /// database row gets other key bytes or another partition, and may appear twice.</summary>
     public void AddShape(int partition, int partitionCount, byte[] key, bool hasSchema)
     {
-        var shape = ((ulong)partitionCount << 32) | (hasSchema && PayloadDecoder.SchemaIdOf(key) is { } id ? (uint)id : NamesHash(key));
+        var (count, names) = ((ulong)partitionCount << 32, NamesHash(key));
+        var shape = count | (hasSchema && PayloadDecoder.SchemaIdOf(key) is { } id ? (uint)id
+            : names == 0 ? OpaqueFormat
+            : key.AsSpan().StartsWith("{\"schema\":{"u8) && key.AsSpan().IndexOf("\"payload\":"u8) is > 0 and var end
+                ? XxHash32.HashToUInt32(key.AsSpan(0, end))
+            : names);
         if (_lastShape == (shape, partition)) return;
         _lastShape = (shape, partition);
+
+        // Release 1.3 knew many keys only by their field names.
+        if (!Shapes.ContainsKey(shape) && Shapes.Remove(count | names, out var partitions)) Shapes[shape] = partitions;
         if (Shapes.Count < ShapesMax) Shapes.TryAdd(shape, []);
         Shapes.GetValueOrDefault(shape)?.Add(partition);
     }
+
+    public void AddWideSchema(int id) => Shapes[Wide | (uint)id] = [0];
 
     /// <returns>0 unless the key is a JSON object.</returns>
     private static uint NamesHash(byte[] key)
@@ -125,6 +152,16 @@ internal sealed class KeyHistory
         {
             return 0;
         }
+    }
+
+    private int FormatOf(bool isWide)
+    {
+        foreach (var shape in Shapes.Keys)
+        {
+            if (shape >= Wide == isWide) return unchecked((int)shape);
+        }
+
+        return 0;
     }
 
     private void Truncate(int partition)

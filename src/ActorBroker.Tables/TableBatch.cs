@@ -21,6 +21,7 @@ internal sealed class TableBatch
     private readonly TypedRows _typed;
     private readonly JsonRows _json;
     private readonly ChangeRows _changed;
+    private readonly KeySchemas _keySchemas;
     private readonly List<int> _appended = [];
     private readonly HashSet<PartitionValue> _partitions = [];
     private readonly Dictionary<int, string> _unknownSchemas = [];
@@ -42,7 +43,7 @@ internal sealed class TableBatch
         _hasEnvelopeColumns = _columns.LiveOf("op") is not null;
         var cells = new CellWriter(Rows, state, _columns, Errors);
         (_typed, _json) = (new(Rows, _columns, cells), new(Rows, _columns, cells, largeIntegers));
-        _changed = new(Rows, state, _columns, cells);
+        (_changed, _keySchemas) = (new(Rows, state, _columns, cells), new(state.Keys));
     }
 
     public RowBuffer Rows { get; }
@@ -111,6 +112,13 @@ internal sealed class TableBatch
     /// <exception cref="ConnectorException">The schema registry is unavailable.</exception>
     public ValueTask AddAsync(Record record, RecordCodecs codecs, CancellationToken ct)
     {
+        // Only the keys of change events are decoded, and the first event may still be to come.
+        if (Mode != TableMode.Append && _keySchemas.NeedsLoading(record.Key)
+            && (State.Latest is not null || record.Value.AsSpan().IndexOf("\"source\""u8) >= 0))
+        {
+            return LoadKeySchemaAndAddAsync(record, codecs, ct);
+        }
+
         State.LastRecords[record.Partition] = new(record.Offset.Value, record.LeaderEpoch.Value);
         return _rawValue is null && SchemaTag.Of(record.Value, record.Headers, isKey: false).IsInHeader
             ? AddWithHeaderAsync(record, codecs, ct)
@@ -143,6 +151,12 @@ internal sealed class TableBatch
         if (rows.Count > 0) State.Partitioning.Problem = Partitioner.Problem;
         State.LastColumnId = Rows.LastId;
         return Partitioner.Group(rows);
+    }
+
+    private async ValueTask LoadKeySchemaAndAddAsync(Record record, RecordCodecs codecs, CancellationToken ct)
+    {
+        await _keySchemas.LoadAsync(record.Key, codecs, ct);
+        await AddAsync(record, codecs, ct);
     }
 
     private async ValueTask AddWithHeaderAsync(Record record, RecordCodecs codecs, CancellationToken ct)
@@ -213,6 +227,7 @@ internal sealed class TableBatch
         _rejectedBytes += SourceBatch.BytesOf(record.Key, record.Value, record.Headers);
         if (Mode == TableMode.Upsert && State.Latest is not null && record.Key is { } key)
         {
+            key = UnifiedOf(key) ?? key;
             State.Keys.Reject(RowKey.Of(record.Partition, key));
         }
 
@@ -285,15 +300,22 @@ internal sealed class TableBatch
         return new(true, time, definition);
     }
 
+    private byte[]? UnifiedOf(byte[] key) => TopicPartitions == 1 && State.Keys.Shapes.Count > 0 ? _keySchemas.Unify(key) : null;
+
     private void Upsert(Record record, ChangeEvent change, ChangeOrigin origin)
     {
-        var key = RowKey.Of(record.Partition, record.Key ?? throw new FormatException(
-            $"the record has no key, which a current-state table needs. For such topics, set {TableNames.Mode}=append"));
-        if (origin.IsChangeEvent && origin.Definition?.Table != 0 && change.Action == RowAction.Upsert)
+        var given = record.Key ?? throw new FormatException(
+            $"the record has no key, which a current-state table needs. For such topics, set {TableNames.Mode}=append");
+        if (UnifiedOf(given) is { } unified)
         {
-            State.Keys.AddShape(record.Partition, TopicPartitions, record.Key, hasSchema: change.Typed is not null);
+            record = record with { Key = unified };
+        }
+        else if (origin.IsChangeEvent && origin.Definition?.Table != 0 && (change.Action == RowAction.Upsert || State.Keys.Shapes.Count > 0))
+        {
+            State.Keys.AddShape(record.Partition, TopicPartitions, given, change.Typed is not null || _keySchemas.HasSchema(given));
         }
 
+        var key = RowKey.Of(record.Partition, record.Key);
         if (change.Action == RowAction.Delete)
         {
             State.Keys.Accept(key);
