@@ -1,4 +1,5 @@
 using System.IO.Hashing;
+using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Connect.Codecs;
@@ -23,11 +24,12 @@ internal sealed class VerifiedRows(
     /// <summary>The column types of the Iceberg table; null if the topic is compared.</summary>
     public IReadOnlyDictionary<string, DataType>? StoredTypes { get; set; }
 
-    /// <summary>Converts and transforms each row as a snapshot does, so that masks, filters and renames do not count as
-    /// differences.</summary>
+    /// <summary>Transforms each row as a snapshot does, so that masks, filters and renames do not count as differences. The values that
+    /// no rule changes are taken from the server's text, so that a wrong conversion is not repeated.</summary>
     public async Task ReadDatabaseAsync(IAsyncEnumerable<string?[]> rows, CancellationToken ct)
     {
         var (headers, count) = (capture.History.Adopt(table), 0L);
+        var plain = PlainColumns();
         await foreach (var values in rows.WithCancellation(ct))
         {
             count++;
@@ -49,6 +51,7 @@ internal sealed class VerifiedRows(
                 : ChangeColumns.Read(headers)!.Columns.ToDictionary(column => column.Name, column => column.Type!);
             var value = Row.Of(content, record.Headers);
             var row = capture.Settings.OmitsEnvelope ? value : value.Part("after");
+            row = row with { Originals = plain.ToDictionary(each => each.Key, each => JsonOf(values[each.Value.At], each.Value.Kind)) };
             comparison.Add(table.HasKey
                 ? new(KeyOf(content.Key), IsSource: true, RowOperation.Put, CellsOf(row))
                 : new(ContentOf(row), IsSource: true, RowOperation.Add, []));
@@ -126,6 +129,26 @@ internal sealed class VerifiedRows(
             ? [.. names.EnumerateArray().Select(name => $"{name}")]
             : [];
 
+    private static JsonElement JsonOf(string? text, DataKind kind) =>
+        (kind == DataKind.Json && text is not null ? CanonicalText.Parse(Encoding.UTF8.GetBytes(text)) : null)
+        ?? JsonSerializer.SerializeToElement(kind == DataKind.Boolean && text is not null ? (text == "f" ? "false" : "true") : text);
+
+    /// <summary>The columns whose values reach the topic as they are, by their names there.</summary>
+    private Dictionary<string, (int At, DataKind Kind)> PlainColumns()
+    {
+        var rules = new FieldRules(capture.Context.Settings);
+        Dictionary<string, (int, DataKind)> columns = [];
+        foreach (var (at, column) in table.Columns.Index())
+        {
+            var kind = (capture.Records.JsonTypeOf(column) ?? column.Type.Data).Kind;
+            var isChanged = !rules.IsPicked(column.Field) || rules.Masked.Contains(column.Field)
+                || (rules.Flattens && kind == DataKind.Json);
+            if (!isChanged && !column.Type.HasOwnNotation) columns[rules.Renamed(column.Field)] = (at, kind);
+        }
+
+        return columns;
+    }
+
     /// <summary>Bytes that cannot be decoded stay as they are, and so differ from every row.</summary>
     private async ValueTask<DecodedRecord> DecodeAsync(byte[]? bytes, CancellationToken ct)
     {
@@ -165,12 +188,16 @@ internal sealed class VerifiedRows(
         // table.columns can also choose a type that cannot tell a JSON null from a SQL NULL, or store a nested value as JSON text.
         var jsonNulls = JsonNulls.Below(row.Nulls, field.Name);
         var keepsJsonNulls = stored is null || (jsonNulls is [""] ? stored.Kind == DataKind.String : stored.Kind != DataKind.String);
-        return CanonicalText.Of(field.Value, type, StoredTypes is null ? null : scale, keepsJsonNulls ? jsonNulls : []);
+        var value = row.Originals?.GetValueOrDefault(field.Name, field.Value) ?? field.Value;
+        return CanonicalText.Of(value, type, StoredTypes is null ? null : scale, keepsJsonNulls ? jsonNulls : []);
     }
 
     /// <summary>A row or a change event, with its <see cref="JsonNulls"/>.</summary>
     private readonly record struct Row(JsonElement Json, string[] Nulls)
     {
+        /// <summary>Values from the database, which replace those in <see cref="Json"/>.</summary>
+        public Dictionary<string, JsonElement>? Originals { get; init; }
+
         public static Row Of(DecodedRecord content, IReadOnlyList<RecordHeader>? headers) =>
             new(CanonicalText.Parse(content.Value) ?? default, content.JsonNullsWith(headers));
 

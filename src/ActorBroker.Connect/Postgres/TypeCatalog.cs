@@ -51,13 +51,13 @@ internal sealed class TypeCatalog(Database database, SourceSettings settings)
             "c" => await CompositeAsync(name, IdOf(inner), ct),
             "array_out" => ArrayOf(await FindAsync(IdOf(inner), modifier, 0, ct), Math.Max(1, dimensions), delimiter),
             "cash_out" => MoneyOf(NumberOf(moneyScale)),
-            "hstore_out" => ColumnType.Of(DataKind.Json, CompoundText.Hstore),
+            "hstore_out" => ColumnType.Of(DataKind.Json, CompoundText.Hstore) with { HasOwnNotation = true },
             _ => ColumnType.Text,
         };
     }
 
     private static ColumnType MoneyOf(int scale) =>
-        new(DataType.Decimal(MoneyDigits, scale).OrNull(), text => CompoundText.Money(text, scale));
+        new(DataType.Decimal(MoneyDigits, scale).OrNull(), text => CompoundText.Money(text, scale)) { HasOwnNotation = true };
 
     private static ColumnType ArrayOf(ColumnType item, int dimensions, char delimiter) => new(
         Enumerable.Range(0, dimensions).Aggregate(item.Data, (inner, _) => DataType.Array(inner).OrNull()),
