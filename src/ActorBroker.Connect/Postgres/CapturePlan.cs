@@ -10,7 +10,7 @@ internal sealed class CapturePlan(CaptureContext capture)
 {
     /// <summary>A placeholder for the shape of a table that is known only from its topic.</summary>
     private const string UnknownShape = "unknown";
-    private readonly SourceCheck _check = new(capture.Database, capture.Settings, capture.Publication, capture.Records);
+    private readonly SourceCheck _check = new(capture.Database, capture.Settings, capture.Publication, capture.Records, capture.Alarms);
     private readonly SourceSettings _settings = capture.Settings;
     private readonly WalProgress _progress = capture.Progress;
 
@@ -46,7 +46,21 @@ internal sealed class CapturePlan(CaptureContext capture)
         }
 
         Array.ForEach(Tables, capture.History.Begin);
+        await CheckPublicationAsync(ct);
         await AcceptRequestsAsync(ct);
+    }
+
+    /// <summary>The publication may have left changes out for a while, even if its options are right again.</summary>
+    public async Task CheckPublicationAsync(CancellationToken ct)
+    {
+        const string Name = "publication";
+        if (await capture.Publication.VersionAsync(ct) is not { } version) return;
+        if (_progress[Name] is { } before && before != version)
+        {
+            capture.Alarms.RaiseForAll(Tables, Name, "the publication was altered, which can leave changes out");
+        }
+
+        _progress[Name] = version;
     }
 
     /// <summary>Repeats the startup checks. The server reports new columns only with the next change, and many other alterations not at
@@ -58,6 +72,7 @@ internal sealed class CapturePlan(CaptureContext capture)
         var now = await _check.RunAsync(_progress, ct);
         var kept = Array.FindAll(now, table => _progress[table].Id == table.Id);
         if (await capture.Publication.UnpublishedAsync(kept, ct) is [var gone, ..]) throw capture.Publication.MissingTableError(gone);
+        await CheckPublicationAsync(ct);
         if (!mayReschedule) return false;
         var hasRequests = false;
         foreach (var table in kept.Where(table => !table.IsOutbox && _progress[table].IsDone))
@@ -104,17 +119,11 @@ internal sealed class CapturePlan(CaptureContext capture)
 
         _progress.Retain(SnapshotPosition.Prefix, captured.Concat(retired));
         _progress.Retain(PublishedColumns.Prefix, captured);
-        capture.Alarms.Retain(Tables, retired.FindAll(IsSelected));
+        capture.Alarms.Retain(Tables, retired.FindAll(name => IsSelected(name) && !_check.Skipped.Contains(name)));
     }
 
-    /// <param name="name">Schema and table, either of which may contain dots.</param>
-    private bool IsSelected(string name)
-    {
-        return Matches(_settings.Tables.Select(each => new TablePattern(each))) && !Matches(_settings.Excluded);
-
-        bool Matches(IEnumerable<TablePattern> patterns) => patterns.Any(pattern =>
-            Enumerable.Range(0, name.Length).Any(at => name[at] == '.' && pattern.Matches(name[..at], name[(at + 1)..])));
-    }
+    private bool IsSelected(string name) =>
+        _settings.Tables.Any(each => new TablePattern(each).Matches(name)) && !_settings.Excluded.Any(pattern => pattern.Matches(name));
 
     /// <summary>Starts the snapshots that the settings request. A request stays in the settings, so its token is stored and accepted only
     /// once. Tokens from before an offset reset are ignored.</summary>
@@ -127,7 +136,11 @@ internal sealed class CapturePlan(CaptureContext capture)
             _progress[Prefix + name] = token;
             if (_progress.Next is null) continue;
             var named = await new TableSelection(capture.Database, _settings).FindAsync(name, ct);
-            var tables = Tables.IntersectBy(named.Select(table => table.Id), table => table.Id).ToList();
+
+            // Alarms print names without SQL's quotes.
+            var tables = Tables.Where(table => name == $"{table}").ToList();
+            if (tables.Count == 0) tables = [.. Tables.IntersectBy(named.Select(table => table.Id), table => table.Id)];
+            if (tables.Count == 0) tables = [.. Tables.Where(table => name == $"{table.Schema}.*")];
             if (tables.Count == 0)
             {
                 throw new ConnectorException($"snapshot-request.{name} names no captured table: there are {string.Join(", ", Tables)}");

@@ -36,6 +36,13 @@ internal sealed class Database(string address) : IAsyncDisposable
             if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
         }
 
+        // In the lower modes, Npgsql ignores the authority.
+        if (!string.IsNullOrEmpty(address.RootCertificate) && address.SslMode < SslMode.VerifyCA)
+        {
+            address.SslMode = address.SslMode != SslMode.Disable ? SslMode.VerifyCA
+                : throw new ConnectorException($"the setting {setting} has a Root Certificate and SSL Mode=Disable: remove one of them");
+        }
+
         // Otherwise Npgsql sends the password of the worker's OS account.
         if (string.IsNullOrEmpty(address.Password) && address.Passfile is null) address.Password = "-";
         if (!address.ShouldSerialize("GSS Encryption Mode")) address.GssEncryptionMode = GssEncryptionMode.Disable;

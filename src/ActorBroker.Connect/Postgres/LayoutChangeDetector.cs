@@ -23,8 +23,9 @@ internal sealed class LayoutChangeDetector(CaptureContext capture)
             // Keep the rest of the old layout, so that the difference is still detected if on-schema-change is later set to snapshot.
             var edits = (before.Edits ?? layout.Edits) with { Storage = storage };
             var partitions = before.TopicPartitions > 0 ? before.TopicPartitions : layout.TopicPartitions;
-            _progress[table] = at with { Layout = before with { Edits = edits, TopicPartitions = partitions } };
-            if (layout.ChangesKeys(before) || edits.EntryId != layout.Edits.EntryId) capture.Invalidate(table);
+            var isStale = layout.ChangesKeys(before) || edits.EntryId != layout.Edits.EntryId;
+            _progress[table] = at with { Layout = isStale ? layout : before with { Edits = edits, TopicPartitions = partitions } };
+            if (isStale) capture.Invalidate(table);
             if (gainedRows) capture.Alarms.RaiseAttachedPartition(table);
             return false;
         }

@@ -39,7 +39,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         var capture = await OpenAsync(progress, ownership, ct);
         using var records = capture.Records;
         var plan = new CapturePlan(capture);
-        await foreach (var batch in CheckHistoryAsync(progress, ct)) yield return batch;
+        await CheckHistoryAsync(progress, ct);
         await ownership.UpgradeAsync(_database, _settings, ct);
         await _slot.CheckAsync(ownership, isFirstStart: progress.Next is null, ct);
         await plan.CheckAsync(ct);
@@ -70,6 +70,12 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         using var records = capture.Records;
         await _database.QueryAsync("SET statement_timeout = 0", ct);
         await foreach (var result in new PostgresVerifier(capture, context, common.Transforms).RunAsync(ct)) yield return result;
+    }
+
+    /// <summary>A restore is undetectable once the WAL has grown past the position again.</summary>
+    internal override async Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
+    {
+        if (ChangePosition.Read(offsets) is { } next && await _slot.EndsBeforeAsync(next, ct)) throw SetBack(next);
     }
 
     internal override IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) =>
@@ -125,20 +131,15 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
             ? ChangePosition.Read(await read(offsetsId, ct))
             : null;
 
-    private async IAsyncEnumerable<SourceBatch> CheckHistoryAsync(WalProgress progress, [EnumeratorCancellation] CancellationToken ct)
+    private async Task CheckHistoryAsync(WalProgress progress, CancellationToken ct)
     {
-        if (progress.Next is not { } next) yield break;
+        if (progress.Next is not { } next) return;
         var server = await ServerHistory.FollowAsync(_settings.Address, progress[ServerHistory.Name], next, ct);
-        if (server is not null && !await _slot.CoversAsync(next, ct))
-        {
-            // Record that the server has lost changes, because the loss is undetectable once the WAL has grown past the offset again.
-            yield return new SourceBatch { Positions = { [ServerHistory.Name] = $"set back {server}" } };
-            server = null;
-        }
-
-        progress[ServerHistory.Name] = server ?? throw new ConnectorException($"the server lacks changes before {next} that were read: "
-            + $"it is a different server, was restored to an earlier state, or was a standby that lagged. {_slot.RecoveryAdvice}");
+        progress[ServerHistory.Name] = server is not null && await _slot.CoversAsync(next, ct) ? server : throw SetBack(next);
     }
+
+    private static LostChangesException SetBack(ChangePosition next) => new($"the server lacks changes before {next} that were read: "
+        + "it is a different server, was restored to an earlier state, or was a standby that lagged");
 
     /// <summary>Creates the publication and the slot, after storing that they are this connector's.</summary>
     private async IAsyncEnumerable<SourceBatch> SetUpAsync(
@@ -158,6 +159,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         var defersStart = isFirstStart && (!_settings.SnapshotsFirst || !ownership.HasSlot || _settings.Outbox is not null);
         if (!defersStart) yield return progress.TakeBatch();
         await capture.Publication.PublishAsync(plan.Tables, ct);
+        await plan.CheckPublicationAsync(ct);
         if (isFirstStart && verified.HasSlot) await _slot.DropOwnAsync(ct);
         if (isFirstStart && ownership.HasSlot && !await _slot.TryCreateAsync(ct))
         {

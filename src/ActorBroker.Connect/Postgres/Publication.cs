@@ -81,6 +81,10 @@ internal sealed class Publication(Database database, string name, string token)
         return Array.FindAll(tables, table => !published.Contains((table.Schema, table.Name)));
     }
 
+    /// <summary>Changes with the publication's options or owner, but not with its tables.</summary>
+    public async Task<string?> VersionAsync(CancellationToken ct) =>
+        (await database.QueryAsync("SELECT xmin FROM pg_publication WHERE pubname = $1", ct, name)).FirstOrDefault()?[0];
+
     public ConnectorException MissingTableError(SourceTable table) =>
         new($"{table} was dropped, renamed, or taken out of the publication {name}");
 

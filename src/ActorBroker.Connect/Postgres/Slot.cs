@@ -11,14 +11,10 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
     private readonly long _alarmBytes = context.Settings.Bytes("slot-alarm", ByteSizes.GiB, ByteSizes.MiB, long.MaxValue);
     private readonly long _limitBytes = context.Settings.Bytes("slot-limit", 20L * ByteSizes.GiB, ByteSizes.MiB, long.MaxValue);
 
-    public string RecoveryAdvice => $"Changes are missing. `actorbroker connect offsets {context.Name} --reset"
-        + $"{(settings.SnapshotsFirst ? "" : " --set snapshot=initial")}` starts over with a snapshot; "
-        + "with `--set truncate-first=on`, sinks also lose the rows that were deleted meanwhile";
-
     private string Name => settings.Slot;
 
     private string LostMessage =>
-        $"the slot {Name} is lost: it was dropped, or it retained too much WAL (slot-limit, max_slot_wal_keep_size). {RecoveryAdvice}";
+        $"the slot {Name} is lost: it was dropped, or it retained too much WAL (slot-limit, max_slot_wal_keep_size)";
 
     /// <summary>Refuses a slot that the connector neither created nor was given, and a given one that it cannot use.</summary>
     public async Task CheckAsync(OwnedResources ownership, bool isFirstStart, CancellationToken ct)
@@ -72,11 +68,13 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
     /// <returns>False if the server's WAL ends before the position.</returns>
     public async Task<bool> CoversAsync(ChangePosition position, CancellationToken ct)
     {
-        var state = await ReadAsync(ct) ?? throw new ConnectorException(LostMessage);
+        var state = await ReadAsync(ct) ?? throw new LostChangesException(LostMessage);
         return state.Confirmed <= position.Commit
             ? state.End >= position.Commit
-            : throw new ConnectorException($"another client has read from the slot {Name}, or recreated it. {RecoveryAdvice}");
+            : throw new LostChangesException($"another client has read from the slot {Name}, or recreated it");
     }
+
+    public async Task<bool> EndsBeforeAsync(ChangePosition position, CancellationToken ct) => (await ReadAsync(ct))?.End < position.Commit;
 
     /// <summary>Waits up to five seconds: the server releases a slot a moment after its connection closes.</summary>
     public async Task AwaitIdleAsync(CancellationToken ct)
@@ -92,7 +90,7 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
     public async Task<ConnectorLag?> MeasureAsync(
         ChangePosition? next, Func<Task<ChangePosition?>> beforeReset, OwnedResources ownership, CancellationToken ct)
     {
-        if (await ReadAsync(ct) is not { } state) return next is null ? null : throw new ConnectorException(LostMessage);
+        if (await ReadAsync(ct) is not { } state) return next is null ? null : throw new LostChangesException(LostMessage);
         var lag = new ConnectorLag(Math.Max(0, (long)(state.End - (next?.Commit ?? state.End))), "bytes");
         if (state.HeldBytes <= Math.Min(_alarmBytes, _limitBytes)) return lag;
         var isOwn = settings.ExistingSlot is null && (await ownership.VerifyAsync(database, settings, ct)).HasSlot;

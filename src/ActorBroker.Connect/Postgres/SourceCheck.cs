@@ -3,13 +3,15 @@ using ActorBroker.Connect.Capture;
 namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Checks the prerequisites of a capture before anything is set up, and again with every heartbeat.</summary>
-internal sealed class SourceCheck(Database database, SourceSettings settings, Publication publication, ChangeRecords records)
+internal sealed class SourceCheck(
+    Database database, SourceSettings settings, Publication publication, ChangeRecords records, SourceAlarms alarms)
 {
     /// <summary>The first version whose pgoutput forwards logical messages, which heartbeats need.</summary>
     private const int VersionMin = 14;
-    private const int SkippedListedMax = 10;
+    /// <summary>The tables that the last run left out because of a problem.</summary>
+    public HashSet<string> Skipped { get; private set; } = [];
 
-    /// <returns>The tables to capture. A new table that only a pattern selects does not stop the others: it raises an alarm.</returns>
+    /// <returns>The tables to capture. One table's problem raises an alarm, and does not stop the others.</returns>
     /// <exception cref="ConnectorException">Names everything that is missing, each with the statement that fixes it.</exception>
     public async Task<SourceTable[]> RunAsync(WalProgress progress, CancellationToken ct)
     {
@@ -19,7 +21,9 @@ internal sealed class SourceCheck(Database database, SourceSettings settings, Pu
         var (selected, missing) = await new TableSelection(database, settings).FindAllAsync(ct);
         foreach (var name in missing)
         {
-            (new TablePattern(name).HasWildcard ? skipped : problems).Add($"there is no table {name} (a name with capitals or blanks "
+            var pattern = new TablePattern(name);
+            var isDropped = selected is not [] && progress.NamesAfter(SnapshotPosition.Prefix).Exists(pattern.Matches);
+            (pattern.HasWildcard || isDropped ? skipped : problems).Add($"there is no table {name} (a name with capitals or blanks "
                 + "needs double quotes; one that was dropped or renamed has to leave the setting tables)");
         }
 
@@ -27,20 +31,28 @@ internal sealed class SourceCheck(Database database, SourceSettings settings, Pu
         var found = await TableCheck.RunAsync(database, selected, settings.Publication, mayPublish, ct);
         var types = new TypeCatalog(database, settings);
         List<SourceTable> tables = [];
-        foreach (var each in selected)
+        foreach (var each in selected) tables.Add(await each.DescribeAsync(database, settings.Publication, types, ct));
+        var claims = new TopicClaims(records);
+        List<(SourceTable Table, string Problem)> unfit = [];
+        foreach (var table in tables.OrderBy(table => progress[table].Shape.Length == 0))
         {
-            var table = await each.DescribeAsync(database, settings.Publication, types, ct);
-            var problem = found.Contains(table.Id) ? string.Join("; ", found[table.Id]) : records.ProblemWith(table);
-            if (problem is null) tables.Add(table);
-            else if (!table.IsMatched) problems.Add(problem);
-            else (progress[table].Id == 0 ? skipped : problems).Add($"{problem}, or add {table} to exclude-tables");
+            var collision = claims.Claim(table);
+            var problem = found.Contains(table.Id) ? string.Join("; ", found[table.Id]) : records.ProblemWith(table) ?? collision;
+            if (problem is not null) unfit.Add((table, table.IsMatched ? $"{problem}, or add {table} to exclude-tables" : problem));
         }
 
-        // Topic names that differ only in dots and underscores collide.
-        problems.AddRange(tables.GroupBy(table => records.TopicOf(table).Replace('.', '_')).Where(same => same.Count() > 1)
-            .Select(same => $"{string.Join(" and ", same)} would share the topic {records.TopicOf(same.First())}: give each a connector"));
+        tables = [.. tables.Except(unfit.Select(each => each.Table))];
+        foreach (var (table, problem) in unfit)
+        {
+            // A table that is left out returns with a snapshot. Waiting for it loses no change, unless the server does not log them.
+            var waits = table.IsOutbox || ((tables.Count == 0 || !settings.RepeatsSnapshots) && !TableCheck.IsUnlogged(problem));
+            var stops = progress[table].Id != 0 ? waits : !table.IsMatched && progress[table].Shape.Length == 0;
+            (stops ? problems : skipped).Add(problem);
+        }
+
         if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
-        progress[SourceAlarms.Skipped] = skipped.Count == 0 ? null : $"not captured: {string.Join("; ", skipped.Take(SkippedListedMax))}";
+        alarms.SetSkipped(skipped);
+        Skipped = [.. unfit.Select(each => $"{each.Table}")];
         return [.. tables];
     }
 

@@ -65,6 +65,8 @@ internal static class TableCheck
                  '(as the owner: CREATE PUBLICATION %I FOR TABLE %1$s, ... WITH (publish_via_partition_root))', t, $2) END
         """;
 
+    public static bool IsUnlogged(string problem) => problem.Contains(" SET LOGGED)", StringComparison.Ordinal);
+
     /// <param name="mayPublish">Whether the connector may add tables to the publication.</param>
     /// <returns>The problems by table ID.</returns>
     public static async Task<ILookup<uint, string>> RunAsync(

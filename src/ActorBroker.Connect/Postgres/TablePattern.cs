@@ -40,6 +40,10 @@ internal sealed class TablePattern
 
     public bool HasWildcard { get; }
 
+    /// <param name="name">Schema and table, either of which may contain dots.</param>
+    public bool Matches(string name) =>
+        Enumerable.Range(0, name.Length).Any(at => name[at] == '.' && Matches(name[..at], name[(at + 1)..]));
+
     public bool Matches(string schema, string table) =>
         FileSystemName.MatchesSimpleExpression(_expression, $"\0{schema}\0{table}", ignoreCase: false);
 }

@@ -31,7 +31,7 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedHarness sh
             connector, status => status.Lag?.Alarm?.Contains("log has no primary", StringComparison.Ordinal) == true);
         await capture.RunAsync("UPDATE log SET n = 2; ALTER TABLE log REPLICA IDENTITY FULL");
         await capture.ExpectAsync("log", "r{n:2}");
-        await shared.Harness.StatusAsync(connector, status => status.Lag?.Alarm?.EndsWith("accept that", StringComparison.Ordinal) == true);
+        await shared.Harness.StatusAsync(connector, status => status.Lag?.Alarm?.Contains("accept that", StringComparison.Ordinal) == true);
 
         await capture.RunAsync(Items);
         await capture.ExpectAsync("items", "c{id:2,body:b}", "t", "r{id:1,body:a}");

@@ -190,7 +190,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
 
         Assert.Contains(
             "standby that lagged",
-            (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, ahead, 1, "tables=items"))).Message,
+            (await Assert.ThrowsAsync<LostChangesException>(() => ReadAsync(database, ahead, 1, "tables=items"))).Message,
             StringComparison.Ordinal);
         Assert.Equal(" c   {id:3,n:null,body:null}", Summarize("", Assert.Single(await ReadAsync(database, behind, 1, "tables=items"))));
     }

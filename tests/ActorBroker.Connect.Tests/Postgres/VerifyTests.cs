@@ -126,6 +126,10 @@ public sealed class VerifyTests(PostgresServer server, TablesHarness shared) : I
         Assert.StartsWith("public.go_20ne was dropped", (await VerifyAsync(capture.Name))[^1].Error, StringComparison.Ordinal);
 
         await capture.RunAsync($"{Gone} (3)");
+
+        // Without a truncate event, the reset is a loss of the other table too.
+        if (prefix.Length > 0) (await capture.ToolAsync("accept", capture.Name, "public.items")).Ok();
+        connector = (await Harness.Catalog.ListAsync())[capture.Name];
         await Harness.StatusAsync(connector, status => status.Lag is { Alarm: null });
         Assert.Equal([(1L, 0L), (1L, 0L)], (await VerifyAsync(capture.Name)).Select(result => (result.Equal, result.Different)));
     }
