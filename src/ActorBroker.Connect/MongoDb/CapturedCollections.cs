@@ -13,8 +13,13 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
 
     /// <summary>Marks a collection whose running snapshot began with narrower columns, and is followed by another.</summary>
     private const string RepeatPrefix = "repeat ";
+    /// <summary>Marks a dropped collection that is known only by its topic, so its name may be an escaped one.</summary>
+    private const string ByTopicPrefix = "by-topic ";
+
     private readonly SourceProgress _progress = capture.Progress;
     private readonly Dictionary<string, CollectionLayout?> _known = [];
+    private readonly TopicClaims _claims = new(capture.Records);
+    private readonly List<string> _skipped = [];
 
     public IEnumerable<CollectionLayout> All => _known.Values.OfType<CollectionLayout>();
 
@@ -26,36 +31,61 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
 
     /// <summary>Returns a collection, and begins to capture it if it is new.</summary>
     /// <param name="isEmpty">It is first seen in the change stream, which therefore has all its documents.</param>
-    /// <returns>Null if the settings do not select it.</returns>
+    /// <returns>Null if the settings do not select it, or it cannot be captured.</returns>
     public CollectionLayout? Find(string name, bool isEmpty = true)
     {
         if (_known.TryGetValue(name, out var known)) return known;
         if (!settings.Selects(name)) return _known[name] = null;
         var table = new SourceTable(1, settings.Database, name);
-        if (_progress[table].Id == 0)
-        {
-            // Columns are numbered as they appear, so after an offset reset the collection counts as another table.
-            var id = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.Lineage} {table}")) | 1;
-            _progress[table] = new(IsDone: isEmpty || !settings.SnapshotsFirst, Id: id) { IsStale = settings.TruncatesFirst && !isEmpty };
-        }
 
+        // Columns are numbered as they appear, so after an offset reset the collection counts as another table.
+        var isNew = _progress[table].Id == 0;
+        var id = isNew ? XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.Lineage} {table}")) | 1 : _progress[table].Id;
         var layout = new CollectionLayout(
-            settings, table with { Id = _progress[table].Id }, capture.Records.TopicOf(table), _progress[CollectionLayout.Prefix + table]);
-        if (capture.Records.ProblemWith(layout.Table) is { } problem)
+            settings, table with { Id = id }, capture.Records.TopicOf(table), _progress[CollectionLayout.Prefix + table]);
+        var hasReturned = TryForgetEscaped(table);
+        var collision = hasReturned ? null : _claims.Claim(table);
+        if ((capture.Records.ProblemWith(layout.Table) ?? (isNew ? collision : null)) is { } problem)
         {
-            throw new ConnectorException($"{problem}. The setting exclude-tables leaves the collection out");
+            _skipped.Add($"{problem}, or add {table} to exclude-tables");
+            if (!isNew || _progress[StreamPosition.Name] is null) throw new ConnectorException(_skipped[^1]);
+            capture.Alarms.SetSkipped(_skipped);
+            return _known[name] = null;
         }
 
+        var isStale = hasReturned || (settings.TruncatesFirst && !isEmpty);
+        if (isNew) _progress[table] = new(IsDone: !hasReturned && (isEmpty || !settings.SnapshotsFirst), Id: id) { IsStale = isStale };
         (_known[name], HasNew) = (layout, true);
         capture.Records.Tables = [.. All.Select(each => each.Table)];
+        capture.Alarms.RaiseIfInherited(table);
         RecordShape(layout.Table);
         return layout;
+    }
+
+    /// <summary>Unlike <see cref="Find"/>, this begins no capture.</summary>
+    public CollectionLayout? FindCaptured(string name) => _known.GetValueOrDefault(name);
+
+    /// <param name="escaped">The collection's name as its topic has it.</param>
+    /// <returns>Null if it exists, or is not selected.</returns>
+    public SourceTable? AddDropped(string escaped)
+    {
+        if (_known.ContainsKey(escaped) || _known.Keys.Any(name => RouteTemplate.Escape(name) == escaped)) return null;
+        var table = Find(escaped, isEmpty: false)?.Table;
+        if (table is not null) _progress[ByTopicPrefix + table] = "true";
+        return table;
     }
 
     /// <summary>Extends a collection's columns so that they hold a document.</summary>
     public void Fit(CollectionLayout layout, RawDocument? document)
     {
-        if (!layout.Fit(document)) return;
+        var isChanged = layout.Fit(document);
+        if (layout.OmitsFields)
+        {
+            capture.Alarms.Raise(layout.Table, "fields", $"its documents have more than {CollectionLayout.ColumnsMax} different fields, "
+                + "and the others are left out (first choose some with the setting pick, or set documents=extended-json)");
+        }
+
+        if (!isChanged) return;
         _progress[CollectionLayout.Prefix + layout.Table] = layout.ToString();
         RecordShape(layout.Table);
     }
@@ -105,6 +135,18 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
             if (_progress[PartitionsPrefix + table] is { } before && before != count) capture.Invalidate(table);
             _progress[PartitionsPrefix + table] = count;
         }
+    }
+
+    /// <summary>Hands the topic of a collection from <see cref="AddDropped"/> to the one that has returned under its real name.</summary>
+    private bool TryForgetEscaped(SourceTable table)
+    {
+        var escaped = RouteTemplate.Escape(table.Name);
+        if (FindCaptured(escaped)?.Table is not { } dropped) return false;
+        if (_progress[ByTopicPrefix + dropped] is null || _progress[UuidPrefix + dropped] is not null) return false;
+        capture.Alarms.Clear(dropped);
+        _progress[dropped] = new();
+        (_progress[SnapshotPosition.Prefix + dropped], _progress[ByTopicPrefix + dropped]) = (null, null);
+        return _known.Remove(escaped);
     }
 
     /// <summary>The dead letter has only the document's key, because of masks.</summary>

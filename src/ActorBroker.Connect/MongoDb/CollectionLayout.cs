@@ -13,7 +13,7 @@ internal sealed class CollectionLayout
     public const string Prefix = "fields ";
 
     /// <summary>Protobuf field numbers from 2,000 on are taken, and every record lists all columns.</summary>
-    private const int ColumnsMax = 1000;
+    public const int ColumnsMax = 1000;
     private readonly MongoSettings _settings;
     private readonly string _topic;
 
@@ -35,10 +35,18 @@ internal sealed class CollectionLayout
     /// <summary>The name of the offset that holds the collection's UUID.</summary>
     public string UuidOffset { get; }
 
+    /// <summary>Whether the last document of <see cref="Fit"/> has fields beyond <see cref="ColumnsMax"/>.</summary>
+    public bool OmitsFields { get; private set; }
+
+    /// <summary>Before the first document the key's type is a guess, which the registry could refuse.</summary>
+    public SourceTable ForTruncate =>
+        _settings is { Format: not null, KeepsWholeDocuments: false } && _fields[Id] is null ? Table with { Columns = [] } : Table;
+
     /// <summary>Adds and widens columns until they hold a document.</summary>
     /// <returns>Whether <see cref="Table"/> has changed.</returns>
     public bool Fit(RawDocument? document)
     {
+        OmitsFields = false;
         if (document is null || _settings.KeepsWholeDocuments) return false;
         var (isChanged, at) = (false, -1);
         foreach (var field in document.Value)
@@ -47,14 +55,11 @@ internal sealed class CollectionLayout
             if (field.Type == BsonType.Null && at != 0) continue;
             var (name, current) = at < 0 ? new(Encoding.UTF8.GetString(field.Name), null) : _fields.GetAt(at);
             if (at < 0 && !_settings.Needs(_topic, name)) continue;
+            OmitsFields |= at < 0 && _fields.Count >= ColumnsMax
+                && _fields.Keys.Count(each => _settings.Needs(_topic, each)) >= ColumnsMax;
+            if (at < 0 && OmitsFields) continue;
             var wider = FieldTypes.Widen(current, field);
             if (wider != current) (_fields[name], isChanged) = (wider, true);
-        }
-
-        if (_fields.Count > ColumnsMax)
-        {
-            throw new ConnectorException($"the documents of {Table} have more than {ColumnsMax} different fields: choose some with the "
-                + "setting pick, or set documents=extended-json");
         }
 
         if (isChanged) Describe();

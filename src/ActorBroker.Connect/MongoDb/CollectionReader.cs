@@ -16,7 +16,13 @@ internal sealed class CollectionReader(MongoConnection mongo)
     public async Task<CursorPage> ChunkAsync(string collection, RawField? after, int count, ulong time, CancellationToken ct)
     {
         BsonDocument find = new() { { "find", collection }, { "hint", new BsonDocument(Id, 1) }, { "batchSize", count } };
-        if (after is not { } key) return await FindAsync(find, time, ct);
+        if (after is not { } key)
+        {
+            // A view or a time series can take the name of a dropped collection.
+            var isOther = await mongo.ListAsync(collection, ct) is [var listed] && listed["type"] != "collection";
+            return isOther ? new(0, [], null) : await FindAsync(find, time, ct);
+        }
+
         if (key.Type == BsonType.MaxKey) return new(0, [], null);
         using RawBsonDocument min = new(RawField.DocumentOf([(Id, key)])), other = new(RawField.DocumentOf([("$ne", key)]));
         (find["min"], find["filter"]) = (min, new BsonDocument(Id, other));

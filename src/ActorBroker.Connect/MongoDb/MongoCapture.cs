@@ -53,7 +53,7 @@ internal sealed class MongoCapture(
             if (page.Cursor != 0) _position = _position.After(page);
             if (Replaced.Count > 0 && _position.Through >= ListedAt)
             {
-                throw stream.Lost(
+                throw new LostChangesException(
                     $"the collection {Replaced.First()} is not the one that was read: the server is another, or was restored");
             }
 
@@ -132,7 +132,9 @@ internal sealed class MongoCapture(
     private void Add(in ChangeEvent change, RawDocument? after)
     {
         var (origin, operation) = (new ChangeOrigin(change.Time, 0, Transaction: 0, change.TimeMs), change.Operation);
-        var layout = change.Collection is { } name ? collections.Find(name) : null;
+
+        // Views and time series are created and dropped like collections, but have no writes.
+        var layout = change.Collection is not { } name ? null : change.IsWrite ? collections.Find(name) : collections.FindCaptured(name);
         if (operation is "drop" or "rename")
         {
             if (layout is not null) Empty(layout.Table, origin);
@@ -150,6 +152,11 @@ internal sealed class MongoCapture(
         collections.Fit(layout, old);
         collections.Fit(layout, after);
         var code = after is null ? "d" : operation == "insert" ? "c" : "u";
+        if (after is { } replacement && !replacement.Id.HasBytesOf(change.Id) && DeleteOldKey(layout, change, replacement, origin))
+        {
+            (code, old) = ("c", null);
+        }
+
         capture.Add(new(layout.Table, origin, code, layout.RowOf(old), layout.RowOf(after), HasFullBeforeImage: before is not null));
         if (after is { } document && (document.IsMalformed || before?.IsMalformed == true))
         {
@@ -159,6 +166,19 @@ internal sealed class MongoCapture(
         {
             collections.ReportOmittedBefore(layout.Table, change.Id.ToValue());
         }
+    }
+
+    /// <summary>A replacement can give a document an equal <c>_id</c> of another type, such as 1.0 for 1. The event has the old
+    /// one.</summary>
+    /// <returns>False if both give the same record key.</returns>
+    private bool DeleteOldKey(CollectionLayout layout, in ChangeEvent change, RawDocument after, in ChangeOrigin origin)
+    {
+        var old = change.Before ?? change.Id.Alone();
+        collections.Fit(layout, old);
+        var row = layout.RowOf(old)!;
+        if (row[0] == layout.RowOf(after)![0]) return false;
+        capture.Add(new(layout.Table, origin, "d", row, HasFullBeforeImage: change.Before is not null));
+        return true;
     }
 
     private void Empty(SourceTable table, in ChangeOrigin origin)
@@ -184,10 +204,10 @@ internal sealed class MongoCapture(
         _eventsAtChunk = _events;
         foreach (var document in chunk.Documents) collections.Fit(layout, document);
         var table = layout.Table;
-        if (capture.DetectKeyChange(table, origin) && after is not null) return;
+        if (chunk.Documents is not [] && capture.DetectKeyChange(table, origin) && after is not null) return;
         if (after is null)
         {
-            if (_progress[table].IsStale) capture.Truncate(table, origin);
+            if (_progress[table].IsStale) capture.Truncate(layout.ForTruncate, origin);
             _progress[table] = _progress[table] with { IsStale = false };
         }
 

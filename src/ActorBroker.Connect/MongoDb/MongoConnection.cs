@@ -143,6 +143,7 @@ internal sealed class MongoConnection : IDisposable
         {
             _certificate = _address.LoadCertificate();
             settings.SslSettings = new() { ServerCertificateValidationCallback = _address.LoadValidator() };
+            if (settings.SslSettings.ServerCertificateValidationCallback is not null) settings.AllowInsecureTls = false;
             if (_certificate is not null) settings.SslSettings.ClientCertificates = [_certificate];
         }
 

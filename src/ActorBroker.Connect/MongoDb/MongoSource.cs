@@ -43,7 +43,8 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         var listed = await ListAsync(ct);
         var listedAt = await AwaitMajorityAsync(primary, ct);
         await using var stream = OpenStream();
-        await stream.CheckHistoryAsync(position, ct);
+        if (stored is not null) await stream.CheckHistoryAsync(position, ct);
+        else position = position with { LastEvent = await stream.FindLastEventAsync(now, _context.Clock, ct) };
         var collections = new CapturedCollections(capture, _settings);
         var replaced = await PlanAsync(capture, collections, listed, position, ct);
         ScheduleRequests(capture, collections, isFirstStart: stored is null);
@@ -62,21 +63,11 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     /// paused.</summary>
     public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
-        const string Unit = "seconds";
         if (StreamPosition.Read(positions) is not { } position) return null;
         var now = (await _mongo.HelloAsync(ct))["localTime"].AsBsonDateTime.MillisecondsSinceEpoch / 1000;
         await using var stream = OpenStream();
-        try
-        {
-            var next = await stream.PeekAsync(position.ForLag(), ct) ?? position.Through;
-            return new(next == 0 ? 0 : AgeOf(next), Unit, SourceAlarms.Read(positions));
-        }
-        catch (ConnectorException lost)
-        {
-            return new(AgeOf(position.Through), Unit, lost.Message);
-        }
-
-        long AgeOf(ulong time) => Math.Max(0, now - (long)(time >> 32));
+        var next = await stream.PeekAsync(position.ForLag(), ct) ?? position.Through;
+        return new(next == 0 ? 0 : Math.Max(0, now - (long)(next >> 32)), "seconds", SourceAlarms.Read(positions));
     }
 
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
@@ -85,6 +76,14 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         var capture = Open(await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(StreamPosition.Name), ct));
         using var records = capture.Records;
         await foreach (var result in new MongoVerifier(capture, _settings, _mongo, context, common).RunAsync(ct)) yield return result;
+    }
+
+    internal override async Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
+    {
+        if (StreamPosition.Read(offsets) is not { } position) return;
+        await AwaitMajorityAsync(await CheckServerAsync(ct), ct);
+        await using var stream = OpenStream();
+        await stream.CheckHistoryAsync(position, ct);
     }
 
     internal override IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) =>
@@ -99,7 +98,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     private ChangeCapture Open(IReadOnlyDictionary<string, string> offsets) =>
         new(_context, _settings, new(_context, _settings, new MongoDialect()), new(offsets));
 
-    private OplogStream OpenStream() => new(_mongo, _context.Name, _settings);
+    private OplogStream OpenStream() => new(_mongo, _settings);
 
     private void ThrowIfKeysChanged(SourceProgress progress, bool hasStarted)
     {
@@ -177,7 +176,8 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         }
 
         HashSet<string> replaced = [];
-        foreach (var name in stored.Union(uuids.Keys).Order(StringComparer.Ordinal))
+        capture.Alarms.SetSkipped([]);
+        foreach (var name in stored.Order(StringComparer.Ordinal).Union(uuids.Keys.Order(StringComparer.Ordinal)))
         {
             var (table, layout) = (new SourceTable(1, _settings.Database, name), collections.Find(name, isEmpty: false));
             var (uuid, uuidOffset) = (uuids.GetValueOrDefault(name), CapturedCollections.UuidPrefix + table);
@@ -188,6 +188,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
                 {
                     progress[table] = progress[table] with { IsStale = true, IsDone = false, After = null };
                     progress[uuidOffset] = null;
+                    capture.Alarms.Clear(table);
                 }
 
                 continue;
@@ -201,7 +202,26 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
             foreach (var document in sample.Documents) collections.Fit(layout, document);
         }
 
+        await FindDroppedAsync(capture, collections, ct);
         return replaced;
+    }
+
+    /// <summary>Adds the collections that no longer exist, but whose topics have rows from before a reset. Each counts as empty.</summary>
+    private async Task FindDroppedAsync(ChangeCapture capture, CapturedCollections collections, CancellationToken ct)
+    {
+        var (progress, database) = (capture.Progress, RouteTemplate.Escape($"{_settings.Database}."));
+        progress.NamesAfter($"{WrittenTopics.InheritedPrefix}{_context.Name}.{database}").ForEach(name => collections.AddDropped(name));
+        if (progress[StreamPosition.Name] is not null) return;
+
+        // Such a topic may be another program's, so only the user can have it truncated.
+        var unrecorded = await PreviouslyCapturedTables.FindTablesAsync(
+            _context, name => name.StartsWith(database, StringComparison.Ordinal), _settings.TruncatesFirst, ct);
+        foreach (var name in unrecorded)
+        {
+            if (collections.AddDropped(name[database.Length..]) is not { } table) continue;
+            progress[table] = progress[table] with { IsStale = false };
+            capture.Alarms.Raise(table, "reset", "its topic has records, and the collection does not exist");
+        }
     }
 
     /// <summary>A request stays in the settings, so its token is stored. Tokens from before an offset reset are ignored.</summary>

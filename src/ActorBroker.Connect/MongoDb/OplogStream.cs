@@ -4,7 +4,7 @@ using MongoDB.Driver;
 namespace ActorBroker.Connect.MongoDb;
 
 /// <summary>The change stream of a database.</summary>
-internal sealed class OplogStream(MongoConnection mongo, string connector, MongoSettings settings) : IAsyncDisposable
+internal sealed class OplogStream(MongoConnection mongo, MongoSettings settings) : IAsyncDisposable
 {
     private const string Before = "fullDocumentBeforeChange", After = "fullDocument";
     private const int HistoryLost = 286, TokenNotFound = 280, TimeLimitExceeded = 50, PageEvents = 5000;
@@ -25,13 +25,11 @@ internal sealed class OplogStream(MongoConnection mongo, string connector, Mongo
         """));
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10), CloseTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SearchTimeMax = TimeSpan.FromSeconds(3);
     private IClientSessionHandle? _session;
     private long _cursor;
     private bool _hasImages;
     private Task<CursorPage>? _ahead;
-
-    public ConnectorException Lost(string reason) => new($"{reason}, so changes would be missing. "
-        + $"`actorbroker connect offsets {connector} --reset --set truncate-first=on` takes a new snapshot");
 
     /// <summary>Returns the next events. The first call opens the stream, and so does one after the database was dropped or with another
     /// value of <paramref name="hasImages"/>.</summary>
@@ -50,11 +48,11 @@ internal sealed class OplogStream(MongoConnection mongo, string connector, Mongo
     }
 
     /// <summary>The time of the first wanted event after a position; 0 if there is none, and null if the search takes too long.</summary>
-    /// <exception cref="ConnectorException">The oplog no longer reaches back to the position.</exception>
-    public async Task<ulong?> PeekAsync(StreamPosition position, CancellationToken ct)
+    /// <exception cref="LostChangesException">The oplog no longer reaches back to the position.</exception>
+    public async Task<ulong?> PeekAsync(StreamPosition position, CancellationToken ct, TimeSpan? timeout = null)
     {
         var command = Open(position, 1, new("clusterTime", 1));
-        command["maxTimeMS"] = (long)ProbeTimeout.TotalMilliseconds;
+        command["maxTimeMS"] = (long)(timeout ?? ProbeTimeout).TotalMilliseconds;
         try
         {
             using var session = await mongo.Client.StartSessionAsync(new() { CausalConsistency = false }, ct);
@@ -68,6 +66,31 @@ internal sealed class OplogStream(MongoConnection mongo, string connector, Mongo
         }
     }
 
+    /// <summary>Finds the last wanted event up to a time, without which a restore right after the first snapshot would not be noticed.
+    /// A change stream only reads forwards, so this steps back further and further, and then bisects.</summary>
+    /// <returns>0 if there is none, or an earlier event if the search takes too long.</returns>
+    public async Task<ulong> FindLastEventAsync(ulong until, TimeProvider clock, CancellationToken ct)
+    {
+        var (last, startedAt) = (0UL, clock.GetTimestamp());
+        for (ulong low = 1, high = until, step = 0; low <= high && clock.GetElapsedTime(startedAt) < SearchTimeMax;)
+        {
+            var from = high - Math.Min(step, (high - low) / 2);
+            step = Math.Min(step + 1, ulong.MaxValue / 8) * 8;
+            try
+            {
+                if (await PeekAsync(new(from), ct, SearchTimeMax) is not { } found) break;
+                if (found == 0 || found > until) high = from - 1;
+                else (last, low) = (found, found + 1);
+            }
+            catch (LostChangesException)
+            {
+                low = from + 1;
+            }
+        }
+
+        return last;
+    }
+
     /// <summary>Refuses a server that lacks the last event that was read. A resume token between events is accepted by any
     /// server.</summary>
     public async Task CheckHistoryAsync(StreamPosition position, CancellationToken ct)
@@ -77,13 +100,14 @@ internal sealed class OplogStream(MongoConnection mongo, string connector, Mongo
         {
             found = position.LastEvent == 0 ? null : await PeekAsync(new(position.LastEvent, position.LastEvent), ct);
         }
-        catch (ConnectorException aged) when (aged.InnerException is MongoCommandException { Code: HistoryLost })
+        catch (LostChangesException aged) when (aged.InnerException is MongoCommandException { Code: HistoryLost })
         {
             return;
         }
 
         if (found is null || found == position.LastEvent) return;
-        throw Lost("the server lacks a change that was read: it is a different server, or was restored to an earlier state");
+        throw new LostChangesException(
+            "the server lacks a change that was read: it is a different server, or was restored to an earlier state");
     }
 
     public async ValueTask DisposeAsync()
@@ -144,9 +168,8 @@ internal sealed class OplogStream(MongoConnection mongo, string connector, Mongo
         }
         catch (MongoCommandException lost) when (lost.Code is HistoryLost or TokenNotFound)
         {
-            var error = Lost("MongoDB's oplog no longer has the connector's position").Message;
-            throw new ConnectorException(
-                $"{error}, and db.adminCommand({{ replSetResizeOplog: 1, minRetentionHours: 72 }}) keeps more", lost);
+            throw new LostChangesException("MongoDB's oplog no longer has the connector's position "
+                + "(db.adminCommand({ replSetResizeOplog: 1, minRetentionHours: 72 }) keeps more)", lost);
         }
         catch (MongoCommandException denied) when (denied.Code == MongoConnection.Unauthorized)
         {

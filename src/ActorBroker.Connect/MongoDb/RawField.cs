@@ -90,6 +90,8 @@ internal readonly struct RawField(byte[]? bytes, int start, int content, int end
         _ => throw new ConnectorException("a reply of MongoDB lacks a field that the connector needs"),
     };
 
+    public bool HasBytesOf(RawField other) => Type == other.Type && Content.SequenceEqual(other.Content);
+
     /// <summary>A document that has only this field.</summary>
     public RawDocument Alone() => new(DocumentOf([(Encoding.UTF8.GetString(Name), this)]), 0);
 

@@ -349,8 +349,7 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
         {
             await using var source = new MongoSource(_harness.Context(Name, $"from={servers.Mongo.UrlOf(Name)}", "tables=t"));
             using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
-            var error = await Assert.ThrowsAsync<ConnectorException>(async () => await source.ReadAsync(changed, limit.Token).CountAsync());
-            Assert.Contains("--reset --set truncate-first=on", error.Message, StringComparison.Ordinal);
+            await Assert.ThrowsAsync<LostChangesException>(async () => await source.ReadAsync(changed, limit.Token).CountAsync());
         }
     }
 
