@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.MySql;
 /// <summary>Compares the connector's position with the transactions that the server has.</summary>
 internal sealed class BinlogHistory(string connector, MySqlDatabase database, ServerInfo server)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10), XaCommitTimeMax = TimeSpan.FromSeconds(1);
 
     public string Remedy => $"`actorbroker connect offsets {connector} --reset --set truncate-first=on` reads all tables again";
 
@@ -81,6 +81,23 @@ internal sealed class BinlogHistory(string connector, MySqlDatabase database, Se
         {
             await Task.Delay(PollInterval, clock, ct);
         }
+    }
+
+    /// <summary>Waits for the XA commits that MariaDB has logged but not yet made visible. It lists them as prepared, and a transaction
+    /// that stays in that list has no logged commit.</summary>
+    /// <returns>The place up to which it has waited.</returns>
+    public async Task<BinlogPlace> AwaitXaCommitsAsync(TimeProvider clock, CancellationToken ct)
+    {
+        var (place, since) = (await VisibleEndAsync(database, ct), clock.GetTimestamp());
+        for (var pending = await ListAsync(); pending.Count > 0 && clock.GetElapsedTime(since) < XaCommitTimeMax;)
+        {
+            await Task.Delay(PollInterval, clock, ct);
+            pending.IntersectWith(await ListAsync());
+        }
+
+        return place;
+
+        async Task<HashSet<string?>> ListAsync() => [.. (await database.QueryAsync("XA RECOVER FORMAT = 'SQL'", ct)).Select(row => row[3])];
     }
 
     private string Diverged(BinlogPosition position) =>

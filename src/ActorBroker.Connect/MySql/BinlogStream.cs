@@ -10,8 +10,8 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
 {
     /// <summary>Limits the commits that only skip the changes of other tables.</summary>
     private static readonly TimeSpan PositionInterval = TimeSpan.FromMilliseconds(150);
-    private readonly EventDecoder _decoder = new(capture, plan, view);
     private readonly BinlogProgress _progress = capture.Progress;
+    private EventDecoder _decoder = null!;
     private long _checkedAt = capture.Clock.GetTimestamp();
 
     private bool IsAtEnd => !_decoder.IsInTransaction && until is { } end && !_progress.Reached.IsBefore(end);
@@ -23,16 +23,17 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
     /// <summary>Yields whenever the batch of the offsets should be stored. The caller takes it, also after the end.</summary>
     public async IAsyncEnumerable<BinlogProgress> ReadAsync([EnumeratorCancellation] CancellationToken ct)
     {
+        await using var reader = new TransactionReader(capture);
+        _decoder = new(capture, plan, reader, view);
         if (IsAtEnd) yield break;
-        await using var connection = new BinlogConnection(capture.Settings.Address, capture.Clock);
-        await connection.StartAsync(_progress.Gtids!, ct);
-        for (var (storedAt, isQuiet) = (capture.Clock.GetTimestamp(), false); !IsAtEnd;)
+        await reader.StartAsync(_progress.Gtids!, ct);
+        for (var (storedAt, isIdle, isQuiet) = (capture.Clock.GetTimestamp(), false, false); !IsAtEnd;)
         {
-            var isIdle = await FillAsync(connection, ct);
+            isIdle = await FillAsync(reader, waits: isIdle, ct);
             if (IsCheckDue)
             {
                 // While events are on their way, the server may purge the files that they came from.
-                var checksHistory = IsHeartbeatDue && isQuiet && !_progress.HasMoved;
+                var checksHistory = IsHeartbeatDue && isQuiet && !reader.IsScanning && !_progress.HasMoved;
                 if (checksHistory && await capture.Binlog.ProblemAsync(_progress.Position!, ct) is { } problem)
                 {
                     throw new ConnectorException(problem);
@@ -51,21 +52,20 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
                 yield return _progress;
                 storedAt = capture.Clock.GetTimestamp();
             }
-
-            if (isIdle) await connection.WaitAsync(ct);
         }
     }
 
     /// <returns>Whether it has taken all events that have arrived.</returns>
-    private async Task<bool> FillAsync(BinlogConnection connection, CancellationToken ct)
+    private async Task<bool> FillAsync(TransactionReader reader, bool waits, CancellationToken ct)
     {
         const int EventsMax = 200_000;
         try
         {
+            if (waits) await reader.WaitAsync(ct);
             for (var count = 0; count < EventsMax && !_progress.Batch.IsFull; count++)
             {
                 ct.ThrowIfCancellationRequested();
-                if (!connection.TryRead(out var next)) return true;
+                if (!reader.TryRead(out var next)) return true;
                 _decoder.Approach(next);
                 if (IsAtEnd) break;
                 await _decoder.TakeAsync(next, ct);

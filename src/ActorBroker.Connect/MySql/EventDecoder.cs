@@ -7,10 +7,13 @@ namespace ActorBroker.Connect.MySql;
 
 /// <summary>Turns the events of one connection into records and offsets.</summary>
 /// <param name="view">The snapshot with which the stream is catching up, if any.</param>
-internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, SnapshotWindow? view)
+internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, TransactionReader reader, SnapshotWindow? view)
 {
     /// <summary>The prefix of the offsets that list the tables that a prepared XA transaction has changed.</summary>
     private const string XaOffset = "xa ";
+
+    /// <summary>An entry among the counts of an incomplete transaction. Those of version 1.3.0 lack it, and include undone rows.</summary>
+    private const string CommittedOnly = "committed only";
     private readonly BinlogProgress _progress = capture.Progress;
     private readonly RowDecoder _tables = new(capture, plan, view);
     private readonly StatementDecoder _statements = new(capture, plan, view);
@@ -23,19 +26,23 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Snapsho
     private Dictionary<string, long>? _published;
     private GtidEvent _transaction;
     private ChangeOrigin _origin;
-    private string _file = "", _xid = "";
+    private string _file = "";
+    private long _rowEvents;
+    private bool _hasStatements;
+
+    /// <summary>The end of the XA COMMIT whose prepared events are being delivered.</summary>
+    private uint? _xaCommitEnd;
 
     public bool IsInTransaction { get; private set; }
 
     private string Gtid => ((BinlogOrigin)_origin.Details!).Gtid!;
 
+    private bool IsPreparing => IsInTransaction && reader.Scan.IsPrepared && _xaCommitEnd is null;
+
     /// <summary>Notes the place before an event, which is reached even if the event is not taken.</summary>
     public void Approach(in BinlogEvent next)
     {
-        if (next.Type is EventType.Gtid or EventType.TaggedGtid or EventType.MariaDbGtid && !IsInTransaction)
-        {
-            _progress.AdvanceTo(new(_file, next.Start));
-        }
+        if (next.BeginsTransaction && !IsInTransaction) _progress.AdvanceTo(new(_file, next.Start));
     }
 
     public ValueTask TakeAsync(in BinlogEvent next, CancellationToken ct)
@@ -53,12 +60,12 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Snapsho
                 Commit(next.End);
                 break;
             case EventType.XaPrepare:
-                Prepare(isOnePhase: new EventReader(next.Body.Span).Byte() != 0, next.End);
-                break;
+                if (IsPreparing) Prepare();
+                Commit(_xaCommitEnd ?? next.End);
+                return reader.EndReplayAsync();
             case EventType.Rotate:
-                var reader = new EventReader(next.Body.Span);
-                (var offset, _file) = (reader.LittleEndian(8), Encoding.UTF8.GetString(reader.Rest));
-                if (!IsInTransaction) _progress.AdvanceTo(new(_file, offset));
+                _file = BinlogPlace.Of(next).File;
+                if (!IsInTransaction) _progress.AdvanceTo(BinlogPlace.Of(next));
                 break;
             case EventType.FormatDescription:
                 _progress.Mark ??= new(new(_file, 4), next.Fingerprint, IsTransaction: false);
@@ -77,15 +84,18 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Snapsho
     /// <summary>Adds to the offsets how much of the open transaction is in the batch.</summary>
     public void RecordPartial()
     {
-        if (!IsInTransaction || _transaction.IsXa || _counts.Count == 0) return;
+        if (!IsInTransaction || IsPreparing || _counts.Count == 0) return;
         var counts = _progress.Partial[Gtid] = _published?.ToDictionary() ?? [];
+        if (reader.Scan.HasRollback) counts[CommittedOnly] = 1;
         foreach (var (table, count) in _counts) counts[$"{table}"] = Math.Max(count, counts.GetValueOrDefault($"{table}"));
     }
 
     private void Other(in BinlogEvent next)
     {
         var place = new BinlogPlace(_file, next.End);
-        if (next.Type != EventType.Heartbeat && !next.IsIgnorable && (IsInTransaction || _progress.Reached.IsBefore(place)))
+        var changesRows = next.Type != EventType.Heartbeat && !next.IsIgnorable;
+        _hasStatements |= changesRows;
+        if (changesRows && !IsPreparing && (IsInTransaction || _progress.Reached.IsBefore(place)))
         {
             _statements.Miss(null, next.Type switch
             {
@@ -102,11 +112,16 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Snapsho
     private void Begin(in BinlogEvent first)
     {
         if (IsInTransaction) throw EventReader.Malformed($"transaction {Gtid} has no end");
-        (_transaction, IsInTransaction) = (GtidEvent.Parse(first), true);
+        (_transaction, IsInTransaction, _rowEvents, _hasStatements, _xaCommitEnd) = (reader.Scan.First, true, 0, false, null);
         _origin = new(first.Start, 0, 0, _transaction.TimeMs, new BinlogOrigin($"{_transaction.Gtid}", _file));
-        _progress.Mark = new(new(_file, first.Start), first.Fingerprint, IsTransaction: true);
+        _progress.Mark = reader.Scan.Mark;
         _published = _progress.Partial.GetValueOrDefault(Gtid);
         view?.Begin(_transaction.Gtid);
+        if (_published is null || !reader.Scan.HasRollback || _published.ContainsKey(CommittedOnly)) return;
+        foreach (var table in capture.Defined.Where(name => _published.ContainsKey($"{name}")))
+        {
+            _statements.Miss(table, $"an earlier version has published rows that transaction {Gtid} rolled back");
+        }
     }
 
     private void Commit(uint end)
@@ -127,20 +142,16 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Snapsho
         var sql = (Ascii.IsValid(query.Text) ? Charset.Utf8 : await capture.Charsets.FindAsync(query.Collation, ct)).Decode(query.Text);
         if (sql == "BEGIN" || Begins("XA START "))
         {
-            _transaction = _transaction with { HasCommit = true, IsXa = sql != "BEGIN" };
+            _transaction = _transaction with { HasCommit = true };
         }
         else if (Begins("XA "))
         {
-            Xa(sql.Split(' ', 3));
+            if (!Begins("XA END ")) await EndXaAsync(isCommit: Begins("XA COMMIT "), end, ct);
         }
-        else if (Begins("ROLLBACK"))
+        else if (sql != "COMMIT" && !Begins("SAVEPOINT ") && !Begins("ROLLBACK") && !_transaction.IsUnfinishedAlter)
         {
-            // The server logs rows that are rolled back if the transaction has also changed a table without transactions.
-            foreach (var table in _counts.Keys) _statements.Miss(table, $"transaction {Gtid} has logged changes and then rolled some back");
-        }
-        else if (sql != "COMMIT" && !Begins("SAVEPOINT ") && !_transaction.IsUnfinishedAlter)
-        {
-            _statements.Apply(new(sql, query.SqlMode, query.Database), _origin);
+            _hasStatements = true;
+            if (!IsPreparing) _statements.Apply(new(sql, query.SqlMode, query.Database), _origin);
             if (!_transaction.HasCommit) _tables.ForgetMaps(onlyIfMany: false);
         }
 
@@ -149,35 +160,40 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Snapsho
         bool Begins(string words) => sql.StartsWith(words, StringComparison.Ordinal);
     }
 
-    /// <summary>The rows of an XA transaction are logged when it is prepared, which can be days before its outcome. They are never
-    /// published: its commit is an unreadable change of its tables.</summary>
-    private void Xa(string[] words)
+    /// <summary>The prepared events become part of the transaction that commits them, with its GTID and its place.</summary>
+    private async Task EndXaAsync(bool isCommit, uint end, CancellationToken ct)
     {
-        _xid = words[^1];
-        if (words[1] == "END") return;
-        var tables = _progress[XaOffset + _xid] is { } known ? JsonSerializer.Deserialize<string[][]>(known) : null;
-        _progress[XaOffset + _xid] = null;
-        if (words[1] != "COMMIT") return;
-        if (tables is null) _statements.Miss(null, $"transaction {Gtid} commits an XA transaction that is older than the connector");
-        foreach (var table in tables ?? []) _statements.Miss(new(table[0], table[1]), $"{Gtid} is an XA transaction");
+        var xid = reader.Scan.Xid!;
+        var tables = _progress[XaOffset + xid] is { } known
+            ? Array.ConvertAll(JsonSerializer.Deserialize<string[][]>(known)!, name => (TableName?)new(name[0], name[1]))
+            : [null];
+        _progress[XaOffset + xid] = null;
+        if (isCommit && Array.Exists(tables, table => table is not { } name || capture.Settings.IsSelected(name)))
+        {
+            view?.BeginXaCommit();
+            var why = $"{Gtid} commits an XA transaction whose rows the binlog no longer has";
+            if (await reader.TryBeginReplayAsync(ct)) (_xaCommitEnd, _transaction) = (end, _transaction with { HasCommit = true });
+            else Array.ForEach(tables, table => _statements.Miss(table, why));
+        }
+
+        capture.Prepared.Remove(xid);
     }
 
-    private void Prepare(bool isOnePhase, uint end)
-    {
-        _progress[XaOffset + _xid] = JsonSerializer.Serialize(_counts.Keys.Select(name => (string[])[name.Database, name.Table]));
-        if (isOnePhase) Xa(["XA", "COMMIT", _xid]);
-        Commit(end);
-    }
+    /// <summary>A statement can change any table, as can a transaction without this offset.</summary>
+    private void Prepare() => _progress[XaOffset + reader.Scan.Xid] =
+        _hasStatements ? null : JsonSerializer.Serialize(_counts.Keys.Select(name => (string[])[name.Database, name.Table]));
 
     private void Rows(in BinlogEvent source)
     {
         if (!IsInTransaction) throw EventReader.Malformed($"the rows before {_file}:{source.End} have no GTID");
+        if (reader.Scan.IsUndone(_rowEvents++)) return;
         var mapped = _tables.TableOf(source);
         var isAwaited = view?.Wants(mapped.Name) == true;
-        if (!_transaction.IsXa && mapped.Table is null && !isAwaited && capture.DefinitionOf(mapped.Name) is null) return;
+        if (!IsPreparing && mapped.Table is null && !isAwaited && capture.DefinitionOf(mapped.Name) is null) return;
         var count = _counts[mapped.Name] = _counts.GetValueOrDefault(mapped.Name);
-        if (_transaction.IsXa) return;
-        if (RowDecoder.Read(source, mapped, _rows) is { } problem)
+        if (IsPreparing) return;
+        var problem = reader.Scan.HasUnknownSavepoint ? "a rollback names an unknown savepoint" : RowDecoder.Read(source, mapped, _rows);
+        if (problem is not null)
         {
             _statements.Miss(mapped.Name, $"in transaction {Gtid} {problem}");
             return;

@@ -66,11 +66,15 @@ internal sealed record MySqlCapture : ChangeCapture
 
     public CharsetCatalog Charsets { get; }
 
+    public PreparedTransactions Prepared => field ??= new(this);
+
     /// <summary>The tables whose changes are published. A table gets its definition when its first snapshot begins.</summary>
     public List<TableName> Defined => [.. _definitions.Values.Select(each => new TableName(each.Database, each.Table))];
 
     public static TableDefinition? Parse(string? offset) =>
         offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
+
+    public BinlogConnection NewConnection() => new(Settings.Address, Clock);
 
     public TableDefinition? DefinitionOf(TableName name) => _definitions.GetValueOrDefault(Settings.Fold(name));
 

@@ -15,6 +15,9 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
 
     public BinlogPlace Place { get; private set; }
 
+    /// <summary>In MariaDB, the place before which XA commits are in the view too.</summary>
+    public BinlogPlace Start { get; private set; }
+
     /// <summary>In MySQL, the transactions that are surely in the view; see <see cref="SnapshotWindow"/>.</summary>
     public GtidSet? Before { get; private set; }
 
@@ -31,6 +34,7 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
             foreach (var table in tables) await guard.QueryAsync(LockSql(table), ct);
             await Session.QueryAsync($"{ShortWaits}; SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", ct);
             if (capture.Progress.Position is { } position) await capture.Binlog.AwaitVisibleAsync(position, capture.Clock, ct);
+            if (capture.Server.IsMariaDb) Start = await capture.Binlog.AwaitXaCommitsAsync(capture.Clock, ct);
             if (paused.Count > 0) await PauseAsync(pause, paused, ct);
             Before = capture.Server.IsMariaDb ? null : await capture.Binlog.ExecutedAsync(ct);
             await Session.QueryAsync("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY", ct);

@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.MySql;
 /// <remarks>MySQL does not tell at which place of the binlog a snapshot is. The transactions that were committed before it began are in it,
 /// and those that were logged later are not. The rows that the few transactions in between have changed are taken from the binlog, so the
 /// snapshot is exactly that of the end of this window.</remarks>
-/// <param name="before">The transactions that are surely in the snapshot. Null for MariaDB, which needs no window.</param>
+/// <param name="before">The transactions that are surely in the snapshot. Null for MariaDB, whose window begins with an XA commit.</param>
 internal sealed class SnapshotWindow(MySqlSettings settings, IEnumerable<CatalogTable> tables, GtidSet? before)
 {
     private const long BytesMax = 64 * ByteSizes.MiB;
@@ -30,7 +30,10 @@ internal sealed class SnapshotWindow(MySqlSettings settings, IEnumerable<Catalog
 
     public Dictionary<string, string?[]?> RowsOf(TableName name) => _rows.GetValueOrDefault(settings.Fold(name)) ?? [];
 
-    public void Begin(Gtid transaction) => _isInWindow = before?.Contains(transaction) == false;
+    public void Begin(Gtid transaction) => _isInWindow = before is null ? _isInWindow : !before.Contains(transaction);
+
+    /// <summary>MariaDB counts an XA commit as part of a snapshot a moment before the snapshot would see its rows.</summary>
+    public void BeginXaCommit() => _isInWindow |= before is null;
 
     /// <param name="name">Null for all tables.</param>
     public void Spoil(TableName? name)

@@ -37,7 +37,7 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
             yield break;
         }
 
-        _progress.Gtids ??= view.Before is null ? await capture.Binlog.BeforeAsync(view.Place, ct) : new MySqlGtidSet($"{view.Before}");
+        _progress.Gtids ??= view.Before is null ? await capture.Binlog.BeforeAsync(view.Start, ct) : new MySqlGtidSet($"{view.Before}");
         var window = new SnapshotWindow(_settings, view.Tables.Where(table => !SkipsRows(plan.Describe(table))), view.Before);
         await foreach (var progress in new BinlogStream(capture, plan, view.Place, window).ReadAsync(ct))
         {

@@ -50,13 +50,19 @@ internal sealed class BinlogConnection(string address, TimeProvider clock) : IAs
             ct);
     }
 
+    /// <summary>Requests the events from a place to the present end of the binlog.</summary>
+    public Task StartAsync(BinlogPlace place, CancellationToken ct)
+    {
+        const int StopsAtEnd = 1;
+        return SendAsync(
+            [DumpCommand, .. Number(place.Offset, 4), .. Number(StopsAtEnd, 2), .. ReplicaId(), .. Encoding.UTF8.GetBytes(place.File)], ct);
+    }
+
     /// <summary>Reads the one event at a place. At the start of a file, that is its format description.</summary>
     /// <exception cref="BinlogRefusedException">There is no event.</exception>
     public async Task<BinlogEvent> ReadAtAsync(BinlogPlace place, CancellationToken ct)
     {
-        const int StopsAtEnd = 1;
-        await SendAsync(
-            [DumpCommand, .. Number(place.Offset, 4), .. Number(StopsAtEnd, 2), .. ReplicaId(), .. Encoding.UTF8.GetBytes(place.File)], ct);
+        await StartAsync(place, ct);
         while (true)
         {
             if (!TryRead(out var next)) await WaitAsync(ct);

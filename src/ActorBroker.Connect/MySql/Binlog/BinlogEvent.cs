@@ -32,6 +32,8 @@ internal readonly record struct BinlogEvent(EventType Type, uint Seconds, uint S
         or EventType.PreviousGtids or EventType.TransactionContext or EventType.ViewChange or EventType.AnnotateRows
         or EventType.Checkpoint or EventType.GtidList or EventType.StartEncryption;
 
+    public bool BeginsTransaction => Type is EventType.Gtid or EventType.TaggedGtid or EventType.MariaDbGtid;
+
     public bool HasRows => Type is (>= EventType.WriteRowsV1 and <= EventType.DeleteRowsV1) or EventType.PartialUpdateRows
         or (>= EventType.WriteRows and <= EventType.DeleteRows)
         or (>= EventType.CompressedWriteRowsV1 and <= EventType.CompressedDeleteRows);

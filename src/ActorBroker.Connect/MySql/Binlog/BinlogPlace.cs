@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace ActorBroker.Connect.MySql.Binlog;
 
@@ -10,6 +11,14 @@ internal readonly record struct BinlogPlace(string File, long Offset)
     /// <summary>The extension of the file's name, which grows beyond its six digits.</summary>
     private long Sequence =>
         long.TryParse(File.AsSpan(File.LastIndexOf('.') + 1), CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    /// <summary>The place at which the binlog continues after a rotate event.</summary>
+    public static BinlogPlace Of(in BinlogEvent rotate)
+    {
+        var reader = new EventReader(rotate.Body.Span);
+        var offset = reader.LittleEndian(8);
+        return new(Encoding.UTF8.GetString(reader.Rest), offset);
+    }
 
     public bool IsBefore(BinlogPlace other) => File == other.File ? Offset < other.Offset : Sequence < other.Sequence;
 

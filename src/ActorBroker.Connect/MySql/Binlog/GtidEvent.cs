@@ -9,8 +9,6 @@ internal readonly record struct GtidEvent(Gtid Gtid, long TimeMs)
     /// <summary>Whether a commit ends the transaction, and not its first statement. MySQL says so with a <c>BEGIN</c> instead.</summary>
     public bool HasCommit { get; init; }
 
-    public bool IsXa { get; init; }
-
     /// <summary>An <c>ALTER</c> that has only begun or was rolled back (<c>binlog_alter_two_phase</c>).</summary>
     public bool IsUnfinishedAlter { get; init; }
 
@@ -62,7 +60,6 @@ internal readonly record struct GtidEvent(Gtid Gtid, long TimeMs)
         return new(new($"{domain}-{first.ServerId}-", number), first.Seconds * 1000L)
         {
             HasCommit = (flags & Standalone) == 0,
-            IsXa = (flags & PreparedXa) != 0,
             IsUnfinishedAlter = !hasXid && !reader.IsAtEnd && (reader.Byte() & (StartAlter | RollbackAlter)) != 0,
         };
     }
