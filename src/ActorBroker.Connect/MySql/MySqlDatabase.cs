@@ -44,6 +44,12 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
             if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
         }
 
+        // The driver ignores the authority in these modes.
+        if (address is { SslCa.Length: > 0, SslMode: MySqlSslMode.Preferred or MySqlSslMode.Required })
+        {
+            address.SslMode = MySqlSslMode.VerifyCA;
+        }
+
         if (!address.ContainsKey("Default Command Timeout")) address.DefaultCommandTimeout = 600;
         if (address.ApplicationName.Length == 0) address.ApplicationName = $"actorbroker {context.Name}";
 
