@@ -34,6 +34,7 @@ public sealed class MySqlTypeTests(MySqlServers servers, SharedHarness shared) :
         ("enum('a,b', 'it''s', 'ü') CHARSET latin1", "'ü'", "\"ü\""), ("enum('a,b', 'x')", "1", "\"a,b\""),
         ("enum('x')", "'invalid'", "\"\""),
         ("set('a','b','c','d','e','f','g','h','ж')", "'ж,a'", "\"a,ж\""), ("set('a')", "''", "\"\""),
+        ("set('','a')", "3", "\"a\""), ("set('a','','b')", "7", "\"a,,b\""),
         ("int AS (id % 2 * 0 + 7) VIRTUAL", "DEFAULT", "7"), ("int AS (id * 0 + 8) STORED", "DEFAULT", "8"), ("int INVISIBLE", "-9", "-9"),
     ];
 

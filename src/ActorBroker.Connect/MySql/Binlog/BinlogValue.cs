@@ -61,6 +61,7 @@ internal static class BinlogValue
         ? column.Charset.Decode(column.Labels[index])
         : throw EventReader.Malformed($"the column {column.Name} has no label {index + 1}");
 
-    private static string Members(BinlogColumn column, ulong bits) =>
-        string.Join(',', Enumerable.Range(0, 64).Where(index => ((bits >> index) & 1) != 0).Select(index => Label(column, index)));
+    /// <summary>The server writes no comma after an empty first member.</summary>
+    private static string Members(BinlogColumn column, ulong bits) => string
+        .Join(',', Enumerable.Range(0, 64).Where(index => ((bits >> index) & 1) != 0).Select(index => Label(column, index))).TrimStart(',');
 }
