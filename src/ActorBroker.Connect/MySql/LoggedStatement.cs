@@ -21,6 +21,9 @@ internal enum TableEffects
 
     /// <summary>A unique key may have been added or dropped. A table without a primary key is identified by one.</summary>
     ChangedIndexes = 16,
+
+    /// <summary>It gets a foreign key that changes its rows.</summary>
+    AddedCascade = 32,
 }
 
 internal sealed record TableEdit(TableName Table, TableEffects Effects)
@@ -56,6 +59,9 @@ internal sealed class LoggedStatement
 
     /// <summary>The one table that such a statement names as its target, if that is plain to see.</summary>
     public TableName? Target { get; private set; }
+
+    /// <summary>The names that can be the databases of its tables, beginning with the default database.</summary>
+    public IEnumerable<string> Databases => _tokens.Qualifiers;
 
     private static string[] WithoutRows =>
         ["GRANT", "REVOKE", "SET", "FLUSH", "ANALYZE", "OPTIMIZE", "REPAIR", "INSTALL", "UNINSTALL", "SAVEPOINT", "RELEASE"];
@@ -117,6 +123,11 @@ internal sealed class LoggedStatement
         var (table, columns) = (_tokens.Table(), new List<ColumnEdit>());
         SkipWait(_tokens);
         foreach (var clause in _tokens.Clauses()) effects |= AlterClause(clause, columns);
+
+        // The server refuses to narrow a range, but discards the rows whose values a new list lacks.
+        if (_tokens.Has("REORGANIZE", "PARTITION") && _tokens.Has("VALUES", "IN")) effects |= TableEffects.LostPartition;
+        if (_tokens.Has("ENGINE") && _tokens.Has("BLACKHOLE")) effects |= TableEffects.Rewritten;
+        if (_tokens.Has("REFERENCES") && (_tokens.Has("CASCADE") || _tokens.Has("SET", "NULL"))) effects |= TableEffects.AddedCascade;
         Edits.Add(new(table, effects) { Columns = columns });
     }
 

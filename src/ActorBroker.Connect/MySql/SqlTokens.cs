@@ -16,6 +16,10 @@ internal sealed class SqlTokens(List<SqlToken> tokens, string database)
 
     public bool IsAtEnd => _at >= tokens.Count;
 
+    /// <summary>The default database, and every name before a dot.</summary>
+    public IEnumerable<string> Qualifiers =>
+        tokens.Zip(tokens.Skip(1)).Where(pair => pair.Second.Is(".")).Select(pair => pair.First.Text).Prepend(database);
+
     private SqlToken Current => IsAtEnd ? new("", IsQuoted: true) : tokens[_at];
 
     /// <param name="database">The database of tables that are named without one.</param>
@@ -92,6 +96,10 @@ internal sealed class SqlTokens(List<SqlToken> tokens, string database)
         if (found >= 0) _at = found + 1;
         return found >= 0;
     }
+
+    /// <summary>Whether a sequence of words is anywhere in the statement.</summary>
+    public bool Has(params string[] words) =>
+        Enumerable.Range(0, tokens.Count).Any(at => new SqlTokens(tokens, database) { _at = at }.Take(words));
 
     public string Name()
     {
