@@ -7,19 +7,19 @@ internal sealed class BinlogFilters(string[] only, string[] ignored)
 {
     private const string DoOption = "binlog_do_db", IgnoreOption = "binlog_ignore_db";
 
-    /// <returns>The option that keeps a database's rows out of the binlog, or null.</returns>
-    public string? OptionAgainst(string database) =>
-        only.Length > 0 ? (only.Contains(database) ? null : DoOption) : ignored.Contains(database) ? IgnoreOption : null;
+    /// <summary>What the filters can hide, with the fix. Null without filters.</summary>
+    public string? Problem => only.Length == 0 && ignored.Length == 0 ? null
+        : $"{Option} keeps a TRUNCATE or an ALTER TABLE out of the binlog if its session's default database is "
+            + (only.Length > 0 ? $"not {string.Join(" or ", only)}" : string.Join(" or ", ignored))
+            + $" (remove {DoOption} and {IgnoreOption} from my.cnf, and restart the server)";
 
-    /// <returns>What the filters can hide, with the fix. Null without filters.</returns>
-    public string? ProblemFor(string connector)
-    {
-        if (only.Length == 0 && ignored.Length == 0) return null;
-        var (option, sessions) = only.Length > 0
-            ? (DoOption, $"not {string.Join(" or ", only)}")
-            : (IgnoreOption, string.Join(" or ", ignored));
-        return $"{option} keeps a TRUNCATE or an ALTER TABLE out of the binlog if its session's default database is {sessions} "
-            + $"(remove {DoOption} and {IgnoreOption} from my.cnf, and restart the server; "
-            + $"`actorbroker connect verify {connector}` finds what an existing connector has missed)";
-    }
+    private string Option => only.Length > 0 ? DoOption : IgnoreOption;
+
+    /// <returns>Null if the binlog has the table's rows.</returns>
+    public string? ProblemWith(TableName table) => (only.Length > 0 ? only.Contains(table.Database) : !ignored.Contains(table.Database))
+        ? null
+        : $"the binlog leaves out {table} (remove {Option} from my.cnf, and restart the server)";
+
+    public string? RefusalFor(MySqlSettings settings) =>
+        Problem is null || settings.AcceptsBinlogFilters ? null : $"{Problem}, or set binlog-filters=alarm to run regardless";
 }

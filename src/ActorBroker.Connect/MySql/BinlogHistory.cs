@@ -26,48 +26,60 @@ internal sealed class BinlogHistory(string connector, MySqlDatabase database, Se
     public Task<GtidSet> BeforeAsync(BinlogPlace place, CancellationToken ct) =>
         SetAsync("BINLOG_GTID_POS(?, ?)", ct, place.File, place.Offset);
 
-    /// <returns>Why the connector cannot continue from a position without a gap, or null.</returns>
+    /// <returns>Why another server cannot take over at a position, or null. That is no loss yet: the earlier one may return.</returns>
+    /// <exception cref="LostChangesException">The server has lost transactions that were read, or purged unread ones.</exception>
     public async Task<string?> ProblemAsync(BinlogPosition position, CancellationToken ct)
     {
         var read = GtidSet.Parse(position.Gtids, position.IsMariaDb);
-        if (position.IsMariaDb != server.IsMariaDb) return Diverged(position);
+        var lags = $"the server lacks transactions that the connector has read ({read}): it is a different server, or a replica that lags. "
+            + $"Let it catch up, name a server that has them, or else {Remedy}";
+        if (position.IsMariaDb != server.IsMariaDb) return lags;
         var files = await ServerInfo.FileEndsAsync(database, ct);
 
         // MySQL sends a transaction before it lists it as executed, so on the same server only the files show a loss at once.
-        var isSameServer = position.Server == server.Id;
-        if (isSameServer && files[^1].IsBefore(position.Reached)) return Diverged(position);
-        if ((server.IsMariaDb || !isSameServer || position.Mark is not { IsTransaction: true } || !files.Exists(IsMarked))
-            && !(await ExecutedAsync(ct)).Contains(read))
+        var mark = position.Server == server.Id ? position.Mark : null;
+        var isMarkPurged = mark is not null && !files.Exists(file => file.File == mark.Place.File);
+        var end = files.FirstOrDefault(file => file.File == position.Reached.File && mark is { IsTransaction: false }, files[^1]);
+        if (position.Server == server.Id && end.IsBefore(position.Reached)) throw Restored(position);
+        if (server.IsMariaDb || mark is not { IsTransaction: true } || isMarkPurged)
         {
-            return Diverged(position);
+            var executed = await ExecutedAsync(ct);
+            if (!executed.HasAll(read, server.Issues)) throw Restored(position);
+            if (!executed.HasAll(read, _ => true)) return lags;
         }
 
         var purged = await (server.IsMariaDb ? BeforeAsync(files[0] with { Offset = 4 }, ct) : SetAsync("@@global.gtid_purged", ct));
-        return read.Contains(purged) ? null
-            : $"the server has purged changes from its binlog that the connector has not read (read: {read}; purged: {purged}). "
-                + $"Name a server that still has them, or else {Remedy}; binlog_expire_logs_seconds keeps the binlog longer";
+        if (!read.Contains(purged))
+        {
+            var problem = $"the server has purged changes from its binlog that the connector has not read (read: {read}; purged: {purged}; "
+                + $"binlog_expire_logs_seconds, or mysql.rds_set_configuration on RDS, keeps it longer)";
+            return mark is null ? $"{problem}. Name a server that has them, or else {Remedy}" : throw new LostChangesException(problem);
+        }
 
-        bool IsMarked(BinlogPlace file) => file.File == position.Mark!.Place.File;
+        // All that was read is in purged files. If a later file has such a GTID, it belongs to another transaction.
+        return isMarkPurged && !purged.HasAll(read, server.Issues) ? throw Restored(position) : null;
     }
 
     /// <summary>A server that was restored gives the GTIDs of lost transactions to new ones, so this also compares the last event that was
     /// read.</summary>
-    /// <exception cref="ConnectorException">The connector cannot continue without a gap.</exception>
-    public async Task CheckAsync(BinlogPosition position, BinlogConnection binlog, CancellationToken ct)
+    public async Task CheckAsync(BinlogPosition position, Func<BinlogConnection> connect, CancellationToken ct)
     {
-        if (await ProblemAsync(position, ct) is { } problem) throw new ConnectorException(problem);
-        var files = await ServerInfo.FileEndsAsync(database, ct);
-        if (position.Mark is not { } mark || !files.Exists(file => file.File == mark.Place.File)) return;
-        try
+        await ThrowIfInvalidAsync(position, ct);
+        if (position.Mark is { } mark && await HasFileAsync(mark.Place) && !await IsInPlaceAsync(mark, connect(), ct)
+            && await HasFileAsync(mark.Place))
         {
-            if ((await binlog.ReadAtAsync(mark.Place, ct)).Fingerprint == mark.Fingerprint) return;
-        }
-        catch (Exception cause) when (cause is BinlogRefusedException { IsAccessDenied: false } or InvalidDataException)
-        {
-            throw new ConnectorException(Diverged(position), cause);
+            throw Restored(position);
         }
 
-        throw new ConnectorException(Diverged(position));
+        if (!server.IsMariaDb && await HasFileAsync(position.Reached)) await ThrowIfAnonymousAsync(position.Reached, connect(), ct);
+
+        async Task<bool> HasFileAsync(BinlogPlace place) =>
+            (await ServerInfo.FileEndsAsync(database, ct)).Exists(file => file.File == place.File);
+    }
+
+    public async Task ThrowIfInvalidAsync(BinlogPosition position, CancellationToken ct)
+    {
+        if (await ProblemAsync(position, ct) is { } problem) throw new ConnectorException(problem);
     }
 
     /// <summary>Waits until queries see every transaction that was read. The server sends a transaction before it commits it, long before
@@ -100,9 +112,40 @@ internal sealed class BinlogHistory(string connector, MySqlDatabase database, Se
         async Task<HashSet<string?>> ListAsync() => [.. (await database.QueryAsync("XA RECOVER FORMAT = 'SQL'", ct)).Select(row => row[3])];
     }
 
-    private string Diverged(BinlogPosition position) =>
-        $"the server lacks transactions that the connector has read ({position.Gtids}): it is a different server, was restored or reset, "
-        + $"or is a replica that lags. Name a server that has them, or else {Remedy}";
+    private static LostChangesException Restored(BinlogPosition position) =>
+        new($"the server lacks transactions that the connector has read ({position.Gtids}): it was restored or reset, or is another one");
+
+    private static async Task<bool> IsInPlaceAsync(BinlogMark mark, BinlogConnection connection, CancellationToken ct)
+    {
+        await using var binlog = connection;
+        try
+        {
+            return (await binlog.ReadAtAsync(mark.Place, ct)).Fingerprint == mark.Fingerprint;
+        }
+        catch (Exception cause) when (cause is BinlogRefusedException { IsUnreadable: true } or BinlogRefusedException { IsEnd: true }
+            or InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A request by GTIDs skips the files before the next GTID, with all that was logged while gtid_mode was off.</summary>
+    private static async Task ThrowIfAnonymousAsync(BinlogPlace place, BinlogConnection connection, CancellationToken ct)
+    {
+        await using var binlog = connection;
+        await binlog.StartAsync(place, ct);
+        try
+        {
+            for (BinlogEvent next = default; !next.BeginsTransaction;)
+            {
+                if (!binlog.TryRead(out next)) await binlog.WaitAsync(ct);
+            }
+        }
+        catch (BinlogRefusedException refused) when (refused.IsEnd || refused.IsUnreadable)
+        {
+            if (refused.IsAnonymous) throw new LostChangesException($"the server has logged transactions without GTIDs after {place}");
+        }
+    }
 
     private async Task<GtidSet> SetAsync(string expression, CancellationToken ct, params object?[] arguments) => GtidSet.Parse(
         (await database.QueryAsync($"SELECT {expression}", ct, arguments))[0][0]

@@ -34,11 +34,7 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
             {
                 // While events are on their way, the server may purge the files that they came from.
                 var checksHistory = IsHeartbeatDue && isQuiet && !reader.IsScanning && !_progress.HasMoved;
-                if (checksHistory && await capture.Binlog.ProblemAsync(_progress.Position!, ct) is { } problem)
-                {
-                    throw new ConnectorException(problem);
-                }
-
+                if (checksHistory) await capture.Binlog.ThrowIfInvalidAsync(_progress.Position!, ct);
                 await plan.CheckAsync(ct);
                 _checkedAt = capture.Clock.GetTimestamp();
                 if (plan.AwaitingSnapshot.Any()) yield break;
@@ -76,8 +72,9 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
         }
         catch (Exception cause) when (cause is BinlogRefusedException { IsUnreadable: true } or InvalidDataException)
         {
-            throw new ConnectorException(await capture.Binlog.ProblemAsync(_progress.Position!, ct)
-                ?? $"the binlog cannot be read after {_progress.Gtids}: {cause.Message}. If that lasts, {capture.Binlog.Remedy}");
+            await capture.Binlog.CheckAsync(_progress.Position!, capture.NewConnection, ct);
+            throw new ConnectorException(
+                $"the binlog cannot be read after {_progress.Gtids}: {cause.Message}. If that lasts, {capture.Binlog.Remedy}");
         }
     }
 }

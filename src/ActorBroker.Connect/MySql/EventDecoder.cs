@@ -69,6 +69,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
                 break;
             case EventType.FormatDescription:
                 _progress.Mark ??= new(new(_file, 4), next.Fingerprint, IsTransaction: false);
+                capture.Gaps.BeginFile(next.Seconds);
                 break;
             case var _ when next.HasRows:
                 Rows(next);
@@ -116,6 +117,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         _origin = new(first.Start, 0, 0, _transaction.TimeMs, new BinlogOrigin($"{_transaction.Gtid}", _file));
         _progress.Mark = reader.Scan.Mark;
         _published = _progress.Partial.GetValueOrDefault(Gtid);
+        capture.Gaps.Check(_transaction.Gtid);
         view?.Begin(_transaction.Gtid);
         if (_published is null || !reader.Scan.HasRollback || _published.ContainsKey(CommittedOnly)) return;
         foreach (var table in capture.Defined.Where(name => _published.ContainsKey($"{name}")))

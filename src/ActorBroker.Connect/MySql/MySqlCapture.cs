@@ -52,6 +52,7 @@ internal sealed record MySqlCapture : ChangeCapture
         (Binlog, Charsets) = (new(context.Name, database, server), new(database));
         _definitions = progress.NamesAfter(TableDefinition.Prefix).Select(name => Parse(progress[TableDefinition.Prefix + name])!)
             .ToDictionary(each => settings.Fold(new(each.Database, each.Table)));
+        settings.Established = [.. _definitions.Keys];
     }
 
     public new MySqlSettings Settings { get; }
@@ -66,10 +67,17 @@ internal sealed record MySqlCapture : ChangeCapture
 
     public CharsetCatalog Charsets { get; }
 
+    public SequenceGaps Gaps => field ??= new(this);
+
+    public HiddenChanges Hidden => field ??= new(this);
+
     public PreparedTransactions Prepared => field ??= new(this);
 
     /// <summary>The tables whose changes are published. A table gets its definition when its first snapshot begins.</summary>
     public List<TableName> Defined => [.. _definitions.Values.Select(each => new TableName(each.Database, each.Table))];
+
+    /// <summary>The same tables, with their columns.</summary>
+    public IEnumerable<SourceTable> Copied => _definitions.Values.Select(each => each.ToSource(Settings));
 
     public static TableDefinition? Parse(string? offset) =>
         offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
@@ -108,20 +116,6 @@ internal sealed record MySqlCapture : ChangeCapture
 
     /// <summary>Schedules a truncate event and a snapshot, whatever <c>on-schema-change</c> says.</summary>
     public void ReadAgain(SourceTable table) => Progress[table] = Progress[table] with { IsStale = true, IsDone = false, After = null };
-
-    /// <summary>Handles a change of a table's rows that the binlog does not spell out.</summary>
-    /// <exception cref="ConnectorException">Unless the settings allow a new snapshot, or one is due anyway.</exception>
-    public void MissChange(TableName name, string why)
-    {
-        if (DefinitionOf(name)?.ToSource(Settings) is not { } table || Progress[table] is { IsStale: true, IsDone: false }) return;
-        if (!Settings.SnapshotsUnreadable)
-        {
-            throw new ConnectorException($"a change of {table} cannot be read from the binlog, because {why}. Remove that cause; then "
-                + $"`actorbroker connect restart {Context.Name} --set unreadable-changes=snapshot` truncates the table and reads it again");
-        }
-
-        ReadAgain(table);
-    }
 
     public ChangeOrigin SnapshotAt(BinlogPlace place) =>
         new((ulong)place.Offset, 0, null, Clock.GetUtcNow().ToUnixTimeMilliseconds(), new BinlogOrigin(null, place.File));

@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using System.Text.RegularExpressions;
 using ActorBroker.Connect.Capture;
 using MySqlConnector;
 
@@ -14,7 +15,7 @@ internal readonly record struct TableName(string Database, string Table)
 }
 
 /// <summary>The settings of a MariaDB or MySQL source, which docs/connectors/mysql.md describes.</summary>
-internal sealed class MySqlSettings : CaptureSettings
+internal sealed partial class MySqlSettings : CaptureSettings
 {
     private static readonly string[] SystemDatabases = ["mysql", "sys", "information_schema", "performance_schema"];
     private readonly string _database;
@@ -28,7 +29,7 @@ internal sealed class MySqlSettings : CaptureSettings
         _database = new MySqlConnectionStringBuilder(Address).Database;
         _excluded = settings.List("exclude-tables");
         NullsZeroDates = settings.Choice("zero-dates", "keep", "null") == "null";
-        SnapshotsUnreadable = settings.Choice("unreadable-changes", "stop", "snapshot") == "snapshot";
+        UnreadableChanges = settings.Choice("unreadable-changes", "alarm", "stop", "snapshot");
         AcceptsCascades = settings.Choice("cascades", "alarm", "ignore") == "ignore";
         AcceptsBinlogFilters = settings.Choice("binlog-filters", "stop", "alarm") == "alarm";
         if (Selectors.Concat(_excluded).FirstOrDefault(text => PatternOf(text).Database.Length == 0) is { } bare)
@@ -41,7 +42,7 @@ internal sealed class MySqlSettings : CaptureSettings
 
     public bool NullsZeroDates { get; }
 
-    public bool SnapshotsUnreadable { get; }
+    public string UnreadableChanges { get; }
 
     public bool AcceptsCascades { get; }
 
@@ -49,6 +50,9 @@ internal sealed class MySqlSettings : CaptureSettings
 
     /// <summary>The server's <c>lower_case_table_names</c>.</summary>
     public bool IgnoresCase { get; set; }
+
+    /// <summary>The tables that an earlier run has captured. A pattern keeps them even if they are named like working tables.</summary>
+    public HashSet<TableName> Established { get; set; } = [];
 
     /// <summary>The names and patterns of the tables to capture.</summary>
     public IEnumerable<string> Selectors => Tables.Prepend(Outbox).OfType<string>();
@@ -83,10 +87,18 @@ internal sealed class MySqlSettings : CaptureSettings
     public bool IsNamed(TableName table) => Selectors.Any(selector => !IsPattern(selector) && Matches(selector, table));
 
     public bool IsSelected(TableName table) =>
-        IsNamed(table) || (Selectors.Any(selector => Matches(selector, table)) && !IsExcluded(table));
+        IsNamed(table) || (Selectors.Any(selector => Matches(selector, table)) && !IsExcluded(table) && !IsWorkingTable(table));
 
     public bool IsOutbox(TableName table) => Outbox is not null && Matches(Outbox, table);
 
     /// <summary>Gives one key to all spellings of a name that the server accepts.</summary>
     public TableName Fold(TableName table) => IgnoresCase ? new(table.Database.ToLowerInvariant(), table.Table.ToLowerInvariant()) : table;
+
+    /// <summary>pt-online-schema-change adds underscores until the name is free, and cuts it off after 64 characters.</summary>
+    [GeneratedRegex("^_+(?<table>.+)_(new|old|gho|ghc|ghk|del)$|^_(?<table>.{63})$")]
+    private static partial Regex WorkingName();
+
+    /// <summary>An online schema change fills such a table with the rows of another one, which may be excluded.</summary>
+    private bool IsWorkingTable(TableName table) => WorkingName().Match(table.Table) is { Success: true } name
+        && (!Established.Contains(Fold(table)) || IsExcluded(table with { Table = name.Groups["table"].Value }));
 }

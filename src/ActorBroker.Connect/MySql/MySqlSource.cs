@@ -56,10 +56,13 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
     {
         if (BinlogPosition.Read(positions) is not { } position) return null;
         var server = await ServerInfo.ReadAsync(_database, ct);
-        var alarm = await new BinlogHistory(_context.Name, _database, server).ProblemAsync(position, ct) ?? SourceAlarms.Read(positions);
+        await server.ThrowIfUnloggedAsync(_database, _settings, ct);
+        var alarm = await new BinlogHistory(_context.Name, _database, server).ProblemAsync(position, ct)
+            ?? string.Join("; ", HiddenChanges.AlarmsIn(positions).Prepend(SourceAlarms.Read(positions)).OfType<string>());
         var reached = position.Server == server.Id ? position.Reached : BinlogPlace.None;
         var unread = (await ServerInfo.FileEndsAsync(_database, ct)).Where(reached.IsBefore);
-        return new(unread.Sum(end => end.Offset - (end.File == reached.File ? reached.Offset : 0)), "bytes", alarm);
+        var bytes = unread.Sum(end => end.Offset - (end.File == reached.File ? reached.Offset : 0));
+        return new(bytes, "bytes", alarm.Length == 0 ? null : alarm);
     }
 
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
@@ -89,12 +92,19 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
 
     private async Task CheckServerAsync(MySqlCapture capture, CancellationToken ct)
     {
-        await using var trial = new BinlogConnection(_settings.Address, _context.Clock);
-        var server = capture.Server;
-        List<string> problems =
-            [.. await server.ProblemsAsync(_database, ct), .. await server.MissingPrivilegesAsync(_database, trial, ct)];
+        await using var trial = capture.NewConnection();
+        var (server, position) = (capture.Server, capture.Progress.Position);
+        var denied = await server.MissingPrivilegesAsync(_database, trial, ct);
+
+        // A loss is stored first: its traces may be gone by the time that the settings are right.
+        if (position is not null && denied.Count == 0)
+        {
+            await server.ThrowIfUnloggedAsync(_database, _settings, ct);
+            await capture.Binlog.CheckAsync(position, capture.NewConnection, ct);
+        }
+
+        List<string> problems = [.. await server.ProblemsAsync(_database, ct), .. denied];
         if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
-        await using var probe = new BinlogConnection(_settings.Address, _context.Clock);
-        if (capture.Progress.Position is { } position) await capture.Binlog.CheckAsync(position, probe, ct);
+        if (server.IsMariaDb) await capture.Gaps.StartAsync(ct);
     }
 }

@@ -28,6 +28,7 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
 
     public ValueTask MapAsync(in BinlogEvent map, CancellationToken ct) =>
         _maps.TryGetValue(TableMap.IdOf(map), out var known) && map.Body.Span.SequenceEqual(known.Bytes)
+            && (known.Table is null || capture.DefinitionOf(known.Name) is not null)
             ? default
             : MapAsync(TableMap.IdOf(map), map.Body.ToArray(), ct);
 

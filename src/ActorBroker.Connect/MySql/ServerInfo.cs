@@ -15,6 +15,13 @@ internal sealed record ServerInfo(bool IsMariaDb, Version Version, string Accoun
     /// <summary>InnoDB does not log the rows that a foreign key deletes or updates. MySQL 9.6 does, outside of InnoDB.</summary>
     public bool LogsCascades => this["innodb_native_foreign_keys"] == "OFF";
 
+    /// <summary>Whether MariaDB, as a replica, leaves out some of its primary's transactions.</summary>
+    public bool FiltersReplication =>
+        Variables.Any(each => each.Key.StartsWith("replicate_", StringComparison.Ordinal) && each.Value.Length > 0);
+
+    /// <summary>What MariaDB has applied as a replica.</summary>
+    public MariaDbGtidSet Applied => new(this["gtid_slave_pos"] ?? "");
+
     private string StatusSql => IsMariaDb || Version < new Version(8, 2) ? "SHOW MASTER STATUS" : "SHOW BINARY LOG STATUS";
 
     private string? this[string variable] => Variables.GetValueOrDefault(variable);
@@ -24,7 +31,8 @@ internal sealed record ServerInfo(bool IsMariaDb, Version Version, string Accoun
         var variables = await database.QueryAsync("""
             SHOW GLOBAL VARIABLES WHERE Variable_name IN ('server_id', 'server_uuid', 'lower_case_table_names', 'log_bin', 'gtid_mode',
                 'binlog_format', 'binlog_row_image', 'binlog_row_metadata', 'binlog_row_value_options', 'log_slave_updates',
-                'gtid_slave_pos', 'innodb_native_foreign_keys')
+                'gtid_slave_pos', 'innodb_native_foreign_keys', 'replicate_do_db', 'replicate_do_table', 'replicate_wild_do_table',
+                'replicate_ignore_db', 'replicate_ignore_table', 'replicate_wild_ignore_table')
             """, ct);
         var row = (await database.QueryAsync("SELECT VERSION(), CURRENT_USER()", ct))[0];
         var (version, at) = (string.Concat(row[0]!.TakeWhile(each => char.IsAsciiDigit(each) || each == '.')), row[1]!.LastIndexOf('@'));
@@ -35,6 +43,11 @@ internal sealed record ServerInfo(bool IsMariaDb, Version Version, string Accoun
 
     public static async Task<List<BinlogPlace>> FileEndsAsync(MySqlDatabase database, CancellationToken ct) =>
         (await database.QueryAsync("SHOW BINARY LOGS", ct)).ConvertAll(row => new BinlogPlace(row[0]!, NumberOf(row[1])));
+
+    /// <summary>Whether a <see cref="Gtid.Source"/> is this server's own.</summary>
+    public bool Issues(string source) => IsMariaDb
+        ? source.EndsWith($"-{this["server_id"]}-", StringComparison.Ordinal)
+        : source.StartsWith($"{this["server_uuid"]}:", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The end of the binlog, which is after every transaction that queries can see.</summary>
     public async Task<BinlogPlace> EndAsync(MySqlDatabase database, CancellationToken ct) =>
@@ -51,18 +64,33 @@ internal sealed record ServerInfo(bool IsMariaDb, Version Version, string Accoun
             return [$"the server has version {Version}: MariaDB 10.5 or MySQL 8.0.33 is needed, or later"];
         }
 
-        List<string> problems = [];
-        if (this["log_bin"] != "ON")
-        {
-            problems.Add("the server writes no binlog (add log_bin to [mysqld] in my.cnf, and restart the server)");
-        }
-
+        var problems = await UnloggedAsync(database, ct);
         (string, string)[] wanted =
             [("binlog_format", "ROW"), ("binlog_row_image", "FULL"), ("binlog_row_metadata", "FULL"), ("binlog_row_value_options", "")];
         foreach (var (name, value) in wanted.Where(each => (this[each.Item1] ?? "") != each.Item2))
         {
             var fix = IsMariaDb ? $"SET GLOBAL {name} = '{value}', also in my.cnf" : $"SET PERSIST {name} = '{value}'";
             problems.Add($"{name} is {this[name]} ({fix}, and let the applications reconnect)");
+        }
+
+        return problems;
+    }
+
+    /// <summary>For a connector that has a position, a server that leaves changes out of its binlog is a loss.</summary>
+    public async Task ThrowIfUnloggedAsync(MySqlDatabase database, MySqlSettings settings, CancellationToken ct)
+    {
+        var problem = await UnloggedAsync(database, ct) is [_, ..] problems ? string.Join("; ", problems)
+            : (await FiltersAsync(database, ct)).RefusalFor(settings);
+        if (problem is not null) throw new LostChangesException(problem);
+    }
+
+    /// <returns>The problems with which a change can leave no trace among the GTIDs of the binlog, each with its fix.</returns>
+    private async Task<List<string>> UnloggedAsync(MySqlDatabase database, CancellationToken ct)
+    {
+        List<string> problems = [];
+        if (this["log_bin"] != "ON")
+        {
+            problems.Add("the server writes no binlog (add log_bin to [mysqld] in my.cnf, and restart the server)");
         }
 
         string[] modes = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];

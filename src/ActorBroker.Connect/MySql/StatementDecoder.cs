@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.MySql;
 
@@ -6,30 +7,44 @@ namespace ActorBroker.Connect.MySql;
 /// <param name="view">The snapshot with which the stream is catching up, if any.</param>
 internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, SnapshotWindow? view)
 {
+    /// <summary>The causes of losses. A write to another table is often harmless, so its text must not hide that of a sure loss.</summary>
+    public const string Unreadable = "unreadable", OtherTable = "statement";
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
 
     /// <summary>Reports a change that the binlog does not spell out.</summary>
     /// <param name="table">Null if any table may have changed.</param>
-    public void Miss(TableName? table, string why)
+    /// <exception cref="ConnectorException">The settings say to stop.</exception>
+    public void Miss(TableName? table, string why, string cause = Unreadable)
     {
         view?.Spoil(table);
-        foreach (var name in table is { } one ? [one] : capture.Defined) capture.MissChange(name, why);
-        plan.IsOutdated = true;
+        foreach (var name in table is { } one ? [one] : capture.Defined)
+        {
+            // A session that logs statements can send thousands a second.
+            if (_settings.UnreadableChanges == "alarm" && _progress[KnownLosses.NameOf(cause, $"{name}")] is not null) continue;
+            if (capture.DefinitionOf(name)?.ToSource(_settings) is not { } copied) continue;
+            if (_settings.UnreadableChanges == "snapshot" || _progress[copied] is { IsStale: true, IsDone: false })
+            {
+                capture.ReadAgain(copied);
+                plan.IsOutdated = true;
+                continue;
+            }
+
+            if (_settings.UnreadableChanges == "stop")
+            {
+                throw new ConnectorException($"a change of {name} cannot be read from the binlog, because {why}. Remove that cause; then "
+                    + $"`actorbroker connect restart {capture.Context.Name} --set unreadable-changes=snapshot` "
+                    + "truncates the table and reads it again");
+            }
+
+            if (table is null) capture.Alarms.RaiseForAll([copied], cause, why);
+            else capture.Alarms.Raise(copied, cause, why);
+        }
     }
 
     public void Apply(LoggedStatement statement, in ChangeOrigin origin)
     {
-        // Through a trigger, a view or a function, a statement can change any table.
-        if (statement.WritesRows && !(statement.Target is { } target && !_settings.IsSelected(target)
-            && (MySqlSettings.IsSystem(target) || _settings.IsExcluded(target))))
-        {
-            Miss(null, $"transaction {((BinlogOrigin)origin.Details!).Gtid} was logged without binlog_format=ROW"
-                + (statement.Target is { } other && !_settings.IsSelected(other)
-                    ? $" (if writing {other} changes no captured table, add it to exclude-tables instead)"
-                    : ""));
-        }
-
+        if (statement.WritesRows) MissWrite(statement, ((BinlogOrigin)origin.Details!).Gtid);
         var dropped = capture.Defined.Where(name => statement.DroppedDatabase is { } database
             && _settings.Fold(name) == _settings.Fold(name with { Database = database }));
         foreach (var edit in statement.Edits.Concat(dropped.Select(name => new TableEdit(name, TableEffects.Replaced))))
@@ -42,12 +57,33 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
         }
     }
 
+    /// <summary>Through a trigger, a view or a function, a statement can change any table. The connector's account cannot see those, so
+    /// only the user can vouch for a table, by excluding it.</summary>
+    private void MissWrite(LoggedStatement statement, string? gtid)
+    {
+        var why = $"transaction {gtid} was logged without binlog_format=ROW";
+        var target = statement.Target ?? new(statement.Databases.First(), "*");
+        if (statement.Target is null ? target.Database.Length == 0 || statement.Databases.Any(IsCaptured) : _settings.IsSelected(target))
+        {
+            Miss(null, why);
+        }
+        else if (!MySqlSettings.IsSystem(target) && !_settings.IsExcluded(target))
+        {
+            var other = IsCaptured(target.Database) ? target : target with { Table = "*" };
+            Miss(null, $"{why} (if writing {other} changes no captured table, add {other} to exclude-tables)", OtherTable);
+        }
+
+        bool IsCaptured(string database) => capture.Defined.Concat(plan.Tables.Select(TableName.Of))
+            .Any(name => name.Database.Equals(database, StringComparison.OrdinalIgnoreCase));
+    }
+
     private void Apply(TableEdit edit, TableDefinition definition, in ChangeOrigin origin)
     {
         var table = definition.ToSource(_settings);
         capture.Store(definition.After(edit.Columns));
         if (table.IsOutbox) return;
         if (edit.Effects.HasFlag(TableEffects.Truncated)) capture.Add(new(table, origin, "t"));
+        if (edit.Effects.HasFlag(TableEffects.AddedCascade)) capture.Hidden.AddCascade(table);
 
         // A new type can change a column's values, and an added column has values that no record has.
         if (edit.Columns.Count > 0)

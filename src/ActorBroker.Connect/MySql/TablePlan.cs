@@ -9,14 +9,16 @@ namespace ActorBroker.Connect.MySql;
 /// <remarks>The catalog can be ahead of the connector, so only a statement in the binlog ends the capture of a selected table.</remarks>
 internal sealed partial class TablePlan(MySqlCapture capture)
 {
-    private const string CascadeAlarm = $"{SourceRun.AlarmOffset}cascade ", RequestOffset = "request ";
-    private const string FilterAlarm = $"{SourceRun.AlarmOffset}binlog filters";
-    private const int SkippedListedMax = 10;
+    private const string RequestOffset = "request ";
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
+    private readonly bool _wasReset = capture.Progress.NamesAfter(WrittenTopics.InheritedPrefix).Count > 0;
 
     /// <summary>The tables that have passed the checks since they were last altered.</summary>
     private readonly Dictionary<TableName, (CatalogTable Table, bool HasCascade)> _checked = [];
+
+    /// <summary>The selected tables that cannot be captured, each with its problem.</summary>
+    private readonly Dictionary<TableName, string> _skipped = [];
 
     public SourceTable[] Tables => capture.Records.Tables;
 
@@ -31,43 +33,31 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         IsOutdated = true;
     }
 
-    /// <summary>A new table that only a pattern selects does not stop the others: it raises an alarm.</summary>
+    /// <summary>Once the connector has started, a table with a problem is skipped with an alarm. It is truncated and read again when the
+    /// problem is gone.</summary>
     /// <exception cref="ConnectorException">Names everything that is missing, each with the statement that fixes it.</exception>
     public async Task CheckAsync(CancellationToken ct)
     {
         IsOutdated = false;
-        var problems = await (await ServerInfo.ReadAsync(capture.Database, ct)).ProblemsAsync(capture.Database, ct);
-        if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
+        var server = await ServerInfo.ReadAsync(capture.Database, ct);
+        if (_progress.Gtids is not null) await server.ThrowIfUnloggedAsync(capture.Database, _settings, ct);
+        ThrowIfAny(await server.ProblemsAsync(capture.Database, ct));
         foreach (var name in capture.Defined.Where(name => !_settings.IsSelected(name))) capture.Retire(name);
-        var (listed, filters) = (await ListAsync(ct), await capture.Server.FiltersAsync(capture.Database, ct));
-        var hidden = filters.ProblemFor(capture.Context.Name);
-        if (hidden is not null && !_settings.AcceptsBinlogFilters) problems.Add($"{hidden}, or set binlog-filters=alarm to run regardless");
-        var skipped = _progress.Gtids is null ? problems : [];
-        var missing = RetiredNames().Except(listed.Select(each => $"{each.Name}")).Where(IsSelected).ToList();
-        skipped.AddRange(Unmatched(listed.ConvertAll(each => each.Name), missing));
-        List<SourceTable> tables = [];
-        foreach (var (name, storage) in listed)
-        {
-            var problem = filters.OptionAgainst(name.Database) is { } option
-                ? $"the binlog leaves out {name} (remove {option} from my.cnf, and restart the server)"
-                : storage ?? await ExamineAsync(name, ct);
-            var table = _checked.TryGetValue(_settings.Fold(name), out var found) ? Describe(found.Table) : null;
-            problem ??= table is null ? null : capture.Records.ProblemWith(table);
-            if (problem is null) tables.AddRange(table is null ? [] : [table]);
-            else if (_settings.IsNamed(name)) problems.Add(problem);
-            else (capture.DefinitionOf(name) is null ? skipped : problems).Add($"{problem}, or add {name} to exclude-tables");
-        }
+        var (listed, filters) = (await ListAsync(ct), await server.FiltersAsync(capture.Database, ct));
+        var tables = await SelectAsync(listed, filters, ct);
+        var missing = PublishedNames().Except(listed.Select(each => $"{each.Name}")).Where(IsSelected).ToList();
+        List<string> skipped = [.. Unmatched(listed.ConvertAll(each => each.Name), missing), .. _skipped.Values];
+        if (_progress.Gtids is null && filters.RefusalFor(_settings) is { } refusal) ThrowIfAny([refusal, .. skipped]);
 
-        // Topic names that differ only in dots and underscores collide.
-        var records = capture.Records;
-        problems.AddRange(tables.GroupBy(table => records.TopicOf(table).Replace('.', '_')).Where(same => same.Count() > 1)
-            .Select(same => $"{string.Join(" and ", same)} would share the topic {records.TopicOf(same.First())}: give each a connector"));
-        if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
-        _progress[SourceAlarms.Skipped] = skipped.Count == 0 ? null : $"not captured: {string.Join("; ", skipped.Take(SkippedListedMax))}";
-        _progress[FilterAlarm] = hidden;
-        records.Tables = [.. tables];
+        // A stop keeps every change. That is better if no other table waits, and necessary for an outbox, whose rows do not stay.
+        var stops = _skipped.Keys.Any(name => _settings.IsOutbox(name)
+            || (tables.Count == 0 && (_settings.IsNamed(name) || capture.DefinitionOf(name) is not null)));
+        if (stops || (_progress.Gtids is null && !_wasReset)) ThrowIfAny(skipped);
+        foreach (var name in _skipped.Keys) capture.Retire(name);
+        capture.Alarms.SetSkipped(skipped);
+        capture.Records.Tables = [.. tables];
         capture.Alarms.Retain(Tables, missing);
-        RaiseCascadeAlarms();
+        capture.Hidden.Update(filters, tables.FindAll(table => _checked[_settings.Fold(TableName.Of(table))].HasCascade));
         Array.ForEach(Tables, ApplyChangedSettings);
         await DetectAddedPartitionsAsync(ct);
     }
@@ -92,7 +82,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             _progress[RequestOffset + name] = token;
             if (_progress.Gtids is null) continue;
             var tables = Array.FindAll(Tables, table => _settings.Matches(name, TableName.Of(table)));
-            if (tables.Length == 0)
+            if (tables.Length == 0 && !_skipped.Keys.Any(table => _settings.Matches(name, table)))
             {
                 throw new ConnectorException($"snapshot-request.{name} names no captured table: there are {string.Join(", ", Tables)}");
             }
@@ -100,7 +90,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             foreach (var table in tables.Where(table => table.Id != 0))
             {
                 var at = _progress[table];
-                var isStale = at.IsStale || capture.Alarms.HasLoss(table) || HasUnloggedCascade(table);
+                var isStale = at.IsStale || capture.Alarms.HasLoss(table) || capture.Hidden.CanAffect(table);
                 _progress[table] = at with { IsStale = isStale, IsRepeated = at.IsRepeated || at.IsDone, IsDone = false, After = null };
             }
         }
@@ -113,7 +103,39 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     [GeneratedRegex(@"(?m)^  CONSTRAINT .* FOREIGN KEY .* ON (DELETE|UPDATE) (CASCADE|SET NULL)")]
     private static partial Regex Cascade();
 
-    private IEnumerable<string> RetiredNames() => _progress.NamesAfter(SnapshotPosition.Prefix)
+    private static void ThrowIfAny(List<string> problems)
+    {
+        if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
+    }
+
+    /// <returns>The tables that are not skipped.</returns>
+    private async Task<List<SourceTable>> SelectAsync(List<(TableName, string?)> listed, BinlogFilters filters, CancellationToken ct)
+    {
+        _skipped.Clear();
+        List<SourceTable> tables = [];
+        var published = PublishedNames().ToHashSet();
+        var topics = listed.Select(each => $"{each.Item1}").Union(published).ToLookup(TopicOf);
+        foreach (var (name, storage) in listed)
+        {
+            var problem = filters.ProblemWith(name) ?? storage ?? CollisionOf($"{name}") ?? await ExamineAsync(name, ct);
+            var table = _checked.TryGetValue(_settings.Fold(name), out var found) ? Describe(found.Table) : null;
+            problem ??= table is null ? null : capture.Records.ProblemWith(table);
+            if (problem is null) tables.AddRange(table is null ? [] : [table]);
+            else _skipped[name] = _settings.IsNamed(name) ? problem : $"{problem}, or add {name} to exclude-tables";
+        }
+
+        return tables;
+
+        // Topic names that differ only in dots and underscores collide. The table that has the topic keeps it.
+        static string TopicOf(string name) => RouteTemplate.Escape(name).Replace('.', '_');
+
+        string? CollisionOf(string name) => published.Contains(name) || published.Contains(RouteTemplate.Escape(name))
+            || topics[TopicOf(name)].FirstOrDefault(other => other != name) is not { } owner
+            ? null
+            : $"{name} would share the topic of {owner}: rename it";
+    }
+
+    private IEnumerable<string> PublishedNames() => _progress.NamesAfter(SnapshotPosition.Prefix)
         .Where(name => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Shape.Length > 0);
 
     /// <param name="name">Database and table, either of which may contain dots.</param>
@@ -172,29 +194,18 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         }
     }
 
-    private bool HasUnloggedCascade(SourceTable table) =>
-        !capture.Server.LogsCascades && !table.IsOutbox && _checked.GetValueOrDefault(_settings.Fold(TableName.Of(table))).HasCascade;
-
-    private void RaiseCascadeAlarms()
-    {
-        var tables = Array.FindAll(Tables, table => !_settings.AcceptsCascades && HasUnloggedCascade(table));
-        _progress.Retain(CascadeAlarm, tables.Select(table => $"{table}"));
-        foreach (var table in tables)
-        {
-            _progress[CascadeAlarm + table] = $"{table} has a foreign key with CASCADE or SET NULL, whose changes the server does not log: "
-                + $"{capture.Alarms.Command(table)} corrects the sinks, and the setting cascades=ignore accepts that";
-        }
-    }
-
     /// <summary>An alarm ends when the settings now say what to do about its cause.</summary>
     private void ApplyChangedSettings(SourceTable table)
     {
         if (_settings.DroppedPartitions == "keep") capture.Alarms.ClearDroppedPartition(table);
         if ((_settings.DroppedPartitions == "snapshot" && capture.Alarms.HasDroppedPartition(table))
+            || (_settings.UnreadableChanges == "snapshot" && (HasLoss(StatementDecoder.Unreadable) || HasLoss(StatementDecoder.OtherTable)))
             || (capture.RepeatsSnapshots(table) && _progress[table].IsStale))
         {
             capture.ReadAgain(table);
         }
+
+        bool HasLoss(string cause) => _progress[KnownLosses.NameOf(cause, $"{table}")] is not null;
     }
 
     /// <summary>A key belongs in another partition once its topic has more of them.</summary>

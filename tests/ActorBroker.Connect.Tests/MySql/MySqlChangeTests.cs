@@ -62,23 +62,30 @@ public sealed class MySqlChangeTests(MySqlServers servers, SharedHarness shared)
     [InlineData("mariadb", "SET binlog_row_image = MINIMAL; UPDATE items SET body = 'b'", "binlog_row_image=FULL")]
     [InlineData("mysql", "SET binlog_row_image = NOBLOB; UPDATE items SET id = 2", "binlog_row_image=FULL")]
     [InlineData("mysql", "SET binlog_row_value_options = PARTIAL_JSON; UPDATE items SET doc = JSON_SET(doc, '$.a', 2)", "PARTIAL_JSON")]
-    [InlineData("mariadb", "XA START 'x'; UPDATE items SET body = 'b'; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'", "XA transaction")]
-    [InlineData("mysql", "XA START 'x'; UPDATE items SET body = 'b'; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'", "XA transaction")]
-    [InlineData("mysql", "XA START 'x'; UPDATE items SET body = 'b'; XA END 'x'; XA COMMIT 'x' ONE PHASE", "XA transaction")]
     [InlineData(
-        "mariadb", "BEGIN; UPDATE items SET id = 2; SAVEPOINT s; DELETE FROM items; INSERT INTO plain VALUES (1); ROLLBACK TO s; COMMIT",
-        "rolled some back")]
-    public async Task A_change_that_the_binlog_does_not_spell_out_stops_the_connector_until_a_snapshot_is_allowed(
-        string kind, string sql, string cause)
+        "mariadb", "SET binlog_format = STATEMENT; XA START 'x'; UPDATE items SET id = 2; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'",
+        "binlog_format=ROW")]
+    public async Task A_change_that_the_binlog_does_not_spell_out_is_a_loss_until_a_snapshot(string kind, string sql, string cause)
     {
         await using var capture = await StartAsync(kind, $"""
-            {Items} CREATE TABLE plain (n int) ENGINE = MyISAM; ALTER TABLE items ADD doc json;
+            {Items} ALTER TABLE items ADD doc json;
             UPDATE items SET doc = JSON_OBJECT('a', 1, 'b', REPEAT('x', 200))
             """, "tables=items");
 
         await capture.RunAsync(sql);
 
-        await capture.ExpectErrorAsync(cause);
+        await capture.RepairAsync(cause, 1);
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(Kinds))]
+    public async Task An_unreadable_change_can_stop_the_connector_until_a_snapshot_is_allowed(string kind)
+    {
+        await using var capture = await StartAsync(kind, Items, "unreadable-changes=stop");
+
+        await capture.RunAsync("SET binlog_format = STATEMENT; UPDATE items SET body = 'b'");
+
+        await capture.ExpectErrorAsync("binlog_format=ROW");
         await capture.ExpectErrorAsync("--set unreadable-changes=snapshot");
         await capture.StartAsync("unreadable-changes=snapshot");
         await capture.VerifyAsync(1);
@@ -120,6 +127,44 @@ public sealed class MySqlChangeTests(MySqlServers servers, SharedHarness shared)
 
         await capture.VerifyAsync(0);
         await capture.ExpectAlarmAsync(null);
+    }
+
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_cascade_is_remembered_after_its_foreign_key_is_dropped(bool isPaused)
+    {
+        await using var capture = await StartAsync(
+            MySqlServers.MariaDb, $"{Items} CREATE TABLE parts (id int PRIMARY KEY, item int); INSERT INTO parts VALUES (5, 1)");
+        if (isPaused) await capture.PauseAsync();
+
+        await capture.RunAsync("ALTER TABLE parts ADD CONSTRAINT f FOREIGN KEY (item) REFERENCES items (id) ON DELETE CASCADE");
+        if (!isPaused) await capture.ExpectAlarmAsync("has a foreign key");
+        await capture.RunAsync("DELETE FROM items; ALTER TABLE parts DROP FOREIGN KEY f");
+        await capture.StartAsync();
+
+        await capture.RepairAsync("had a foreign key", 0);
+    }
+
+    [SkippableTheory]
+    [InlineData("binlog_format", "STATEMENT", "ROW")]
+    [InlineData("binlog_row_metadata", "MINIMAL", "FULL")]
+    public async Task A_server_setting_that_was_wrong_for_a_while_is_a_loss(string name, string wrong, string right)
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, Items);
+        var remedy = $"SET GLOBAL {name} = '{right}'";
+        try
+        {
+            await capture.RunAsync($"SET GLOBAL {name} = '{wrong}'");
+            await capture.ExpectErrorAsync(remedy);
+            await capture.RunAsync("DELETE FROM items");
+        }
+        finally
+        {
+            await capture.RunAsync(remedy);
+        }
+
+        await capture.RepairAsync($"{name}={right}", 0);
     }
 
     [SkippableTheory]

@@ -89,6 +89,18 @@ public sealed class MySqlDefinitionTests(MySqlServers servers, SharedHarness sha
     }
 
     [SkippableTheory]
+    [MemberData(nameof(Kinds))]
+    public async Task Rows_that_a_reorganized_list_partition_discards_are_a_loss(string kind)
+    {
+        await using var capture = await StartAsync(
+            kind, "CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id) (PARTITION a VALUES IN (1, 2))");
+
+        await capture.RunAsync("INSERT INTO t VALUES (1), (2); ALTER TABLE t REORGANIZE PARTITION a INTO (PARTITION a VALUES IN (1))");
+
+        await capture.RepairAsync("partition", 1);
+    }
+
+    [SkippableTheory]
     [InlineData(MySqlServers.MySql)]
     public async Task Changed_keys_are_an_alarm_until_snapshots_are_allowed(string kind)
     {

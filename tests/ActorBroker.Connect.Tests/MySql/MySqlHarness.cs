@@ -10,7 +10,7 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
 {
     public const string Items = "CREATE TABLE items (id int PRIMARY KEY, body text); INSERT INTO items VALUES (1, 'a');";
 
-    public string Name => Database.Name;
+    public string Name { get; init; } = Database.Name;
 
     public ConnectorDescription Connector { get; private set; } = null!;
 
@@ -19,7 +19,7 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
 
     public Task<string> RunAsync(string sql) => Database.RunAsync(sql);
 
-    public string TopicOf(string table) => $"{Name}.{Name}.{table}";
+    public string TopicOf(string table) => $"{Name}.{Database.Name}.{table}";
 
     /// <summary>Creates the connector, or restarts it with other settings.</summary>
     public async Task PutAsync(params string[] settings)
@@ -41,6 +41,43 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
     }
 
     public async Task PauseAsync() => Connector = await Connect.PauseAsync(Connector);
+
+    /// <summary>Keeps the connector from seeing the server, as if no worker were running. A paused connector still watches it.</summary>
+    public async Task DisconnectAsync()
+    {
+        await PutAsync("from=nothing");
+        await ExpectErrorAsync("connection string");
+    }
+
+    public Task ReconnectAsync() => PutAsync($"from={Database.Address}");
+
+    /// <summary>The server keeps a file while a replica or its own crash recovery needs it.</summary>
+    public async Task PurgeAsync()
+    {
+        var last = (await RunAsync("FLUSH BINARY LOGS; SHOW BINARY LOGS")).Split('\n')[^1].Split('|')[0];
+        await Eventually.GetAsync(
+            () => RunAsync($"FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS; PURGE BINARY LOGS TO '{last}'; SHOW BINARY LOGS"),
+            files => files.StartsWith(last, StringComparison.Ordinal));
+    }
+
+    /// <summary>Expects a loss that survives a restart, and follows its remedy.</summary>
+    public async Task RepairAsync(string cause, long rows)
+    {
+        await ExpectAlarmAsync(cause);
+        await StartAsync();
+        await ExpectAlarmAsync(cause);
+        await ExpectAlarmAsync($"connect snapshot {Name}");
+        await StartAsync($"snapshot-request.*={Connector.Revision}");
+        await ExpectHealthyAsync(rows);
+    }
+
+    /// <summary>Checks that every topic equals its table, without an alarm. The status can be older than the offsets.</summary>
+    public async Task ExpectHealthyAsync(long rows)
+    {
+        await ExpectAlarmAsync(null);
+        await VerifyAsync(rows);
+        Assert.DoesNotContain("may differ", string.Join("; ", (await Connect.Catalog.ReadPositionsAsync(Connector)).Values));
+    }
 
     public Task ResetAsync()
     {

@@ -54,12 +54,12 @@ public sealed class MySqlServerTests(MySqlServers servers, SharedHarness shared)
     {
         await using var capture = await StartAsync(kind, Items);
         await capture.PauseAsync();
-        await PurgeAsync(capture);
+        await capture.PurgeAsync();
         await capture.StartAsync();
         await capture.PauseAsync();
 
         await capture.RunAsync("UPDATE items SET body = 'lost'");
-        await PurgeAsync(capture);
+        await capture.PurgeAsync();
         await capture.RunAsync("INSERT INTO items VALUES (2, 'b')");
 
         await capture.ExpectAlarmAsync("has purged changes");
@@ -126,9 +126,11 @@ public sealed class MySqlServerTests(MySqlServers servers, SharedHarness shared)
                 await capture.ExpectErrorAsync(problem);
             }
 
-            await running.StartAsync("binlog-filters=alarm");
+            await running.PutAsync("binlog-filters=alarm");
+            await running.ResetAsync();
             await running.RunAsync("INSERT INTO items VALUES (2, 'b')");
-            await running.ExpectAsync("items", "r{id:1,body:a}", "c{id:2,body:b}");
+            await running.ExpectAsync("items", "r{id:1,body:a}", "t", "r{id:1,body:a}", "c{id:2,body:b}");
+            await running.RunAsync($"USE mysql; TRUNCATE {running.Name}.items");
             await running.PauseAsync();
             await running.ExpectAlarmAsync(problem);
         }
@@ -138,18 +140,9 @@ public sealed class MySqlServerTests(MySqlServers servers, SharedHarness shared)
         }
 
         await running.StartAsync();
-        await running.ExpectAlarmAsync(null);
+        await running.RepairAsync("filtered its binlog", 0);
     }
 
     private static Task AwaitNoReadersAsync(MySqlHarness capture) =>
         capture.Database.AwaitResultAsync("0", "SELECT count(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'");
-
-    /// <summary>The server keeps a file while a replica or its own crash recovery needs it.</summary>
-    private static async Task PurgeAsync(MySqlHarness capture)
-    {
-        var last = (await capture.RunAsync("FLUSH BINARY LOGS; SHOW BINARY LOGS")).Split('\n')[^1].Split('|')[0];
-        await Eventually.GetAsync(
-            () => capture.RunAsync($"FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS; PURGE BINARY LOGS TO '{last}'; SHOW BINARY LOGS"),
-            files => files.StartsWith(last, StringComparison.Ordinal));
-    }
 }

@@ -10,6 +10,11 @@ internal sealed class BinlogRefusedException(int code, string message) : Excepti
 
     /// <summary>The server does not have the requested position, or cannot read on from it.</summary>
     public bool IsUnreadable => code == 1236;
+
+    /// <summary>The next transaction has no GTID.</summary>
+    public bool IsAnonymous => IsUnreadable && Message.Contains("anonymous transaction", StringComparison.Ordinal);
+
+    public bool IsEnd => code == 0;
 }
 
 /// <summary>Receives the binlog as a replica does.</summary>

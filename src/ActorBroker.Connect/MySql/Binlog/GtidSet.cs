@@ -7,6 +7,9 @@ namespace ActorBroker.Connect.MySql.Binlog;
 /// <param name="Source">The text before the number: <c>UUID:</c> or <c>UUID:TAG:</c> in MySQL, <c>DOMAIN-SERVER-</c> in MariaDB.</param>
 internal readonly record struct Gtid(string Source, ulong Number)
 {
+    /// <summary>MariaDB's replication domain.</summary>
+    public ReadOnlySpan<char> Domain => Source.AsSpan(0, Source.IndexOf('-', StringComparison.Ordinal));
+
     public override string ToString() => $"{Source}{Number}";
 }
 
@@ -22,6 +25,10 @@ internal abstract class GtidSet
     /// <param name="other">A set of the same kind.</param>
     public abstract bool Contains(GtidSet other);
 
+    /// <summary>Whether it has those of another set's transactions whose source is wanted. In MariaDB, this set must have the last GTID of
+    /// each server: a promoted replica reuses the numbers that it has missed.</summary>
+    public abstract bool HasAll(GtidSet other, Func<string, bool> isWanted);
+
     protected static string[] PartsOf(string text) =>
         text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
@@ -33,6 +40,8 @@ internal sealed class MariaDbGtidSet(string text) : GtidSet
 {
     private readonly List<Gtid> _last = [.. PartsOf(text).Select(part =>
         new Gtid(part[..(part.LastIndexOf('-') + 1)], NumberOf(part[(part.LastIndexOf('-') + 1)..])))];
+
+    public IReadOnlyList<Gtid> Last => _last;
 
     public override void Add(Gtid gtid)
     {
@@ -50,10 +59,12 @@ internal sealed class MariaDbGtidSet(string text) : GtidSet
 
     public override bool Contains(GtidSet other) => ((MariaDbGtidSet)other)._last.TrueForAll(Contains);
 
+    public override bool HasAll(GtidSet other, Func<string, bool> isWanted) => ((MariaDbGtidSet)other)._last.TrueForAll(gtid =>
+        !isWanted(gtid.Source) || _last.Exists(last => last.Source == gtid.Source && last.Number >= gtid.Number));
+
     public override string ToString() => string.Join(',', _last);
 
-    private static bool HasSameDomain(Gtid one, Gtid other) =>
-        other.Source.AsSpan().StartsWith(one.Source.AsSpan(0, one.Source.IndexOf('-', StringComparison.Ordinal) + 1));
+    private static bool HasSameDomain(Gtid one, Gtid other) => one.Domain.SequenceEqual(other.Domain);
 }
 
 /// <summary>Ranges of transaction numbers for each source.</summary>
@@ -79,8 +90,10 @@ internal sealed class MySqlGtidSet : GtidSet
 
     public override bool Contains(Gtid gtid) => Contains(gtid.Source, gtid.Number, gtid.Number);
 
-    public override bool Contains(GtidSet other) =>
-        ((MySqlGtidSet)other)._ranges.All(each => each.Value.TrueForAll(range => Contains(each.Key, range.First, range.Last)));
+    public override bool Contains(GtidSet other) => HasAll(other, _ => true);
+
+    public override bool HasAll(GtidSet other, Func<string, bool> isWanted) => ((MySqlGtidSet)other)._ranges.All(each =>
+        !isWanted(each.Key) || each.Value.TrueForAll(range => Contains(each.Key, range.First, range.Last)));
 
     /// <summary>The encoding in a request for the binlog. Servers before 8.3 know only the one without tags.</summary>
     public byte[] ToBytes()

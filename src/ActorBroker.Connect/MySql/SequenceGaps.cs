@@ -1,0 +1,66 @@
+using ActorBroker.Connect.MySql.Binlog;
+
+namespace ActorBroker.Connect.MySql;
+
+/// <summary>Finds the transactions that a MariaDB replica applied without logging them. MySQL counts those as purged.</summary>
+/// <remarks>A domain's numbers also jump for harmless reasons, such as a transaction that changes nothing on the replica. But only a
+/// restart turns logging off or on, so a jump counts only if the domain's previous transaction is from before the server's start.</remarks>
+internal sealed class SequenceGaps(MySqlCapture capture)
+{
+    /// <summary>Names the server's ID and start time.</summary>
+    private const string StartOffset = "server start";
+
+    /// <summary>Names the domains that have had a transaction since that start, or <c>*</c> if the connector is younger.</summary>
+    private const string UnbrokenOffset = "unbroken domains";
+
+    /// <summary>Names the GTIDs that the binlog may lack, because the first snapshot or a stored loss covers them.</summary>
+    private const string CoveredOffset = "covered gaps";
+    private readonly BinlogProgress _progress = capture.Progress;
+
+    /// <summary>Null if no jump counts.</summary>
+    private HashSet<string>? _unbroken;
+    private long _startedAt;
+    private bool _isFileSinceStart;
+
+    /// <summary>Also finds a gap that no transaction has followed yet.</summary>
+    public async Task StartAsync(CancellationToken ct)
+    {
+        var row = (await capture.Database.QueryAsync("""
+            SELECT UNIX_TIMESTAMP() - CAST(VARIABLE_VALUE AS SIGNED), @@global.gtid_binlog_state
+            FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'UPTIME'
+            """, ct))[0];
+        var (start, applied, logged) = ($"{capture.Server.Id} {row[0]}", capture.Server.Applied, new MariaDbGtidSet(row[1]!));
+        _startedAt = MySqlDatabase.NumberOf(row[0]);
+        if (_progress[StartOffset] is null)
+        {
+            (_progress[UnbrokenOffset], _progress[CoveredOffset]) = ("*", applied.Last.Count == 0 ? null : $"{applied}");
+        }
+        else if (_progress[StartOffset] != start)
+        {
+            _progress[UnbrokenOffset] = capture.Server.FiltersReplication ? "*" : null;
+            foreach (var gtid in applied.Last.Where(gtid => !capture.Server.FiltersReplication && !logged.Contains(gtid))) Require(gtid);
+        }
+
+        _progress[StartOffset] = start;
+        _unbroken = _progress[UnbrokenOffset] == "*" ? null : [.. _progress[UnbrokenOffset]?.Split(',') ?? []];
+    }
+
+    public void BeginFile(long createdAt) => _isFileSinceStart = createdAt >= _startedAt;
+
+    public void Check(Gtid next)
+    {
+        if (_unbroken?.GetAlternateLookup<ReadOnlySpan<char>>().Contains(next.Domain) != false) return;
+        if (next.Number > 1) Require(next with { Number = next.Number - 1 });
+        if (_isFileSinceStart && _unbroken.Add($"{next.Domain}")) _progress[UnbrokenOffset] = string.Join(',', _unbroken);
+    }
+
+    private void Require(Gtid gtid)
+    {
+        var covered = new MariaDbGtidSet(_progress[CoveredOffset] ?? "");
+        if (_progress.Gtids!.Contains(gtid) || covered.Contains(gtid)) return;
+        covered.Add(gtid);
+        _progress[CoveredOffset] = $"{covered}";
+        capture.Alarms.RaiseForAll(
+            capture.Copied, "gap", $"the binlog lacks the transactions up to {gtid}, as when a replica has run without log_slave_updates");
+    }
+}

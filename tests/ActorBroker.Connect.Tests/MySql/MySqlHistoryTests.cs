@@ -1,0 +1,173 @@
+using ActorBroker.Clients.Acceptance.Programs;
+using ActorBroker.MultiNode.Support;
+using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
+
+namespace ActorBroker.Connect.Tests.MySql;
+
+/// <summary>Losses whose cause has gone away: restores, and times in which the server did not log its changes.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class MySqlHistoryTests(MySqlServers servers, SharedHarness shared) : MySqlTests(servers, shared)
+{
+    private static readonly string[] Logging = ["--server-id=2", "--log-slave-updates"];
+    private readonly SharedHarness _shared = shared;
+
+    [SkippableTheory]
+    [InlineData(MySqlServers.MariaDb, true)]
+    [InlineData(MySqlServers.MariaDb, false)]
+    [InlineData(MySqlServers.MySql, false)]
+    public async Task A_restore_stops_the_connector_although_the_server_reuses_the_GTIDs_and_purges_the_file(string kind, bool isWatching)
+    {
+        await using var capture = await CreateAsync(kind, Items);
+        var (server, backup) = (capture.Server, $"{capture.Server.DataFolder}-{capture.Name}");
+        await server.KillAsync();
+        Assert.Equal(0, (await ChildProcess.RunAsync("cp", ["-a", server.DataFolder, backup], ConnectHarness.TimeLimit)).ExitCode);
+        await server.StartAsync();
+        await capture.StartAsync();
+        await capture.RunAsync("INSERT INTO items VALUES (2, 'b'); INSERT INTO items VALUES (3, 'c')");
+        await capture.ChangesAsync("items", 3);
+        if (!isWatching) await capture.DisconnectAsync();
+
+        await server.KillAsync();
+        Directory.Delete(server.DataFolder, recursive: true);
+        Directory.Move(backup, server.DataFolder);
+        await server.StartAsync();
+        if (isWatching) await capture.ExpectErrorAsync("restored");
+        await capture.PurgeAsync();
+        await capture.RunAsync("INSERT INTO items VALUES (11, ''); INSERT INTO items VALUES (12, ''); INSERT INTO items VALUES (13, '')");
+        await capture.ReconnectAsync();
+
+        await capture.ExpectErrorAsync("restored");
+        await capture.ExpectAsync("items", "r{id:1,body:a}", "c{id:2,body:b}", "c{id:3,body:c}");
+        await capture.ResetAsync();
+        await capture.ExpectHealthyAsync(4);
+    }
+
+    [SkippableTheory]
+    [InlineData(MySqlServers.MariaDb)]
+    public async Task A_time_without_a_binlog_is_remembered_by_a_paused_connector(string kind)
+    {
+        await using var capture = await StartAsync(kind, Items);
+        await capture.PauseAsync();
+        try
+        {
+            await capture.Server.RestartAsync("--skip-log-bin");
+            await capture.RunAsync("DELETE FROM items");
+            await capture.ExpectAlarmAsync("writes no binlog");
+        }
+        finally
+        {
+            await capture.Server.RestartAsync();
+        }
+
+        await capture.PutAsync();
+        await capture.ExpectErrorAsync("writes no binlog");
+        await capture.ResetAsync();
+        await capture.ExpectHealthyAsync(0);
+    }
+
+    [SkippableTheory]
+    [InlineData(MySqlServers.MySql)]
+    public async Task Transactions_without_GTIDs_are_not_skipped(string kind)
+    {
+        await using var capture = await StartAsync(kind, Items);
+        await capture.VerifyAsync(1);
+        await capture.DisconnectAsync();
+
+        await capture.RunAsync("""
+            SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = OFF_PERMISSIVE; DELETE FROM items;
+            SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = ON
+            """);
+        await capture.ReconnectAsync();
+
+        await capture.ExpectErrorAsync("without GTIDs");
+        await capture.ResetAsync();
+        await capture.ExpectHealthyAsync(0);
+    }
+
+    [SkippableFact]
+    public async Task What_a_replica_applied_without_logging_it_is_a_loss()
+    {
+        await using MySqlServer first = new(MySqlServers.MariaDb), second = new(MySqlServers.MariaDb);
+        var primary = await first.CreateAsync(Items);
+        await using var capture = await ReplicateAsync(first, primary, second);
+        await capture.StartAsync();
+
+        // Neither a skipped number nor a restart is a loss by itself.
+        await ApplyAsync("SET gtid_seq_no = 100; INSERT INTO items VALUES (2, 'b')");
+        await capture.ExpectHealthyAsync(2);
+        await second.RestartAsync(Logging);
+        await ApplyAsync("UPDATE items SET body = 'c'");
+        await capture.StartAsync();
+        await capture.ExpectHealthyAsync(2);
+
+        await second.RestartAsync("--server-id=2");
+        await ApplyAsync("INSERT INTO items VALUES (3, 'c')");
+        await capture.ExpectErrorAsync("add log_slave_updates");
+        await second.RestartAsync(Logging);
+        await capture.PutAsync();
+        await capture.ExpectErrorAsync("--reset");
+        await capture.ResetAsync();
+        await ApplyAsync("INSERT INTO items VALUES (4, 'd')");
+        await capture.ExpectHealthyAsync(4);
+
+        foreach (var later in (string[])["DO 0", "UPDATE items SET body = 'later'"])
+        {
+            await capture.DisconnectAsync();
+            await second.RestartAsync("--server-id=2");
+            await ApplyAsync("UPDATE items SET id = id + 10");
+            await second.RestartAsync(Logging);
+            await ApplyAsync(later);
+            await capture.ReconnectAsync();
+            await capture.RepairAsync("log_slave_updates", 4);
+            await ApplyAsync("UPDATE items SET body = id");
+            await capture.ExpectHealthyAsync(4);
+        }
+
+        async Task ApplyAsync(string sql) =>
+            await capture.Database.AwaitResultAsync(await primary.RunAsync($"{sql}; SELECT @@gtid_binlog_pos"), "SELECT @@gtid_slave_pos");
+    }
+
+    [SkippableFact]
+    public async Task A_replica_that_lags_is_awaited_and_one_that_was_promoted_too_early_is_refused()
+    {
+        await using MySqlServer first = new(MySqlServers.MariaDb), second = new(MySqlServers.MariaDb);
+        var primary = await first.CreateAsync(Items);
+        await using var capture = await ReplicateAsync(first, primary, second);
+
+        await FailOverAsync(2);
+        await capture.RunAsync("START SLAVE");
+        await primary.RunAsync("INSERT INTO items VALUES (3, '')");
+        await capture.ChangesAsync("items", 3);
+        await capture.ExpectHealthyAsync(3);
+
+        await FailOverAsync(4);
+        await capture.RunAsync("UPDATE items SET body = 'promoted'");
+        await capture.PurgeAsync();
+        await capture.ReconnectAsync();
+        await capture.ExpectErrorAsync("lacks transactions");
+        await capture.ResetAsync();
+        await capture.ExpectHealthyAsync(3);
+
+        async Task FailOverAsync(int row)
+        {
+            await capture.RunAsync("STOP SLAVE");
+            await capture.StartAsync($"from={primary.Address}");
+            await primary.RunAsync($"INSERT INTO items VALUES ({row}, '')");
+            await capture.ChangesAsync("items", row);
+            await capture.ReconnectAsync();
+            await capture.ExpectErrorAsync("lacks transactions");
+        }
+    }
+
+    private async Task<MySqlHarness> ReplicateAsync(MySqlServer source, MySqlTestDatabase primary, MySqlServer server)
+    {
+        var replica = await server.CreateAsync($"{Items} RESET MASTER");
+        await server.RestartAsync(Logging);
+        await replica.RunAsync($"""
+            SET GLOBAL gtid_slave_pos = '{await primary.RunAsync("SELECT @@gtid_binlog_pos")}';
+            CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = {source.Port}, MASTER_USER = 'root', MASTER_USE_GTID = slave_pos;
+            START SLAVE
+            """);
+        return new(_shared.Harness, server, replica) { Name = $"replica{server.Port}" };
+    }
+}
