@@ -25,20 +25,17 @@ internal sealed class SourceRun(
 
     public async Task RunAsync(CancellationToken ct)
     {
-        var inherited = source.StoresLosses ? await InheritAsync(ct) : [];
-        var positions = transactions.Positions.SetItems(inherited);
-        foreach (var name in positions.Keys.Where(_ => transforms.RoutesByField))
+        foreach (var name in transactions.Positions.Keys.Where(_ => transforms.RoutesByField))
         {
             if (name.Split(' ') is [RouteOffset, var topic, var target]) _routes.Add((topic, target));
         }
 
-        var targets = source.TopicsIn(positions).Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
+        var targets = source.TopicsIn(transactions.Positions)
+            .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
+        var inherited = source.StoresLosses ? await ReviewWrittenAsync(targets, ct) : [];
+        var positions = transactions.Positions.SetItems(inherited);
         if (source.CreatesResources) positions = await resources.AddToAsync(positions, ct);
-
-        // Releases before 1.4 did not record their topics.
-        if (source.StoresLosses) targets.ForEach(each => written.Add(each.Topic, each.Target));
-        await written.StoreAsync(ct);
         await foreach (var batch in source.ReadAsync(positions, ct))
         {
             if (batch.IsResourcesOnly)
@@ -63,23 +60,34 @@ internal sealed class SourceRun(
         }
     }
 
-    /// <summary>The offsets with which a source begins if its topics have rows from before a reset.</summary>
-    private async Task<Dictionary<string, string>> InheritAsync(CancellationToken ct)
+    /// <summary>Stores a loss for each table whose topic was deleted.</summary>
+    /// <returns>The offsets with which the source begins if its topics have rows from before a reset.</returns>
+    private async Task<Dictionary<string, string>> ReviewWrittenAsync(List<(string, string)> targets, CancellationToken ct)
     {
         Dictionary<string, string> offsets = [];
-        foreach (var (topic, target) in (await written.LoadAsync(ct)).Where(_ => transactions.Positions.IsEmpty))
+        Dictionary<string, string?> losses = [];
+        foreach (var (topic, target, exists) in await written.LoadAsync(targets, ct))
         {
             if (!transforms.CanRoute(topic, target)) continue;
+            if (!exists && ChangeCapture.TableOf(written.Connector, topic, transactions.Positions) is { } table)
+            {
+                losses[KnownLosses.NameOf("deleted", table)] =
+                    $"topic {target} was deleted, so it lacks rows: {SourceAlarms.Command(written.Connector, table)} reads them again";
+            }
+
+            if (!exists || !transactions.Positions.IsEmpty) continue;
             offsets[WrittenTopics.InheritedPrefix + topic] = "true";
-            if (transforms.RoutesByField) offsets[$"{RouteOffset} {topic} {target}"] = "used";
+            if (transforms.RoutesByField && _routes.Add((topic, target))) offsets[$"{RouteOffset} {topic} {target}"] = "used";
         }
 
+        await transactions.StoreAsync([], [], losses, ct);
+        await written.StoreAsync(ct);
         return offsets;
     }
 
-    private static void RaiseAlarm(SourceBatch batch, string topic, string table) => batch.Positions[RejectionAlarmOf(topic)] =
+    private void RaiseAlarm(SourceBatch batch, string topic, string table) => batch.Positions[RejectionAlarmOf(topic)] =
         $"{topic} lacks a value or a change that became a dead letter: correct the cause, and run "
-        + SourceAlarms.Command(topic.Split('.')[0], table);
+        + SourceAlarms.Command(written.Connector, table);
 
     private static void Reject(SourceBatch batch, in TransformRecord record, string problem) => batch.Rejections.Add(new Rejection(
         record.TypedKey is { } key ? RowJson.ToBytes(key.Type, key.Value) : record.Key,

@@ -16,19 +16,26 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
     private readonly HashSet<(string Topic, string Target)> _known = [];
     private readonly List<ProducerRecord<string, string>> _unstored = [];
 
-    /// <summary>Reads the entries, and forgets those of deleted topics.</summary>
-    public async Task<List<(string Topic, string Target)>> LoadAsync(CancellationToken ct)
+    public string Connector => connector;
+
+    /// <summary>Reads the entries. The next <see cref="StoreAsync"/> forgets those of deleted topics.</summary>
+    /// <param name="inOffsets">What the offsets name, for a connector of a release before 1.4, which has no entries.</param>
+    public async Task<List<(string Topic, string Target, bool Exists)>> LoadAsync(
+        IEnumerable<(string Topic, string Target)> inOffsets, CancellationToken ct)
     {
         var keys = (await _store.ReadAsync(waitsForTransactions: true, ct)).Keys;
         var existing = (await client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name).ToHashSet();
+        List<(string, string, bool)> entries = [];
         foreach (var key in keys)
         {
             if (key.Split(' ') is not [KeyWord, var name, var topic, var target] || name != connector) continue;
+            entries.Add((topic, target, existing.Contains(target)));
             if (existing.Contains(target)) _known.Add((topic, target));
             else _unstored.Add(new(_store.Name, key, null));
         }
 
-        return [.. _known];
+        foreach (var (topic, target) in inOffsets.Where(each => entries.Count == 0 && existing.Contains(each.Target))) Add(topic, target);
+        return entries;
     }
 
     /// <param name="topic">Before routing.</param>

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Connect.Postgres;
 
 namespace ActorBroker.Connect.Tests.Postgres;
@@ -78,6 +79,18 @@ public sealed class PostgresLossTests(PostgresServer server, SharedHarness share
         await User.FollowAsync("rows from before");
 
         await User.ExpectEqualAsync(2, 0);
+    }
+
+    [SkippableFact]
+    public async Task A_deleted_topic_is_a_loss()
+    {
+        await StartAsync();
+        await shared.Harness.Client.Admin.DeleteTopicAsync($"{Capture.Name}.public.t_old");
+        await Capture.RunAsync("INSERT INTO t_old VALUES (2)");
+
+        await User.FollowAsync("so it lacks rows");
+
+        await User.ExpectEqualAsync(2, 2);
     }
 
     [SkippableFact]
