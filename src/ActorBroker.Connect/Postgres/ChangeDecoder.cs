@@ -18,6 +18,8 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
 
     public bool IsInTransaction { get; private set; }
 
+    public ReplayCheck Replay { get; } = new(capture.Progress, capture.Slot);
+
     public bool WantsSnapshot { get; private set; }
 
     /// <summary>See <see cref="AdvanceTo"/>.</summary>
@@ -28,6 +30,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
     /// <summary>Records that all transactions committed before this WAL position have arrived.</summary>
     public void AdvanceTo(ulong lsn)
     {
+        if (Replay.IsPending) return;
         Reached = Math.Max(Reached, lsn);
         if (_progress.Next!.Value.Commit < lsn) _progress.Next = new(lsn, 0);
     }
@@ -40,6 +43,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
                 IsInTransaction = true;
                 var timeMs = new DateTimeOffset(begin.TransactionCommitTimestamp).ToUnixTimeMilliseconds();
                 _origin = new((ulong)begin.TransactionFinalLsn, 0, begin.TransactionXid, timeMs);
+                if (IsNew) _progress.Last = ReplayCheck.MarkOf(begin);
                 break;
             case CommitMessage commit:
                 IsInTransaction = false;

@@ -81,7 +81,12 @@ internal sealed class ChangeStream(CaptureContext capture, CapturePlan plan, ulo
             }
 
             var message = feed.Take();
-            if (message is BeginMessage begin && (ulong)begin.TransactionFinalLsn >= until) return true;
+            if (message is BeginMessage begin)
+            {
+                await decoder.Replay.CheckAsync(begin, ct);
+                if ((ulong)begin.TransactionFinalLsn >= until) return true;
+            }
+
             await decoder.TakeAsync(message, ct);
             if (decoder.IsInTransaction) continue;
             if (until is null && decoder.WantsSnapshot) return true;

@@ -32,8 +32,17 @@ internal static class WalOrigins
 }
 
 /// <summary>The source offsets of a run, with its position in the WAL.</summary>
-internal sealed class WalProgress(IReadOnlyDictionary<string, string> stored) : SourceProgress(stored)
+internal sealed class WalProgress(IReadOnlyDictionary<string, string> stored, string publication) : SourceProgress(stored)
 {
+    private const string LastName = "last commit";
+
+    /// <summary>The last transaction that the slot delivered. Null if it is unknown: a release before 1.4 moves the position without it,
+    /// and another publication delivers other transactions.</summary>
+    public CommitMark? Last { get; set; } = stored.GetValueOrDefault(LastName)?.Split(' ', 3) is [var commit, var ticks, var scope]
+        && scope == $"{ChangePosition.Read(stored)} {publication}"
+        ? new(ChangePosition.Lsn(commit), long.Parse(ticks, CultureInfo.InvariantCulture))
+        : null;
+
     /// <summary>Null until the capture has a starting point.</summary>
     public ChangePosition? Next { get; set; } = ChangePosition.Read(stored);
 
@@ -42,6 +51,7 @@ internal sealed class WalProgress(IReadOnlyDictionary<string, string> stored) : 
     public override SourceBatch TakeBatch()
     {
         this[ChangePosition.Name] = Next?.ToString();
+        this[LastName] = Last is { } last ? $"{new NpgsqlLogSequenceNumber(last.Commit)} {last.Ticks} {Next} {publication}" : null;
         return base.TakeBatch();
     }
 }

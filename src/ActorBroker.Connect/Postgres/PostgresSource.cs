@@ -34,7 +34,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(
         IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
-        var (progress, ownership) = (new WalProgress(positions), OwnedResources.Stored(_context, positions));
+        var (progress, ownership) = (new WalProgress(positions, _settings.Publication), OwnedResources.Stored(_context, positions));
         ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted: progress.Next is not null);
         var capture = await OpenAsync(progress, ownership, ct);
         using var records = capture.Records;
@@ -66,16 +66,16 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         VerifyContext context, CommonSettings common, [EnumeratorCancellation] CancellationToken ct)
     {
         var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(ChangePosition.Name), ct);
-        var capture = await OpenAsync(new(offsets), OwnedResources.Stored(_context, offsets), ct);
+        var capture = await OpenAsync(new(offsets, _settings.Publication), OwnedResources.Stored(_context, offsets), ct);
         using var records = capture.Records;
         await _database.QueryAsync("SET statement_timeout = 0", ct);
         await foreach (var result in new PostgresVerifier(capture, context, common.Transforms).RunAsync(ct)) yield return result;
     }
 
-    /// <summary>A restore is undetectable once the WAL has grown past the position again.</summary>
+    /// <summary>Without the stream, a restore shows only until the WAL has grown past the position again.</summary>
     internal override async Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
     {
-        if (ChangePosition.Read(offsets) is { } next && await _slot.EndsBeforeAsync(next, ct)) throw SetBack(next);
+        if (ChangePosition.Read(offsets) is { } next && await _slot.EndsBeforeAsync(next, ct)) throw ServerHistory.SetBack(next);
     }
 
     internal override IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) =>
@@ -135,11 +135,8 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
     {
         if (progress.Next is not { } next) return;
         var server = await ServerHistory.FollowAsync(_settings.Address, progress[ServerHistory.Name], next, ct);
-        progress[ServerHistory.Name] = server is not null && await _slot.CoversAsync(next, ct) ? server : throw SetBack(next);
+        progress[ServerHistory.Name] = server is not null && await _slot.CoversAsync(next, ct) ? server : throw ServerHistory.SetBack(next);
     }
-
-    private static LostChangesException SetBack(ChangePosition next) => new($"the server lacks changes before {next} that were read: "
-        + "it is a different server, was restored to an earlier state, or was a standby that lagged");
 
     /// <summary>Creates the publication and the slot, after storing that they are this connector's.</summary>
     private async IAsyncEnumerable<SourceBatch> SetUpAsync(

@@ -10,6 +10,9 @@ internal static class ServerHistory
     /// <summary>The name of the source offset that holds the system identifier and the timeline.</summary>
     public const string Name = "server";
 
+    public static LostChangesException SetBack(ChangePosition next) => new($"the server lacks changes before {next} that were read: "
+        + "it is a different server, was restored to an earlier state, or was a standby that lagged");
+
     /// <param name="known">The previous result; null on the first call.</param>
     /// <returns>The server's current identity; null if its history lacks changes that were read.</returns>
     public static async Task<string?> FollowAsync(string address, string? known, ChangePosition? next, CancellationToken ct)
