@@ -52,7 +52,8 @@ internal sealed class BinlogHistory(string connector, MySqlDatabase database, Se
         if (!read.Contains(purged))
         {
             var problem = $"the server has purged changes from its binlog that the connector has not read (read: {read}; purged: {purged}; "
-                + $"binlog_expire_logs_seconds, or mysql.rds_set_configuration on RDS, keeps it longer)";
+                + (server.IsMariaDb || server.LogsApplied ? "" : "a replica needs log_replica_updates in my.cnf; ")
+                + "binlog_expire_logs_seconds, or mysql.rds_set_configuration on RDS, keeps it longer)";
             return mark is null ? $"{problem}. Name a server that has them, or else {Remedy}" : throw new LostChangesException(problem);
         }
 

@@ -45,6 +45,12 @@ internal sealed class SequenceGaps(MySqlCapture capture)
         _unbroken = _progress[UnbrokenOffset] == "*" ? null : [.. _progress[UnbrokenOffset]?.Split(',') ?? []];
     }
 
+    /// <summary>A server that does not log what it applies can replicate for a while between two checks.</summary>
+    public void Check(ServerInfo now)
+    {
+        foreach (var gtid in now.Applied.Last.Where(_ => !now.LogsApplied && _progress.Gtids is not null)) Require(gtid);
+    }
+
     public void BeginFile(long createdAt) => _isFileSinceStart = createdAt >= _startedAt;
 
     public void Check(Gtid next)

@@ -19,6 +19,8 @@ internal sealed record ServerInfo(bool IsMariaDb, Version Version, string Accoun
     public bool FiltersReplication =>
         Variables.Any(each => each.Key.StartsWith("replicate_", StringComparison.Ordinal) && each.Value.Length > 0);
 
+    public bool LogsApplied => this["log_slave_updates"] != "OFF";
+
     /// <summary>What MariaDB has applied as a replica.</summary>
     public MariaDbGtidSet Applied => new(this["gtid_slave_pos"] ?? "");
 
@@ -100,7 +102,7 @@ internal sealed record ServerInfo(bool IsMariaDb, Version Version, string Accoun
             problems.Add($"gtid_mode is {mode} (SET PERSIST enforce_gtid_consistency = ON; {string.Join("; ", steps)})");
         }
 
-        if (this["gtid_slave_pos"] is [_, ..] && this["log_slave_updates"] == "OFF"
+        if (this["gtid_slave_pos"] is [_, ..] && !LogsApplied
             && await database.QueryAsync("SHOW GLOBAL STATUS LIKE 'Slaves_running'", ct) is [[_, not "0"]])
         {
             problems.Add("the server is a replica that does not log what it applies (add log_slave_updates to my.cnf, and restart it)");

@@ -43,6 +43,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         if (_progress.Gtids is not null) await server.ThrowIfUnloggedAsync(capture.Database, _settings, ct);
         ThrowIfAny(await server.ProblemsAsync(capture.Database, ct));
         foreach (var name in capture.Defined.Where(name => !_settings.IsSelected(name))) capture.Retire(name);
+        capture.Gaps.Check(server);
         var (listed, filters) = (await ListAsync(ct), await server.FiltersAsync(capture.Database, ct));
         var tables = await SelectAsync(listed, filters, ct);
         var missing = PublishedNames().Except(listed.Select(each => $"{each.Name}")).Where(IsSelected).ToList();

@@ -81,6 +81,11 @@ public sealed class MySqlHistoryTests(MySqlServers servers, SharedHarness shared
 
         await capture.ExpectErrorAsync("without GTIDs");
         await capture.ResetAsync();
+        await capture.RunAsync("SET GLOBAL gtid_mode = ON_PERMISSIVE");
+        var remedy = "SET PERSIST enforce_gtid_consistency = ON; SET PERSIST gtid_mode = ON";
+        await capture.ExpectErrorAsync(remedy);
+        await capture.RunAsync(remedy);
+        await capture.ResetAsync();
         await capture.ExpectHealthyAsync(0);
     }
 
@@ -123,8 +128,39 @@ public sealed class MySqlHistoryTests(MySqlServers servers, SharedHarness shared
             await capture.ExpectHealthyAsync(4);
         }
 
+        await second.RestartAsync("--server-id=2", "--skip-slave-start");
+        await capture.StartAsync();
+        await capture.DisconnectAsync();
+        await capture.RunAsync("START SLAVE");
+        await ApplyAsync("DELETE FROM items");
+        await capture.RunAsync("STOP SLAVE");
+        await capture.ReconnectAsync();
+        await capture.RepairAsync("log_slave_updates", 0);
+
         async Task ApplyAsync(string sql) =>
             await capture.Database.AwaitResultAsync(await primary.RunAsync($"{sql}; SELECT @@gtid_binlog_pos"), "SELECT @@gtid_slave_pos");
+    }
+
+    [SkippableFact]
+    public async Task What_a_MySQL_replica_applied_without_logging_it_stops_the_connector()
+    {
+        await using MySqlServer first = new(MySqlServers.MySql), second = new(MySqlServers.MySql);
+        var (primary, replica) = (await first.CreateAsync(Items), await second.CreateAsync(Items));
+        await replica.RunAsync($"""
+            SET GLOBAL gtid_purged = '+{await primary.RunAsync("SELECT @@gtid_executed")}';
+            CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = {first.Port}, SOURCE_USER = 'root',
+                SOURCE_AUTO_POSITION = 1
+            """);
+        await using var capture = new MySqlHarness(_shared.Harness, second, replica) { Name = $"replica{second.Port}" };
+        await capture.StartAsync();
+
+        await second.RestartAsync("--server-id=2", "--log-replica-updates=OFF");
+        await primary.RunAsync("DELETE FROM items");
+
+        await capture.ExpectErrorAsync("log_replica_updates");
+        await second.RestartAsync(Logging);
+        await capture.ResetAsync();
+        await capture.ExpectHealthyAsync(0);
     }
 
     [SkippableFact]
