@@ -29,16 +29,20 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
         }
 
         var awaiting = plan.AwaitingSnapshot.ToList();
-        var paused = awaiting.Where(table => !table.HasKey && _spoiled.GetValueOrDefault(TableName.Of(table)) >= SpoiledMax);
+        var paused = awaiting.Where(table => !table.HasKey).Select(TableName.Of)
+            .Where(name => _spoiled.GetValueOrDefault(name) >= SpoiledMax).ToList();
         await using var view = new SnapshotView(capture);
-        if (!await view.TryOpenAsync(awaiting.ConvertAll(TableName.Of), [.. paused.Select(TableName.Of)], ct))
+        if (!await view.TryOpenAsync(awaiting.ConvertAll(TableName.Of), paused, ct))
         {
             awaiting.ForEach(table => plan.Forget(TableName.Of(table)));
             yield break;
         }
 
         _progress.Gtids ??= view.Before is null ? await capture.Binlog.BeforeAsync(view.Start, ct) : new MySqlGtidSet($"{view.Before}");
-        var window = new SnapshotWindow(_settings, view.Tables.Where(table => !SkipsRows(plan.Describe(table))), view.Before);
+
+        // MariaDB's window begins before the writers were held, and the view has all that they committed.
+        var inexact = view.Tables.Where(table => !(capture.Server.IsMariaDb && paused.Contains(table.Name)));
+        var window = new SnapshotWindow(_settings, inexact.Where(table => !SkipsRows(plan.Describe(table))), view.Before);
         await foreach (var progress in new BinlogStream(capture, plan, view.Place, window).ReadAsync(ct))
         {
             if (!_isFirstStart) yield return progress.TakeBatch();

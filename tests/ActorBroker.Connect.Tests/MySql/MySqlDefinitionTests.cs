@@ -137,5 +137,7 @@ public sealed class MySqlDefinitionTests(MySqlServers servers, SharedHarness sha
 
         await capture.ExpectErrorAsync("has lost the masked column body");
         await capture.ExpectAsync("items", "r{id:1,body:***}");
+        await capture.StartAsync("mask=b");
+        await capture.ExpectHealthyAsync(2);
     }
 }

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql;
+using ActorBroker.Connect.Running;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Node.Tests;
@@ -21,8 +22,11 @@ public sealed class MySqlExactlyOnceTests(MySqlServers servers, SharedHarness sh
     private readonly MySqlServers _servers = servers;
 
     [SkippableTheory]
-    [MemberData(nameof(Kinds))]
-    public async Task A_restart_after_every_batch_resumes_inside_a_snapshot_and_inside_a_transaction(string kind)
+    [InlineData(MySqlServers.MariaDb, "BEGIN", "COMMIT")]
+    [InlineData(MySqlServers.MySql, "BEGIN", "COMMIT")]
+    [InlineData(MySqlServers.MariaDb, "BEGIN; CREATE TEMPORARY TABLE a (i int)", "SAVEPOINT s; DELETE FROM t; ROLLBACK TO s; COMMIT")]
+    [InlineData(MySqlServers.MySql, "SET binlog_transaction_compression = ON; XA START 'r'", "XA END 'r'; XA PREPARE 'r'; XA COMMIT 'r'")]
+    public async Task A_restart_after_every_batch_resumes_inside_a_snapshot_and_inside_a_transaction(string kind, string begin, string end)
     {
         await using var capture = await CreateAsync(kind, $"""
             {Digits} CREATE TABLE t (name varchar(9) CHARSET latin1, n bigint unsigned, PRIMARY KEY (name, n));
@@ -31,14 +35,15 @@ public sealed class MySqlExactlyOnceTests(MySqlServers servers, SharedHarness sh
         Dictionary<string, string> offsets = [];
 
         var rows = await ReadAsync(6);
-        await capture.RunAsync("""
-            INSERT INTO t SELECT 'x', a.d * 10000 + b.d * 1000 + c.d * 100 + e.d * 10 + f.d AS n
-            FROM digits a, digits b, digits c, digits e, digits f WHERE a.d < 5 ORDER BY n; INSERT INTO t VALUES ('x', 50000)
+        await capture.RunAsync($"""
+            {begin}; INSERT INTO t SELECT 'x', a.d * 10000 + b.d * 1000 + c.d * 100 + e.d * 10 + f.d AS n
+            FROM digits a, digits b, digits c, digits e, digits f WHERE a.d < 5 ORDER BY n; {end}; INSERT INTO t VALUES ('x', 50000)
             """);
         var changes = await ReadAsync(50_001);
 
         Assert.Equal(["a 2", "a 18446744073709551614", "a 18446744073709551615", "B 1", "c'\\ 0", "é 0"], rows);
         Assert.Equal(Enumerable.Range(0, 50_001).Select(n => $"x {n}"), changes);
+        Assert.DoesNotContain(offsets.Keys, KnownLosses.IsLoss);
 
         async Task<List<string>> ReadAsync(int count)
         {

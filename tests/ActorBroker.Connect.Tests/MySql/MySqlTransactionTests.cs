@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorBroker.Connect.MySql;
 using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
 
@@ -99,18 +100,19 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
     public async Task Snapshots_are_exact_while_XA_transactions_commit(string kind)
     {
         await using var capture = await CreateAsync(
-            kind, "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (0, 0), (1, 0), (2, 0)");
+            kind, "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (0, 0), (1, 0), (2, 0); CREATE TABLE bag AS SELECT * FROM t");
         using var stop = new CancellationTokenSource();
         var writers = Task.WhenAll(Enumerable.Range(0, 3).Select(async id =>
         {
             await using var session = capture.Database.Open();
-            var sql = $"DO SLEEP(0.003); {Prepare($"w{id}", $"UPDATE t SET n = n + 1 WHERE id = {id}")}; XA COMMIT 'w{id}'";
+            var updates = $"UPDATE t SET n = n + 1 WHERE id = {id}{(id == 0 ? "; UPDATE bag SET n = n + 1 LIMIT 1" : "")}";
+            var sql = $"DO SLEEP(0.003); {Prepare($"w{id}", updates)}; XA COMMIT 'w{id}'";
             while (!stop.IsCancellationRequested) await session.QueryAsync(sql, default);
         }));
 
         try
         {
-            for (var round = 0; round < 8; round++) await capture.StartAsync($"snapshot-request.t={round}");
+            for (var round = 0; round < 8; round++) await capture.StartAsync($"snapshot-request.{(round == 7 ? "*" : "t")}={round}");
         }
         finally
         {
@@ -118,12 +120,32 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
             await writers;
         }
 
-        await capture.ExpectHealthyAsync(3);
+        await capture.ExpectHealthyAsync(6);
         foreach (var changes in (await capture.ChangesAsync("t", 3)).GroupBy(change => (int)change!["after"]!["id"]!))
         {
             Assert.All(changes.Zip(changes.Skip(1)), pair => Assert.Equal(
                 (int)pair.First!["after"]!["n"]! + ($"{pair.Second!["op"]}" == "u" ? 1 : 0), (int)pair.Second["after"]!["n"]!));
         }
+    }
+
+    [SkippableTheory]
+    [InlineData(MySqlServers.MariaDb)]
+    public async Task Undone_rows_and_cascades_in_the_offsets_of_version_1_3_become_losses(string kind)
+    {
+        await using var capture = await StartAsync(kind, Items);
+        await capture.PauseAsync();
+        var gtid = await capture.RunAsync("BEGIN; CREATE TEMPORARY TABLE a (i int); DELETE FROM items; ROLLBACK; SELECT @@last_gtid");
+        var (catalog, table) = (capture.Connect.Catalog, $"{capture.Name}.items");
+        var position = BinlogPosition.Read(await catalog.ReadPositionsAsync(capture.Connector))!;
+        position.Partial[gtid] = new() { [table] = 1 };
+        var offsets = catalog.PositionsOf(capture.Connector);
+        await offsets.WriteAsync(BinlogPosition.Name, JsonSerializer.Serialize(position, JsonSerializerOptions.Web), default);
+        await offsets.WriteAsync($"alarm cascade {table}", "it has a foreign key", default);
+
+        await capture.StartAsync();
+
+        await capture.ExpectAlarmAsync("had a foreign key");
+        await capture.RepairAsync("an earlier version has published", 1);
     }
 
     private static string Prepare(string xid, string sql) => $"XA START '{xid}'; {sql}; XA END '{xid}'; XA PREPARE '{xid}'";
