@@ -12,7 +12,9 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     private const string RequestOffset = "request ";
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
-    private readonly bool _wasReset = capture.Progress.NamesAfter(WrittenTopics.InheritedPrefix).Count > 0;
+
+    /// <summary>The topics that the connector wrote before a reset.</summary>
+    private readonly HashSet<string> _inherited = [.. capture.Progress.NamesAfter(WrittenTopics.InheritedPrefix)];
 
     /// <summary>The tables that have passed the checks since they were last altered.</summary>
     private readonly Dictionary<TableName, (CatalogTable Table, bool HasCascade)> _checked = [];
@@ -53,7 +55,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         // A stop keeps every change. That is better if no other table waits, and necessary for an outbox, whose rows do not stay.
         var stops = _skipped.Keys.Any(name => _settings.IsOutbox(name)
             || (tables.Count == 0 && (_settings.IsNamed(name) || capture.DefinitionOf(name) is not null)));
-        if (stops || (_progress.Gtids is null && !_wasReset)) ThrowIfAny(skipped);
+        if (stops || (_progress.Gtids is null && _inherited.Count == 0)) ThrowIfAny(skipped);
         foreach (var name in _skipped.Keys) capture.Retire(name);
         capture.Alarms.SetSkipped(skipped);
         capture.Records.Tables = [.. tables];
@@ -130,11 +132,14 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         // Topic names that differ only in dots and underscores collide. The table that has the topic keeps it.
         static string TopicOf(string name) => RouteTemplate.Escape(name).Replace('.', '_');
 
-        string? CollisionOf(string name) => published.Contains(name) || published.Contains(RouteTemplate.Escape(name))
+        string? CollisionOf(string name) => published.Contains(name) || IsInherited(name)
             || topics[TopicOf(name)].FirstOrDefault(other => other != name) is not { } owner
             ? null
             : $"{name} would share the topic of {owner}: rename it";
     }
+
+    private bool IsInherited(string name) =>
+        _inherited.Count > 0 && _inherited.Contains(RouteTemplate.Escape($"{capture.Context.Name}.{name}"));
 
     private IEnumerable<string> PublishedNames() => _progress.NamesAfter(SnapshotPosition.Prefix)
         .Where(name => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Shape.Length > 0);
@@ -162,6 +167,8 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')
             {(isNarrow ? $"AND TABLE_SCHEMA IN ({string.Join(", ", databases.Select(_ => "?"))})" : "")} ORDER BY 1, 2
             """, ct, isNarrow ? databases : []);
+        _settings.Established.UnionWith(
+            rows.Select(row => new TableName(row[0]!, row[1]!)).Where(name => IsInherited($"{name}")).Select(_settings.Fold));
         return
         [
             .. from row in rows

@@ -51,6 +51,8 @@ public sealed class MySqlSelectionTests(MySqlServers servers, SharedHarness shar
         await capture.RunAsync("INSERT INTO _prices_old VALUES (1)");
 
         await capture.ExpectAsync("_prices_old", "c{id:1}");
+        await capture.ResetAsync();
+        await capture.ExpectAsync("_prices_old", "c{id:1}", "t", "r{id:1}");
     }
 
     [SkippableTheory]
@@ -64,6 +66,8 @@ public sealed class MySqlSelectionTests(MySqlServers servers, SharedHarness shar
         await capture.RunAsync("INSERT INTO t_old VALUES (1)");
 
         await capture.ExpectAsync("t_old", "c{id:1}");
+        await capture.ResetAsync();
+        await capture.ExpectAsync("t_old", "c{id:1}", "t", "r{id:1}");
         await capture.RunAsync("RENAME TABLE `t.old` TO older");
         await capture.ExpectHealthyAsync(2);
     }
