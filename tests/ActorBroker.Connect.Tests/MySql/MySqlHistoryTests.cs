@@ -1,5 +1,4 @@
 using ActorBroker.Clients.Acceptance.Programs;
-using ActorBroker.MultiNode.Support;
 using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
 
 namespace ActorBroker.Connect.Tests.MySql;

@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Programs;
-using ActorBroker.MultiNode.Support;
 using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
 
 namespace ActorBroker.Connect.Tests.MySql;

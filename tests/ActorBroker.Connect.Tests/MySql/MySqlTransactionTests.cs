@@ -99,8 +99,9 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
     [MemberData(nameof(Kinds))]
     public async Task Snapshots_are_exact_while_XA_transactions_commit(string kind)
     {
-        await using var capture = await CreateAsync(
-            kind, "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (0, 0), (1, 0), (2, 0); CREATE TABLE bag AS SELECT * FROM t");
+        await using var capture = await CreateAsync(kind, """
+            CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (0, 0), (1, 0), (2, 0); CREATE TABLE bag AS SELECT * FROM t
+            """);
         using var stop = new CancellationTokenSource();
         var writers = Task.WhenAll(Enumerable.Range(0, 3).Select(async id =>
         {
