@@ -16,8 +16,8 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>The nodes that are down or have a fault now.</summary>
     public HashSet<Node> Faulty { get; } = [];
 
-    /// <summary>The topics with one replica, or with one that was down at their creation and so cannot vouch for them. One power failure
-    /// rightly raises a doubt about their last records.</summary>
+    /// <summary>The topics with too few replicas, or with one that was down at their creation and so cannot vouch for them. One power
+    /// failure raises a doubt about their last records.</summary>
     public HashSet<string> TopicsWithoutSpare { get; } = [];
 
     /// <summary>The topics that were deleted before the finalization, of which a metadata snapshot has no record. A node that has missed

@@ -175,5 +175,8 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
             IsMixed = run.Cluster.Bug == InjectedBug.None,    // self-healing could hide an injected bug
             Damage = isDamaged ? new DiskDamage(run.World, Nodes, served, losesUnflushed: isFlushed) : null,
         }.InjectAsync(TimeSpan.FromSeconds(step.Number(0)));
+
+        // The faults include power failures, which partitions with one or two replicas cannot always rule out as a loss.
+        if (run.Budget.HasPairs && !isFlushed) run.Budget.TopicsWithoutSpare.UnionWith(run.Cluster.Image.Topics.Keys);
     }
 }
