@@ -2,7 +2,6 @@ extern alias Connect;
 
 using System.CommandLine;
 using ActorBroker.Cli.Commands;
-using ActorBroker.Cli.Output;
 using Connect::ActorBroker.Connect.Running;
 
 namespace ActorBroker.Cli.Connectors;

@@ -36,11 +36,10 @@ internal sealed class Database(string address) : IAsyncDisposable
             if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
         }
 
-        // In the lower modes, Npgsql ignores the authority.
-        if (!string.IsNullOrEmpty(address.RootCertificate) && address.SslMode < SslMode.VerifyCA)
+        // In these modes, Npgsql ignores the authority.
+        if (!string.IsNullOrEmpty(address.RootCertificate) && address.SslMode is SslMode.Allow or SslMode.Prefer or SslMode.Require)
         {
-            address.SslMode = address.SslMode != SslMode.Disable ? SslMode.VerifyCA
-                : throw new ConnectorException($"the setting {setting} has a Root Certificate and SSL Mode=Disable: remove one of them");
+            address.SslMode = SslMode.VerifyCA;
         }
 
         // Otherwise Npgsql sends the password of the worker's OS account.

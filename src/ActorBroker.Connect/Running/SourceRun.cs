@@ -10,9 +10,6 @@ internal sealed class SourceRun(
     SourceConnector source, Transforms transforms, ConnectorTransactions transactions, SourceResources resources, TopicTables tables,
     KeyedTopics keyed, WrittenTopics written)
 {
-    /// <summary>The prefix of offsets whose values are alarms.</summary>
-    public const string AlarmOffset = KnownLosses.Prefix;
-
     /// <summary>The prefix of the offsets <c>route TOPIC TARGET</c>, which record the targets of field-based routing.</summary>
     private const string RouteOffset = "route";
     private readonly List<Record> _records = [];
