@@ -51,6 +51,11 @@ internal sealed class RetryingHttpClient : IDisposable
 
         _headers.TryAdd("User-Agent", "ActorBroker");
         _authorities = _settings.OptionalText("authorities") is { } file ? _settings.SecretPath(file) : null;
+        if (_authorities is not null && Address.Scheme != "https")
+        {
+            throw new ConnectorException($"the setting authorities needs TLS: begin the setting {setting} with https://");
+        }
+
         _timeout = _settings.Duration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
         _pauses = new(_settings.Duration("retry-pause", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(1), PauseMax), PauseMax);
         Retries = _settings.Count("retries", 5, 0, 1000);
