@@ -44,6 +44,9 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
     /// <summary>A filter or a route by a field applies, so an update may be the first record of its row that a target gets.</summary>
     internal bool MovesRows { get; init; }
 
+    /// <summary>Losses that the sink has noticed, and that do not stop it.</summary>
+    internal List<(SinkLoss Cause, TopicPartition Partition, string Because)> Losses { get; } = [];
+
     internal ConnectorTask Task { get; init; } = ConnectorTask.Single;
 
     /// <summary>The connector's offsets began under release 1.0, whose output it has to stay compatible with.</summary>

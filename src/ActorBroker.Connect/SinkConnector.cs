@@ -21,18 +21,28 @@ public abstract class SinkConnector : Connector
     /// <summary>How long the commit of offsets may be deferred, for a sink whose target skips the records that it already has.</summary>
     internal virtual TimeSpan CommitInterval => TimeSpan.Zero;
 
+    /// <summary>Whether the sink can write its other targets after a failure, once <see cref="CheckServerAsync"/> has passed.</summary>
+    internal virtual bool IsolatesTargets => false;
+
+    /// <summary>The setting that names the sink's server, with its secrets unresolved.</summary>
+    internal virtual string? Address => null;
+
     /// <summary>Validates the target before the first batch.</summary>
     public virtual Task OpenAsync(CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>Durably writes or rejects every record. Must be idempotent, because records are redelivered after a crash.</summary>
     public abstract Task WriteAsync(SinkBatch batch, CancellationToken ct);
 
-    /// <summary>Throws if a target has lost what was written to it. Called at the start, and regularly while no record comes.</summary>
+    /// <summary>Repeats the checks of <see cref="OpenAsync"/>. Called regularly, and after a failure, whose remains it discards.</summary>
+    internal virtual Task CheckServerAsync(CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Throws if a target has lost what was written to it. Called at the start, and regularly.</summary>
     /// <param name="sinkState">A copy of <see cref="SinkBatch.Notes"/>.</param>
-    /// <param name="targets">The task's partitions, by target.</param>
-    internal virtual Task CheckAsync(
-        IDictionary<string, string> sinkState, ILookup<string, TopicPartition> targets, CancellationToken ct) =>
-        Task.CompletedTask;
+    /// <param name="target">A target, with the task's partitions that feed it.</param>
+    /// <returns>An alarm that lasts until the next call, or null.</returns>
+    internal virtual Task<string?> CheckAsync(
+        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct) =>
+        Task.FromResult<string?>(null);
 }
 
 /// <summary>How records are batched for a sink.</summary>

@@ -3,6 +3,7 @@ using ActorBroker.Connect;
 using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Schemas;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
@@ -60,6 +61,9 @@ internal sealed class TableBatch
     /// them.</summary>
     public Rejection? Gap { get; private set; }
 
+    /// <summary>Whether a gap or a change event became a dead letter, other than those that <see cref="KeyHistory"/> follows.</summary>
+    public bool HasMissedRecords { get; private set; }
+
     /// <summary>The next offset of each partition, after this batch.</summary>
     public List<long> Offsets { get; }
 
@@ -107,6 +111,7 @@ internal sealed class TableBatch
     {
         Rejections.Add(Gap = gap);
         if (Mode == TableMode.Upsert && State.Latest is not null) State.Keys.Incomplete.Add(partition);
+        else HasMissedRecords = true;
     }
 
     /// <exception cref="ConnectorException">The schema registry is unavailable.</exception>
@@ -229,6 +234,10 @@ internal sealed class TableBatch
         {
             key = UnifiedOf(key) ?? key;
             State.Keys.Reject(RowKey.Of(record.Partition, key));
+        }
+        else if (!HasMissedRecords)
+        {
+            HasMissedRecords = State.Latest is not null || SinkLosses.IsChangeEvent(record.Headers, record.Value);
         }
 
         Advance(record.Partition, record.Offset.Value + 1);

@@ -64,7 +64,7 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
         var offsets = TableNames.ParseOffsets(positions.GetValueOrDefault(TableNames.OffsetsEntry));
         var lag = new ConnectorLag(TableTail.LagOf(offsets, ends), Unit, positions.GetValueOrDefault(TableRun.AlarmEntry));
-        return new(lag, positions, options.CommitInterval);
+        return new(lag, positions, options.CommitInterval) { Losses = KnownLosses.AlarmOf(context.Name, positions) };
     }
 
     public override Task RemoveAsync(CancellationToken ct) => tableContext.Store.DeleteFolderAsync(TableFolder.ParentOf(context.Name), ct);

@@ -18,10 +18,14 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     /// <summary>The offsets up to which retention may delete are updated only once in this many commit intervals, because that changes the
     /// cluster's metadata.</summary>
     private const int IntervalsPerRelease = 5;
+    private const string LossSuffix = " (the table may differ from its topic)";
     private static readonly TimeSpan MetadataCheckInterval = TimeSpan.FromMinutes(5);
     private readonly StoredTables _stored = new(tableContext.Store, context.Name);
     private readonly RecordCodecs _codecs = new(context.Client);
     private readonly TableBackground _background = new(tableContext, context.Clock);
+
+    /// <summary>The <see cref="KnownLosses"/> for the next commit, by cause.</summary>
+    private readonly Dictionary<string, string> _losses = [];
     private TableWriter? _table;
     private long? _caughtUpAt;
     private long? _releasedAt;
@@ -45,7 +49,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         if (TableTail.LagOf(ends, table.Offsets) > 0) await ReportLostRecordsAsync(table, topic, options, ct);
         if (TableTail.LagOf(table.Offsets, ends) >= (isDue ? 1 : _batchRecords))
         {
-            if (await LogRewrites.FindAsync(table, topic, ends, context.Client, context.Clock, ct)) table.State.Alarms.Notify(AheadAlarm);
+            if (await LogRewrites.FindAsync(table, topic, ends, context.Client, context.Clock, ct)) Raise(table.State, "ahead", AheadAlarm);
             await tableContext.RunLimitedAsync(() => TakeRecordsAsync(table, ends, options, ct), ct);
             if (TableTail.LagOf(table.Offsets, ends) == 0) _caughtUpAt = startedAt;
         }
@@ -54,7 +58,8 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         if (_mayNeedMerge) await tableContext.RunLimitedAsync(() => table.MergeAsync(ct), ct);
         if (_mayNeedMerge || (isDue && table.HasExpiredSnapshots(options.SnapshotRetention))) await CommitAsync(table, options, null, ct);
         await _background.StepAsync(table.Folder, table.Version!, options.CleanupDelay);
-        var alarm = AlarmOf(table, options, ends) ?? _background.Alarm ?? table.Alarm;
+        var alarm = AlarmOf(table, options, ends) ?? _background.Alarm
+            ?? table.AlarmOf(part => !part.EndsWith(LossSuffix, StringComparison.Ordinal));
         await log.CommitAsync([], [], new Dictionary<string, string?> { [AlarmEntry] = alarm }, 0, ct);
         return table.Version != version ? TimeSpan.Zero : options.CommitInterval < Poll ? options.CommitInterval : Poll;
     }
@@ -64,6 +69,9 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         _table?.Dispose();
         return _background.DisposeAsync();
     }
+
+    /// <summary>The status shows a loss until it is accepted. Queries read only the table, which has it as a notice for a day.</summary>
+    private void Raise(TableState state, string cause, string because) => state.Alarms.Notify(_losses[cause] = because + LossSuffix);
 
     private bool HasPassed(long? since, TimeSpan time) => since is null || context.Clock.GetElapsedTime(since.Value) >= time;
 
@@ -83,7 +91,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         if (table.Alarm?.Contains(AheadAlarm, StringComparison.Ordinal) == true) return;
         var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.ConfirmedLatest, ct);
         if (TableTail.LagOf(ends, table.Offsets) == 0) return;
-        table.State.Alarms.Notify(AheadAlarm);
+        Raise(table.State, "ahead", AheadAlarm);
         await CommitAsync(table, options, null, ct);
     }
 
@@ -120,7 +128,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
             if ((_table = await RestoredTables.OpenAsync(tableContext, _stored, restores, context.Clock, ct)) is null)
             {
                 _table = TableWriter.Create(tableContext, options, context.Clock);
-                _table.State.Alarms.Notify("the table was built anew after the restore, because no version of the old one in "
+                Raise(_table.State, "restored", "the table was built anew after the restore, because no version of the old one in "
                     + $"{TableFolder.ParentOf(context.Name)} has all its files");
             }
 
@@ -137,7 +145,12 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
 
         // Under load, a commit is made as soon as a batch would be full, so that no backlog is left when the interval ends.
         if (batch.Fill > 0.1) _batchRecords = Math.Max(1, (long)((batch.Accepted + batch.Rejections.Count) / batch.Fill));
-        if (table.Offsets is not [] && FindRowMismatchWarning(table, batch, options) is { } doubt) batch.State.Alarms.Notify(doubt);
+        if (table.Offsets is not [] && FindRowMismatchWarning(table, batch, options) is { } warning) Raise(batch.State, "rows", warning);
+        if (batch.HasMissedRecords)
+        {
+            Raise(batch.State, "missed", $"records were missed: see {context.Name}{InternalNames.DeadLettersSuffix}. {Rebuild}");
+        }
+
         await table.WriteAsync(batch, ct);
         await CommitAsync(table, options, batch, ct);
     }
@@ -178,6 +191,8 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
                 ? setting
                 : table.Metadata.Layout.Partitioning,
         };
+        foreach (var (cause, text) in _losses) entries[KnownLosses.NameOf(cause, options.Topic)] = text;
+        _losses.Clear();
         await log.CommitAsync([], batch?.Rejections ?? [], entries, batch?.Accepted ?? 0, ct);
         _mayNeedMerge = true;
         if (tableContext.AfterCommit is not null) await _stored.CopyMetadataAsync(version.MetadataUrl, version.Metadata, ct);

@@ -35,9 +35,7 @@ internal sealed class TableWriter : IDisposable
     public TableState State { get; private set; }
 
     /// <summary>How the table is known to differ from its source; null if it does not.</summary>
-    public string? Alarm =>
-        string.Join(". Also, ", State.Alarms.At(NowMs).Prepend(State.Keys.Alarm).Append(State.Partitioning.Problem).OfType<string>())
-            is [_, ..] all ? all.ReplaceLineEndings(" ") : null;    // quoted values must not forge log lines
+    public string? Alarm => AlarmOf(_ => true);
 
     /// <summary>The next offset of each partition. Partitions beyond its length are at 0.</summary>
     public long[] Offsets { get; private set; }
@@ -75,6 +73,11 @@ internal sealed class TableWriter : IDisposable
         if (metadata.ManifestLists is [.., var current]) await table._files.LoadAsync(current, ct);
         return table;
     }
+
+    /// <summary>Some parts of <see cref="Alarm"/>.</summary>
+    public string? AlarmOf(Func<string, bool> isWanted) => string.Join(
+        ". Also, ", State.Alarms.At(NowMs).Prepend(State.Keys.Alarm).Append(State.Partitioning.Problem).OfType<string>().Where(isWanted))
+        is [_, ..] all ? all.ReplaceLineEndings(" ") : null;    // quoted values must not forge log lines
 
     /// <summary>Applies those settings that can still change once a table has rows.</summary>
     public void Apply(TableOptions options)

@@ -26,6 +26,8 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     private readonly HashSet<string> _collated = [];
     private bool _hasTransactions;
 
+    public string Address => context.Settings.Unresolved("to");
+
     public bool TakesOpaqueValues => false;
 
     public async Task OpenAsync(CancellationToken ct)
@@ -49,9 +51,12 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         var found = await _mongo.ListAsync(target, ct) is [var one] && one["type"] == "collection" ? one : null;
         if (found?["options"].AsBsonDocument.Contains("collation") == true) _collated.Add(target);
         var id = found is null ? null : MongoConnection.IdOf(found);
-        return id is not null && (known ?? id) == id ? id : throw new ConnectorException(known is null
-            ? $"{target} is a view or a time series, and cannot be written by key: give another name with the setting route"
-            : $"the collection {target} lacks what was written to it: it was dropped or replaced. {SinkRun.RecoveryAdvice}");
+        if (id is not null && (known ?? id) == id) return id;
+        throw known is null
+            ? new($"{target} is a view or a time series, and cannot be written by key: give another name with the setting route")
+            : new ConnectorException(
+                $"the collection {target} lacks what was written to it: it was dropped or replaced. {SinkRun.RecoveryAdvice}",
+                new SinkLossException(SinkLoss.Replaced, note => note == StoreSink.NoteOf(target)));
     }
 
     public async Task<string?> ReadPositionAsync(TopicPartition partition, CancellationToken ct) =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Stores;
 using StackExchange.Redis;
 
@@ -63,25 +64,32 @@ internal sealed class RedisConnection : IAsyncDisposable
     private string AclAdvice => "To allow what the sink needs, run "
         + $"ACL SETUSER {_options.User ?? "default"} ~* +@read +@write +@scripting +@connection +info";
 
-    /// <summary>Connects, and refuses a server that could lose keys unnoticed.</summary>
+    /// <summary>Connects unless it is connected, and refuses a server that could lose keys unnoticed.</summary>
     public async Task OpenAsync(CancellationToken ct)
     {
-        if (_options.Ssl) UseTls();
-        _connection = await RunAsync(ConnectAsync, CancellationToken.None);
+        if (_options.Ssl && _connection is null) UseTls();
+        _connection ??= await RunAsync(ConnectAsync, CancellationToken.None);
 
         // The driver goes on as the default user if the password is refused and that user needs none.
         object[] credentials = _options.User is { } user ? [user, _options.Password!] : [_options.Password!];
         if (_options.Password is not "") await RunAsync(() => Database.ExecuteAsync("AUTH", credentials), ct);
         var info = $"{await RunAsync(() => Database.ExecuteAsync("INFO"), ct)}".Split("\r\n").Select(line => line.Split(':', 2))
             .Where(pair => pair.Length == 2).ToLookup(pair => pair[0], pair => pair[1]);
+        var evictsAnyKey = Info("maxmemory") != "0" && Info("maxmemory_policy").StartsWith("allkeys", StringComparison.Ordinal);
         var problem = Version.TryParse(Info("redis_version"), out var version) && version < VersionMin
             ? $"has version {version}, and the sink needs {VersionMin} or later"
             : Info("cluster_enabled") == "1" ? "is in cluster mode, where a batch cannot be written atomically: use a server without it"
             : Info("role") == "slave" ? "is a replica: name its primary"
-            : Info("maxmemory") != "0" && Info("maxmemory_policy").StartsWith("allkeys", StringComparison.Ordinal)
+            : evictsAnyKey
                 ? $"may evict the sink's positions ({Info("maxmemory_policy")}): run CONFIG SET maxmemory-policy volatile-lru, "
                     + "which evicts only keys that expire"
             : null;
+        if (evictsAnyKey && Info("evicted_keys") is not ("0" or ""))
+        {
+            throw new ConnectorException(
+                $"Redis at {_server} has evicted keys, and {problem}. {SinkRun.RecoveryAdvice}", new SinkLossException(SinkLoss.Damaged));
+        }
+
         if (problem is not null) throw new ConnectorException($"Redis at {_server} {problem}");
         ReportsExpiryTimes = version >= ExpiryTimeVersionMin;
 

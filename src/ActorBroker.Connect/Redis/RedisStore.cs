@@ -21,6 +21,8 @@ internal sealed partial class RedisStore(ConnectorContext context) : IKeyedStore
     private readonly RedisValues _values = new(context.Settings);
     private readonly string _positions = $"{RedisScripts.Prefix}positions:{context.Name}";
 
+    public string Address => context.Settings.Unresolved("to");
+
     public bool TakesOpaqueValues => !_values.IsHash;
 
     public Task OpenAsync(CancellationToken ct) => _redis.OpenAsync(ct);

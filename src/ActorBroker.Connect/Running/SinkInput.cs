@@ -38,6 +38,9 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     public static HashSet<string> RoutesOf(TopicPartition partition, IDictionary<string, string> sinkState) =>
         sinkState.TryGetValue(RoutesKeyOf(partition), out var json) ? JsonSerializer.Deserialize<HashSet<string>>(json)! : [];
 
+    /// <summary>Makes the next batch ask the schema registry again.</summary>
+    public void ForgetFailure() => _registryFailure = null;
+
     /// <returns>The records for the sink. The others are filtered out, or rejected in the batch.</returns>
     public async Task<List<Record>> PrepareAsync(List<Record> records, SinkBatch batch, CancellationToken ct)
     {

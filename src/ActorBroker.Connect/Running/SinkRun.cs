@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.IO.Hashing;
+using System.Runtime.ExceptionServices;
+using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Codecs;
@@ -12,18 +15,30 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Consumes topics and delivers their records to a sink in batches.</summary>
 /// <remarks>Stored offsets: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, the end of the batch in flight, for a sink that
 /// needs exactly the same batch again after a failure; <c>topic orders</c>, the ID of the topic that the offsets refer to; <c>tasks</c>,
-/// the task count that wrote them; <c>note NAME</c>, an entry of the sink's state. All tasks share one set of entries, and each writes
-/// those of its partitions.</remarks>
+/// the task count that wrote them; <c>note NAME</c>, an entry of the sink's state; <c>stopped orders-3</c> and
+/// <c>checked orders-3</c>, alarms. All tasks share one set of entries, and each writes those of its partitions.</remarks>
 internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions)
 {
-    public const string RecoveryAdvice = "`actorbroker connect offsets NAME --reset` starts over with the retained records";
+    public const string RecoveryAdvice = "`actorbroker connect offsets NAME --reset` starts over with the retained records. "
+        + "For an equal copy of a table, empty the target before that, and run `actorbroker connect snapshot SOURCE TABLE` after it "
+        + "if the topic no longer has every row";
+
     private const string SinkStatePrefix = "note ";
 
     /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
     private const string CreatedByFirstReleaseKey = "created by 1.0";
 
-    /// <summary>An idle sink checks its target once in this many lag measurements.</summary>
-    private const int IdleRoundsMax = 5;
+    /// <summary>Has a hash of the <see cref="SinkConnector.Address"/> with which the sink last started. It is too short to reveal a
+    /// password in that setting.</summary>
+    private const string ServerKey = "server";
+
+    /// <summary>A sink checks its targets, and retries the stopped ones, once in this many lag measurements.</summary>
+    private const int MeasurementsPerCheck = 5;
+
+    /// <summary>A busy sink with many targets writes at least this many times as long as it checks.</summary>
+    private const int WriteTimePerCheckTime = 30;
+
+    private const int AlarmsMax = 5;
 
     private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
     private readonly SinkBatching _batching = sink.Batching;
@@ -34,6 +49,15 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
     private readonly Dictionary<string, string?> _deferred = [];
     private int _deferredRecords;
     private long _committedAt;
+    private long? _checkedAt;
+    private TimeSpan _checkTime;
+    private TopicPartition[] _partitions = [];
+
+    private SinkStops Stops => field ??= new(common, _deferred);
+
+    private SinkLosses Losses => field ??= new(common, _deferred);
+
+    private TopicPartition[] Active => Array.FindAll(_partitions, partition => !Stops.IsStopped(partition));
 
     /// <summary>Includes the deferred offsets.</summary>
     private ImmutableDictionary<string, string> Positions => _deferred.Aggregate(
@@ -43,8 +67,11 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         BrokerAdmin admin, CommonSettings common, ConnectorTask task, IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
     {
         var topics = await TopicsAsync(admin, common, ct);
-        var alarm = common.AlarmFor(topics.Select(topic => topic.Name));
         var partitions = PartitionsOf(topics, task);
+        string[] alarms = [.. partitions.Select(SinkStops.NameOf).Concat(partitions.Select(AlarmKeyOf)).Select(offsets.GetValueOrDefault)
+            .Append(common.AlarmFor(topics.Select(topic => topic.Name))).OfType<string>().Distinct()];
+        var alarm = alarms is [] ? null : string.Join(". Also, ", alarms.Take(AlarmsMax))
+            + (alarms.Length > AlarmsMax ? $". `actorbroker connect offsets NAME` shows {alarms.Length - AlarmsMax} more" : "");
         if (partitions.Length == 0) return new(0, "records", alarm);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
         var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
@@ -64,37 +91,30 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
     public async Task RunAsync(CancellationToken ct)
     {
         await transactions.FenceOtherTasksAsync(ct);
-        await sink.OpenAsync(ct);
-        await CheckAllAsync(ct);
-        Dictionary<string, string?> opened = new() { [ConnectorTask.Setting] = $"{transactions.AssignedTask.Count}" };
-        if (!transactions.Positions.IsEmpty && !transactions.Positions.ContainsKey(ConnectorTask.Setting))
+        if (!Positions.IsEmpty && !Positions.ContainsKey(ConnectorTask.Setting)) _deferred[CreatedByFirstReleaseKey] = "true";
+        _deferred[ConnectorTask.Setting] = $"{transactions.AssignedTask.Count}";
+        _deferred[ServerKey] = sink.Address is { } to ? $"{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(to)) >> 16:x4}" : null;
+        _partitions = PartitionsOf(await TopicsAsync(workerContext.Client.Admin, common, ct), transactions.AssignedTask);
+        await CheckServerAsync(sink.OpenAsync, ct);
+        while (true)
         {
-            opened[CreatedByFirstReleaseKey] = "true";
-        }
-
-        await transactions.CommitAsync([], [], opened, 0, ct);
-        try
-        {
-            while (true)
+            try
             {
-                try
-                {
-                    var partitions = await FindPartitionsAsync(ct);
-                    await RedeliverAsync(partitions, ct);
-                    if (partitions.Length > 0) await FollowAsync(partitions, ct);
-                    else await Task.Delay(workerContext.Options.MeasureInterval, _clock, ct);
-                }
-                catch (RewindException lost)
-                {
-                    await RewindAsync(lost, ct);
-                    await CheckAllAsync(ct);
-                }
+                await RefreshAsync(isBusy: false, ct);
+                await RedeliverAsync(Active, ct);
+                if (Active is [_, ..] active) await FollowAsync(active, ct);
+                else await Task.Delay(workerContext.Options.MeasureInterval, _clock, ct);
             }
-        }
-        catch (OffsetOutOfRangeException gone)
-        {
-            throw new ConnectorException(
-                $"records of {gone.Partition} from offset {gone.Offset} on were deleted before they were read: {RecoveryAdvice}", gone);
+            catch (RewindException lost)
+            {
+                (_deferred[$"{lost.Partition}"], _deferred[SinkStatePrefix + lost.Note.Key]) = ($"{lost.Offset}", lost.Note.Value);
+                _checkedAt = null;
+                await CommitAsync([], ct);
+            }
+            catch (OffsetOutOfRangeException gone) when (gone is { Partition: { } partition, Offset: { } offset })
+            {
+                await StopAsync(TargetOf(partition), await ExplainAsync(gone, ct), new() { [partition] = offset + 1 }, ct);
+            }
         }
     }
 
@@ -111,33 +131,141 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
 
     private static string InFlightKeyOf(TopicPartition partition) => $"writing {partition}";
 
+    private static string AlarmKeyOf(TopicPartition partition) => $"checked {partition}";
+
+    private static bool IsFailure(Exception thrown, CancellationToken ct) => thrown is not RewindException && !ct.IsCancellationRequested;
+
     private Dictionary<string, string> SinkState() => SinkStateOf(Positions);
 
-    private Task CheckAsync(TopicPartition[] partitions, CancellationToken ct) =>
-        sink.CheckAsync(SinkState(), partitions.ToLookup(partition => common.Transforms.Route(partition.Topic)), ct);
+    private string TargetOf(TopicPartition partition) => common.Transforms.Route(partition.Topic);
 
-    /// <summary>Checks the targets of all partitions, and goes back where they have lost writes.</summary>
-    private async Task CheckAllAsync(CancellationToken ct)
+    private async Task<ConnectorException> ExplainAsync(OffsetOutOfRangeException gone, CancellationToken ct)
     {
-        var partitions = PartitionsOf(await TopicsAsync(workerContext.Client.Admin, common, ct), transactions.AssignedTask);
-        while (true)
+        var (partition, offset) = (gone.Partition!.Value, gone.Offset);
+        var starts = await workerContext.Client.Admin.OffsetsAsync([partition], OffsetSpec.Earliest, ct: ct);
+
+        // New records soon make a shortened log long enough to hide its loss.
+        return offset < starts[partition].Offset
+            ? new($"records of {partition} from offset {offset} on were deleted before they were read: {RecoveryAdvice}", gone)
+            : new($"{partition} has lost records before offset {offset}, and the sink skips the new ones there: {RecoveryAdvice}",
+                new SinkLossException(SinkLoss.Ahead));
+    }
+
+    /// <summary>Finds the task's partitions, and checks their targets if that is due.</summary>
+    private async Task RefreshAsync(bool isBusy, CancellationToken ct)
+    {
+        var topics = await TopicsAsync(workerContext.Client.Admin, common, ct);
+        _partitions = PartitionsOf(topics, transactions.AssignedTask);
+        var age = _checkedAt is { } last ? _clock.GetElapsedTime(last) : TimeSpan.MaxValue;
+        var isDue = age >= MeasurementsPerCheck * workerContext.Options.MeasureInterval
+            && (!isBusy || age >= WriteTimePerCheckTime * _checkTime);
+        if (isDue) Stops.Retry();
+        var positions = Positions;
+        foreach (var topic in topics.Where(topic => positions.GetValueOrDefault(IdOf(topic)) != $"{topic.Id}"))
+        {
+            if (!positions.ContainsKey(IdOf(topic))) _deferred[IdOf(topic)] = $"{topic.Id}";
+            else if (Active.Any(partition => partition.Topic == topic.Name))
+            {
+                var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records: {RecoveryAdvice}";
+                await StopAsync(common.Transforms.Route(topic.Name), new ConnectorException(reason), [], ct);
+            }
+        }
+
+        if (isDue) await CheckAsync(ct);
+        if (_deferred.Count > 0) await CommitAsync([], ct);
+    }
+
+    private async Task CheckAsync(CancellationToken ct)
+    {
+        var (startedAt, positions, sinkState) = (_clock.GetTimestamp(), Positions, SinkState());
+        await CheckServerAsync(sink.CheckServerAsync, ct);
+        foreach (var partitions in Active.GroupBy(TargetOf))
         {
             try
             {
-                await CheckAsync(partitions, ct);
-                return;
+                if (partitions.Select(each => positions.GetValueOrDefault(SinkLosses.NameOf(SinkLoss.Replaced, each))).Max() is { } loss)
+                {
+                    throw new ConnectorException($"{loss}. `actorbroker connect accept NAME` continues with the copy as it is");
+                }
+
+                string? alarm = null;
+                var targets = from partition in partitions
+                              from name in SinkInput.RoutesOf(partition, sinkState).DefaultIfEmpty(partitions.Key)
+                              group partition by common.Transforms.RoutesByField ? name : partitions.Key;
+                foreach (var target in targets) alarm = await sink.CheckAsync(sinkState, target, ct) ?? alarm;
+                foreach (var partition in partitions)
+                {
+                    _deferred[AlarmKeyOf(partition)] = alarm;
+                    Stops.Advance(partition, OffsetOf(positions, $"{partition}") ?? Offset.Zero);
+                }
             }
-            catch (RewindException lost)
+            catch (Exception failure) when (IsFailure(failure, ct))
             {
-                await RewindAsync(lost, ct);
+                await StopAsync(partitions.Key, failure, [], ct);
             }
+        }
+
+        (_checkedAt, _checkTime) = (_clock.GetTimestamp(), _clock.GetElapsedTime(startedAt));
+    }
+
+    /// <summary>A loss of the server affects all that was written to it.</summary>
+    private async Task CheckServerAsync(Func<CancellationToken, Task> check, CancellationToken ct)
+    {
+        try
+        {
+            await check(ct);
+        }
+        catch (ConnectorException failure)
+        {
+            var positions = Positions;
+            await StoreLossAsync(Array.FindAll(_partitions, partition => positions.ContainsKey($"{partition}")), failure, ct);
+            throw;
         }
     }
 
-    private Task RewindAsync(RewindException lost, CancellationToken ct)
+    private async Task StoreLossAsync(TopicPartition[] partitions, Exception failure, CancellationToken ct)
     {
-        (_deferred[$"{lost.Partition}"], _deferred[SinkStatePrefix + lost.Note.Key]) = ($"{lost.Offset}", lost.Note.Value);
-        return CommitAsync([], ct);
+        if (failure.InnerException is not SinkLossException loss || partitions is []) return;
+
+        // A mistaken change of the address must not leave a loss behind when it is undone.
+        if (transactions.Positions.TryGetValue(ServerKey, out var server) && server != Positions.GetValueOrDefault(ServerKey))
+        {
+            ExceptionDispatchInfo.Throw(failure);
+        }
+
+        foreach (var partition in partitions) Losses.Raise(loss.Cause, partition, failure.Message);
+        foreach (var note in SinkState().Keys.Where(loss.Invalidates)) _deferred[SinkStatePrefix + note] = null;
+        await transactions.StoreAsync([], [], _deferred, ct);
+    }
+
+    /// <summary>Stops reading the partitions of a target. The run fails instead if no other target could continue.</summary>
+    /// <param name="ends">The ends of the batch that failed.</param>
+    private async Task StopAsync(string target, Exception failure, Dictionary<TopicPartition, Offset> ends, CancellationToken ct)
+    {
+        var partitions = Array.FindAll(_partitions, partition => TargetOf(partition) == target);
+        await StoreLossAsync(partitions, failure, ct);
+        if (!Active.Except(partitions).Any()) ExceptionDispatchInfo.Throw(failure);
+        await RecoverAsync(failure, ct);
+        foreach (var partition in partitions) Stops.Stop(partition, failure.Message, ends.GetValueOrDefault(partition));
+
+        // A failure may take longer than the time between two retries, and the other targets need their turn.
+        if (ends.Count > 0) _checkedAt = _clock.GetTimestamp();
+        await CommitAsync([], ct);
+    }
+
+    /// <summary>Rethrows a failure, unless the sink and its server can go on.</summary>
+    private async Task RecoverAsync(Exception failure, CancellationToken ct)
+    {
+        if (!sink.IsolatesTargets) ExceptionDispatchInfo.Throw(failure);
+        _input.ForgetFailure();
+        try
+        {
+            await CheckServerAsync(sink.CheckServerAsync, ct);
+        }
+        catch (Exception consequence) when (IsFailure(consequence, ct))
+        {
+            ExceptionDispatchInfo.Throw(failure);
+        }
     }
 
     private async Task CommitAsync(Rejection[] rejections, CancellationToken ct)
@@ -145,24 +273,6 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         await transactions.CommitAsync([], rejections, _deferred, _deferredRecords, ct);
         _deferred.Clear();
         (_deferredRecords, _committedAt) = (0, _clock.GetTimestamp());
-    }
-
-    private async Task<TopicPartition[]> FindPartitionsAsync(CancellationToken ct)
-    {
-        var topics = await TopicsAsync(workerContext.Client.Admin, common, ct);
-        Dictionary<string, string?> ids = [];
-        foreach (var (name, id) in topics.Select(topic => (IdOf(topic), $"{topic.Id}")))
-        {
-            if (!Positions.TryGetValue(name, out var known)) ids[name] = id;
-            else if (known != id)
-            {
-                throw new ConnectorException(
-                    $"{name} was deleted and created again, so the stored offsets refer to other records: {RecoveryAdvice}");
-            }
-        }
-
-        if (ids.Count > 0) await transactions.CommitAsync([], [], ids, 0, ct);
-        return PartitionsOf(topics, transactions.AssignedTask);
     }
 
     private Consumer<byte[], byte[]> Read(IEnumerable<TopicPartition> partitions)
@@ -189,20 +299,20 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         await DeliverAsync(await consumer.ToListAsync(ct), ends, ct);
     }
 
-    /// <summary>Consumes until the set of partitions changes.</summary>
+    /// <summary>Consumes until the set of active partitions changes.</summary>
     private async Task FollowAsync(TopicPartition[] partitions, CancellationToken ct)
     {
         await using var consumer = Read(partitions);
         await using var feed = new Feed<Record>(consumer, _clock, ct);
-        for (var (checkedAt, idleRounds) = (_clock.GetTimestamp(), 0L); ;)
+        for (var refreshedAt = _clock.GetTimestamp(); !partitions.Any(Stops.IsStopped);)
         {
             if (_deferred.Count > 0 && !await feed.WaitAsync(sink.CommitInterval)) await CommitAsync([], ct);
             var records = await CollectAsync(feed);
-            if (records.Count == 0 && ++idleRounds % IdleRoundsMax == 0) await CheckAsync(partitions, ct);
-            if (_clock.GetElapsedTime(checkedAt) >= workerContext.Options.MeasureInterval)
+            if (_clock.GetElapsedTime(refreshedAt) >= workerContext.Options.MeasureInterval)
             {
-                if (!partitions.ToHashSet().SetEquals(await FindPartitionsAsync(ct))) return;
-                checkedAt = _clock.GetTimestamp();
+                await RefreshAsync(isBusy: records.Count > 0, ct);
+                if (!partitions.ToHashSet().SetEquals(Active)) return;
+                refreshedAt = _clock.GetTimestamp();
             }
 
             // The consumer's position skips transaction markers, but never a record that is not yet delivered.
@@ -260,8 +370,18 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
             MovesRows = common.Transforms.MovesRows,
             StopsAtRejection = common.DeadLetterTopic is null,
         };
-        changed.AddRange(await _input.PrepareAsync(records, batch, ct));
-        if (changed.Count > 0) await sink.WriteAsync(batch, ct);
+        try
+        {
+            changed.AddRange(await _input.PrepareAsync(records, batch, ct));
+            if (changed.Count > 0) await sink.WriteAsync(batch, ct);
+        }
+        catch (Exception failure) when (IsFailure(failure, ct))
+        {
+            await IsolateAsync(records, ends, failure, ct);
+            return;
+        }
+
+        Losses.Apply(batch, records, positions, sink.KeepsCurrentRows);
         Rejection[] rejections =
         [
             .. from record in records
@@ -272,8 +392,26 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         ];
         foreach (var (name, note) in batch.Notes) _deferred[SinkStatePrefix + name] = note;
         foreach (var (partition, end) in ends) (_deferred[$"{partition}"], _deferred[InFlightKeyOf(partition)]) = ($"{end}", null);
+        foreach (var (partition, end) in ends) Stops.Advance(partition, end);
         _deferredRecords += records.Count - rejections.Length;
         var isDue = sink.CommitInterval == TimeSpan.Zero || _clock.GetElapsedTime(_committedAt) >= sink.CommitInterval;
         if (isDue || rejections.Length > 0) await CommitAsync(rejections, ct);
+    }
+
+    /// <summary>Finds the target that a batch has failed at, by delivering each one's records alone.</summary>
+    private async Task IsolateAsync(List<Record> records, Dictionary<TopicPartition, Offset> ends, Exception failure, CancellationToken ct)
+    {
+        var targets = ends.GroupBy(end => TargetOf(end.Key)).ToArray();
+        if (targets is [var only])
+        {
+            await StopAsync(only.Key, failure, ends, ct);
+            return;
+        }
+
+        await RecoverAsync(failure, ct);
+        foreach (var part in targets.Select(target => target.ToDictionary()))
+        {
+            await DeliverAsync(records.FindAll(record => part.ContainsKey(record.TopicPartition)), part, ct);
+        }
     }
 }

@@ -50,7 +50,8 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         if (sinkState.TryGetValue(StateKey, out var known) && id != known && id != Alias)
         {
             throw new ConnectorException(
-                $"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.RecoveryAdvice}");
+                $"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.RecoveryAdvice}",
+                new SinkLossException(SinkLoss.Replaced, note => note == StateKey));
         }
 
         if (found is null) return false;

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Connect.Http;
+using ActorBroker.Connect.Running;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Search;
@@ -33,16 +34,22 @@ internal sealed class SearchSink : SinkConnector
 
         // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
         (_server, _offsetsId) = (new SearchServer(_peer), context.Lineage);
+        Address = context.Settings.Unresolved("to");
         var renamed = context.Settings.Section("rename");
         _masked = [.. context.Settings.List("mask").Select(name => renamed.GetValueOrDefault(name, name))];
     }
 
     public override bool KeepsCurrentRows => true;
 
+    internal override bool IsolatesTargets => true;
+
+    internal override string Address { get; }
+
     public override Task OpenAsync(CancellationToken ct) => _server.DetectVersionAsync(ct);
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
+        if (batch.Targets.Count == 0) ReportSharedIndexes(batch);
         List<DocumentChange> whole = [], partial = [];
         HashSet<(string, string)> touched = [];
         Dictionary<string, SearchIndex> indexes = [];
@@ -78,17 +85,37 @@ internal sealed class SearchSink : SinkConnector
         }
     }
 
-    internal override async Task CheckAsync(
-        IDictionary<string, string> sinkState, ILookup<string, TopicPartition> targets, CancellationToken ct)
+    internal override Task CheckServerAsync(CancellationToken ct) => OpenAsync(ct);
+
+    internal override async Task<string?> CheckAsync(
+        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
-        var indexes = targets.Select(target => new SearchIndex(_server, target.Key.ToLowerInvariant(), sinkState, _masked));
-        foreach (var index in indexes.Where(index => index.WasWritten)) await index.RefreshAsync(ct);
+        var index = new SearchIndex(_server, target.Key.ToLowerInvariant(), sinkState, _masked);
+        if (index.WasWritten) await index.RefreshAsync(ct);
+        return null;
     }
 
     protected override ValueTask CloseAsync()
     {
         _peer.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Index names have no upper case, so two topics can meet in one index without a route that merges them.</summary>
+    private static void ReportSharedIndexes(SinkBatch batch)
+    {
+        foreach (var partition in batch.Starts.Keys)
+        {
+            var target = batch.Route(partition.Topic);
+            var note = $"target {target}";
+            if (!batch.Notes.TryAdd(note, target)) continue;
+            var alike = batch.Notes.Where(each => each.Key != note && each.Key.Equals(note, StringComparison.OrdinalIgnoreCase));
+            foreach (var (_, other) in alike)
+            {
+                batch.Losses.Add((SinkLoss.Shared, partition, $"{other} and {target} overwrite each other in one index: "
+                    + $"route one to another name (setting routes.TOPIC). Then {SinkRun.RecoveryAdvice}"));
+            }
+        }
     }
 
     /// <returns>Null if the row was rejected.</returns>

@@ -20,6 +20,11 @@ internal interface ISqlTarget : IAsyncDisposable
             """, ct);
     }
 
+    /// <summary>Repeats, now or with the next use, the checks that are otherwise made once for a connection.</summary>
+    void Revalidate()
+    {
+    }
+
     /// <summary>Runs a statement that every database understands, with arguments from <c>$1</c>. Results are text.</summary>
     Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments);
 

@@ -24,6 +24,8 @@ internal sealed class MySqlSchema(MySqlDatabase database, bool retypes)
     public async Task<string> CollationAsync(CancellationToken ct) =>
         await database.IsMariaDbAsync(ct) ? "utf8mb4_nopad_bin" : "utf8mb4_0900_bin";
 
+    public void ForgetEngines() => _transactional.Clear();
+
     /// <returns>Null if there is no such table.</returns>
     public async Task<MySqlTableShape?> DescribeAsync(string table, CancellationToken ct)
     {
@@ -134,8 +136,11 @@ internal sealed class MySqlSchema(MySqlDatabase database, bool retypes)
         {
             if (await statement() is { } sql) await database.QueryAsync(sql, ct);
         }
-        catch (MySqlException refused) when (!MySqlTarget.IsDenial(refused))
+        catch (MySqlException refused)
         {
+            // The connection goes on to write the other tables.
+            await database.QueryAsync("DO RELEASE_LOCK(?)", ct, name);
+            if (MySqlTarget.IsDenial(refused)) throw;
             throw new ConnectorException($"table {table} cannot be created or altered: {refused.Message}", refused);
         }
 

@@ -42,6 +42,8 @@ internal sealed partial class MySqlTarget : ISqlTarget
     public Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments) =>
         RunAsync(sql == "COMMIT" ? "COMMIT; SET wait_timeout = DEFAULT" : Argument().Replace(sql, "?"), ct, arguments);
 
+    public void Revalidate() => _schema.ForgetEngines();
+
     public async Task CreatePositionsAsync(CancellationToken ct) => await RunAsync($"""
         CREATE TABLE IF NOT EXISTS {SqlSink.Positions}
         (connector varchar(350), origin varchar(350), next_offset bigint, rejected longtext, PRIMARY KEY (connector, origin))

@@ -19,11 +19,13 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private readonly string _connectorId;
     private readonly string[] _reserved = [SqlTable.Origin, PostgresSchema.Search];
     private readonly HashSet<string> _claimed = [];
+    private bool _isInTransaction;
 
     public SqlSink(ConnectorContext context)
     {
         var to = context.Settings.Text(
             "to", "the database: sqlite:FILE, PostgreSQL's like 'Host=db;Database=search;Username=me', or that after mysql: or mariadb:");
+        Address = context.Settings.Unresolved("to");
         _target = to.Split(':', 2) switch
         {
             ["sqlite", var file] => new SqliteTarget(context.Settings.AllowedPath(file)),
@@ -41,6 +43,10 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     public override bool KeepsCurrentRows => true;
 
+    internal override bool IsolatesTargets => true;
+
+    internal override string Address { get; }
+
     public static string TableOf(string target) => target.Replace('.', '_').Replace('-', '_');
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
@@ -53,34 +59,44 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        for (var isShared = batch.Task.Count > 1; ;)
-        {
-            try
-            {
-                await WriteAsync(batch, isShared, ct);
-                return;
-            }
-            catch (Exception retry) when (retry is TableAlteredException || (isShared && retry is ExclusiveAccessException))
-            {
-                _claimed.Clear();
-                await _target.QueryAsync("ROLLBACK", ct);
-                isShared &= retry is TableAlteredException;
-            }
-        }
+        Dictionary<string, string> sinkState = [];
+        await TransactAsync(
+            batch.Task.Count > 1 ? batch.Starts.Keys : null,
+            isShared => WriteAsync(batch, sinkState = batch.Notes.ToDictionary(), isShared, ct),
+            ct);
+        foreach (var (name, note) in sinkState) batch.Notes[name] = note;
     }
 
-    internal override async Task CheckAsync(
-        IDictionary<string, string> sinkState, ILookup<string, TopicPartition> targets, CancellationToken ct)
+    internal override async Task CheckServerAsync(CancellationToken ct)
     {
-        foreach (var partitions in targets)
+        _target.Revalidate();
+        if (_isInTransaction)
         {
-            var table = TableOf(partitions.Key);
-            var shape = await _target.DescribeAsync(table, ct);
-            foreach (var each in partitions)
-            {
-                new TableHistory(sinkState, each, table).Check(shape, (await ReadAsync($"{each}", ct)).Next, []);
-            }
+            // A database that takes no write at all, as when it is read-only, is not the problem of one table.
+            await RollBackAsync(ct);
+            await TransactAsync(null, _ => StoreAsync("lock", 0, "", ct), ct);
         }
+
+        await OpenAsync(ct);
+    }
+
+    internal override async Task<string?> CheckAsync(
+        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
+    {
+        var table = TableOf(target.Key);
+        var shape = await _target.DescribeAsync(table, ct);
+        foreach (var each in target) new TableHistory(sinkState, each, table).Check(shape, (await ReadAsync($"{each}", ct)).Next, []);
+        var waiting = new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text);
+        if (waiting.Count == 0) return null;
+        await TransactAsync(null, async isShared =>
+        {
+            var stored = (await ReadAsync(WaitingOf(table), ct)).Text;
+            waiting = new(stored);
+            await new SqlTable(_target, table, [], [], isShared) { Connector = _name, Waiting = waiting }.WriteWaitingAsync(ct);
+            await StoreWaitingAsync(table, stored, waiting, isShared, ct);
+        }, ct);
+        return waiting.Count == 0 ? null : $"table {table} lacks {MessageFormat.Count(waiting.Count, "row")}, because it has equal keys "
+            + "of another spelling, like a and A. If this lasts, the source has both: give the table's key a binary collation";
     }
 
     protected override ValueTask CloseAsync() => _target.DisposeAsync();
@@ -94,10 +110,35 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         await StoreAsync(isShared ? throw new ExclusiveAccessException() : WaitingOf(table), 0, text, ct);
     }
 
-    private async Task WriteAsync(SinkBatch batch, bool isShared, CancellationToken ct)
+    /// <param name="partitions">See <see cref="ISqlTarget.BeginAsync"/>.</param>
+    /// <param name="write">Is told whether other tasks are writing too. It may be called again.</param>
+    private async Task TransactAsync(IEnumerable<TopicPartition>? partitions, Func<bool, Task> write, CancellationToken ct)
     {
-        var sinkState = batch.Notes.ToDictionary();
-        await _target.BeginAsync(isShared ? batch.Starts.Keys : null, ct);
+        for (_isInTransaction = true; _isInTransaction;)
+        {
+            try
+            {
+                await _target.BeginAsync(partitions, ct);
+                await write(partitions is not null);
+                await _target.QueryAsync("COMMIT", ct);
+                _isInTransaction = false;
+            }
+            catch (Exception retry) when (retry is TableAlteredException || (partitions is not null && retry is ExclusiveAccessException))
+            {
+                await RollBackAsync(ct);
+                if (retry is ExclusiveAccessException) partitions = null;
+            }
+        }
+    }
+
+    private async Task RollBackAsync(CancellationToken ct)
+    {
+        _claimed.Clear();
+        await _target.QueryAsync("ROLLBACK", ct);
+    }
+
+    private async Task WriteAsync(SinkBatch batch, Dictionary<string, string> sinkState, bool isShared, CancellationToken ct)
+    {
         var changes = batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(_reserved));
         foreach (var partition in changes.GroupBy(row => row.Record.TopicPartition))
         {
@@ -134,9 +175,6 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             var pending = rejected.Where(each => each.Key >= batch.Starts[partition.Key].Value).ToDictionary();
             await StoreAsync($"{partition.Key}", end, JsonSerializer.Serialize(pending), ct);
         }
-
-        await _target.QueryAsync("COMMIT", ct);
-        foreach (var (name, note) in sinkState) batch.Notes[name] = note;
     }
 
     /// <summary>Reserves the table for its target, because <c>x-y</c> and <c>x.y</c> give the same table name.</summary>

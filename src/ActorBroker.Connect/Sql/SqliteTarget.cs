@@ -43,6 +43,12 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         return rows;
     }
 
+    /// <summary>An open connection would go on writing to a deleted file.</summary>
+    public void Revalidate()
+    {
+        if (!File.Exists(file)) _connection.Close();
+    }
+
     public Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct) => QueryAsync("BEGIN IMMEDIATE", ct);
 
     public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) =>

@@ -38,7 +38,8 @@ internal sealed class TableHistory
             || (Columns.Count > 0 && !shape.Columns.Contains(SqlTable.Origin)))
         {
             throw new ConnectorException($"the table {_table} lacks what was written to it: it was dropped, "
-                + $"or the database is a different one or was restored to an earlier state. {SinkRun.RecoveryAdvice}");
+                + $"or the database is a different one or was restored to an earlier state. {SinkRun.RecoveryAdvice}",
+                new SinkLossException(SinkLoss.Replaced, note => note.EndsWith($" in {_table}", StringComparison.Ordinal)));
         }
 
         if (Read("key") is { Count: > 0 } key && !key.SetEquals(shape.Key) && rows.Length > 0
@@ -51,7 +52,7 @@ internal sealed class TableHistory
         if (Columns.FirstOrDefault(name => !shape.Columns.Contains(name) && rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
-                + $"add it again, or use the settings pick or rename. {SinkRun.RecoveryAdvice}");
+                + $"add it again, or use the settings pick or rename. {SinkRun.RecoveryAdvice}", new SinkLossException(SinkLoss.Damaged));
         }
     }
 

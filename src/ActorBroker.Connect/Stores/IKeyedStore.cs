@@ -43,7 +43,10 @@ internal interface IKeyedStore : IAsyncDisposable
     /// <summary>Whether values that are not JSON objects are stored, instead of becoming dead letters.</summary>
     bool TakesOpaqueValues { get; }
 
-    /// <summary>Connects, and checks the server's settings.</summary>
+    /// <inheritdoc cref="SinkConnector.Address"/>
+    string Address { get; }
+
+    /// <summary>Connects unless it is connected, and checks the server's settings.</summary>
     Task OpenAsync(CancellationToken ct);
 
     /// <summary>Names a target for the operator.</summary>

@@ -12,11 +12,18 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
 {
     public override bool KeepsCurrentRows => true;
 
+    internal override bool IsolatesTargets => true;
+
+    internal override string Address => store.Address;
+
     /// <summary>A write is cheap, and its readers expect it soon.</summary>
     internal override TimeSpan LingerMin => TimeSpan.FromMilliseconds(1);
 
     /// <summary>A commit after each small batch would delay the next one.</summary>
     internal override TimeSpan CommitInterval => TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Names the note with the result of <see cref="IKeyedStore.PrepareAsync"/>.</summary>
+    public static string NoteOf(string target) => $"target {target}";
 
     public override Task OpenAsync(CancellationToken ct) => store.OpenAsync(ct);
 
@@ -66,23 +73,17 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
         }
     }
 
-    internal override async Task CheckAsync(
-        IDictionary<string, string> sinkState, ILookup<string, TopicPartition> targets, CancellationToken ct)
-    {
-        foreach (var partitions in targets)
-        {
-            foreach (var target in partitions.SelectMany(each => SinkInput.RoutesOf(each, sinkState)).Append(partitions.Key).Distinct())
-            {
-                if (Read(sinkState, NoteOf(target)) is { } known) await store.PrepareAsync(target, known, ct);
-            }
+    internal override Task CheckServerAsync(CancellationToken ct) => store.OpenAsync(ct);
 
-            foreach (var partition in partitions) await OpenWriterAsync(partition, sinkState, ct);
-        }
+    internal override async Task<string?> CheckAsync(
+        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
+    {
+        if (Read(sinkState, NoteOf(target.Key)) is { } known) await store.PrepareAsync(target.Key, known, ct);
+        foreach (var partition in target) await OpenWriterAsync(partition, sinkState, ct);
+        return null;
     }
 
     protected override ValueTask CloseAsync() => store.DisposeAsync();
-
-    private static string NoteOf(string target) => $"target {target}";
 
     /// <summary>The restore of a cluster drops the notes that begin with "PARTITION in".</summary>
     private static string NoteOf(TopicPartition partition) => $"{partition} in the store";

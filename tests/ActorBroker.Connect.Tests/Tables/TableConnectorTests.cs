@@ -77,6 +77,22 @@ public sealed class TableConnectorTests
     }
 
     [Fact]
+    public async Task A_dead_letter_of_a_change_in_an_append_table_is_an_alarm_until_it_is_accepted()
+    {
+        await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(new MemoryObjectStore())));
+        var topic = await harness.CreateTableTopicAsync("orders", 1, "table.mode=append");
+        await TableConnector.EnsureAsync(harness.Catalog, [(topic.Name, topic.Id)], default);
+        await using var table = new SinkOperator(harness, (await harness.TableOfAsync("orders")).Name);
+        await using var producer = harness.Client.CreateProducer<string, string>();
+
+        await producer.SendAsync(new("orders", "1", "\0\0\0\0*data") { Headers = RowChange.PlainRow });
+
+        Assert.Contains("connect accept", await table.ProblemAsync("records were missed"), StringComparison.Ordinal);
+        (await table.ToolAsync("accept")).Ok();
+        await table.StatusAsync(status => status.Lag is { Alarm: null });
+    }
+
+    [Fact]
     public async Task Status_is_disabled_while_the_table_is()
     {
         await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(new MemoryObjectStore())));

@@ -1,0 +1,11 @@
+namespace ActorBroker.Connect.Running;
+
+/// <summary>As the inner exception of a sink's failure, says that its target has lost data. See <see cref="SinkLosses"/>.</summary>
+/// <param name="describesTarget">Selects the entries of the sink's state that the loss makes obsolete. Without them, the sink can continue
+/// once the operator has accepted the loss.</param>
+internal sealed class SinkLossException(SinkLoss cause, Func<string, bool>? describesTarget = null) : Exception
+{
+    public SinkLoss Cause => cause;
+
+    public bool Invalidates(string note) => describesTarget?.Invoke(note) == true;
+}

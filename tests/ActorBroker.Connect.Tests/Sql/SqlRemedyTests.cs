@@ -1,0 +1,216 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Messages;
+using static ActorBroker.Connect.Tests.Support.SinkDriver;
+
+namespace ActorBroker.Connect.Tests.Sql;
+
+/// <summary>Follows the remedies that a SQL sink prints, to an equal copy.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres, SharedHarness shared)
+    : SqlTargetTests(servers, postgres, shared)
+{
+    private const string One = """{"v":1}""";
+
+    [SkippableTheory, MemberData(nameof(Kinds))]
+    public async Task A_table_that_cannot_be_written_keeps_its_records_while_the_others_continue(string kind)
+    {
+        var copy = await CreateAsync(kind);
+        await copy.RunAsync($"CREATE TABLE {copy.Name}_bad (id int PRIMARY KEY, owner int NOT NULL)");
+        foreach (var topic in (string[])[copy.Name, $"{copy.Name}_bad"]) await Harness.ProduceAsync(topic, Change(1, One));
+        await using var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To);
+        await sink.ProblemAsync("owner");
+
+        foreach (var topic in (string[])[copy.Name, $"{copy.Name}_bad"]) await Harness.ProduceAsync(topic, Change(2, One));
+
+        Assert.True(await sink.VerifyAsync() is [{ Equal: 2 }, { Error: not null }]);
+        await copy.RunAsync($"ALTER TABLE {copy.Name}_bad DROP COLUMN owner");
+        await sink.ExpectEqualAsync(4);
+    }
+
+    [SkippableTheory]
+    [InlineData("mariadb", "ALTER TABLE $ ENGINE=MyISAM", "ENGINE=InnoDB", "ALTER TABLE $ ENGINE=InnoDB")]
+    [InlineData("mariadb", "ALTER TABLE $ DROP PRIMARY KEY, ADD PRIMARY KEY (v)", "restore it",
+        "ALTER TABLE $ DROP PRIMARY KEY, ADD PRIMARY KEY (id)")]
+    public async Task A_change_of_the_table_is_noticed_while_running_and_can_be_undone(string kind, string change, string text, string undo)
+    {
+        var copy = await CreateAsync(kind);
+        await using var sink = await StartAsync(copy);
+
+        await copy.RunAsync(change.Replace("$", copy.Name, StringComparison.Ordinal));
+        await Harness.ProduceAsync(copy.Name, Change(2, One));
+
+        await sink.ProblemAsync(text);
+        await copy.RunAsync(undo.Replace("$", copy.Name, StringComparison.Ordinal));
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [Fact]
+    public async Task A_table_that_is_dropped_and_created_again_stays_stopped_until_the_loss_is_accepted()
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy);
+        await copy.RunAsync($"DROP TABLE {copy.Name}");
+        await sink.ProblemAsync("was dropped");
+
+        await copy.RunAsync($"CREATE TABLE {copy.Name} (id PRIMARY KEY, v, _origin text)");
+        await Harness.ProduceAsync(copy.Name, Change(1, One));
+
+        Assert.Contains("connect accept", (await sink.ToolAsync("restart")).Error, StringComparison.Ordinal);
+        (await sink.ToolAsync("accept")).Ok();
+        await sink.ExpectEqualAsync(1);
+    }
+
+    [Fact]
+    public async Task A_mistaken_address_leaves_no_loss_behind()
+    {
+        await using var sink = await StartAsync(await CreateAsync("sqlite"));
+
+        Assert.Contains("left as it was", (await sink.ToolAsync("restart", "--set", "to=sqlite:other.db")).Error, StringComparison.Ordinal);
+
+        await sink.ExpectEqualAsync(1);
+    }
+
+    [Fact]
+    public async Task A_deleted_file_is_noticed_while_running()
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy);
+
+        foreach (var file in Directory.GetFiles(copy.Folder, $"{copy.Name}.db*").OrderDescending()) File.Delete(file);
+
+        await sink.ProblemAsync("--reset");
+        await sink.ResetAsync();
+        await sink.ExpectEqualAsync(1);
+    }
+
+    [Fact]
+    public async Task A_column_that_is_dropped_and_added_again_is_an_alarm_until_a_reset()
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy);
+        await copy.RunAsync($"ALTER TABLE {copy.Name} DROP v");
+        await Harness.ProduceAsync(copy.Name, Change(2, One));
+        await sink.ProblemAsync("add it again");
+
+        await copy.RunAsync($"ALTER TABLE {copy.Name} ADD v");
+
+        var status = await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 2, Lag.Amount: 0 });
+        Assert.Contains("column v", status.Lag!.Alarm, StringComparison.Ordinal);
+        await sink.ResetAsync();
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [SkippableFact]
+    public async Task A_reset_writes_the_change_that_was_a_dead_letter()
+    {
+        var copy = await CreateAsync("postgres");
+        await copy.RunAsync($"CREATE TABLE {copy.Name} (id int PRIMARY KEY, v int CONSTRAINT once UNIQUE)");
+        await using var sink = await StartAsync(copy);
+        await Harness.ProduceAsync(copy.Name, Change(2, One));
+        await sink.ProblemAsync("dead letter");
+
+        await copy.RunAsync($"ALTER TABLE {copy.Name} DROP CONSTRAINT once; TRUNCATE {copy.Name}");
+        await sink.ResetAsync();
+
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [SkippableTheory]
+    [InlineData("mariadb", "MODIFY id varchar(20) COLLATE utf8mb4_bin"), InlineData("postgres", "ALTER id TYPE text")]
+    public async Task Keys_that_the_table_cannot_tell_apart_wait_with_an_alarm_for_a_binary_collation(string kind, string remedy)
+    {
+        var copy = await CreateAsync(kind);
+        await CreateCaselessAsync(copy, kind, copy.Name);
+        await Harness.ProduceAsync(copy.Name, ("""{"id":"a"}""", Change(0, One).Item2), ("""{"id":"A"}""", Change(0, One).Item2));
+        await using var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To, "tasks=2");
+        await sink.ProblemAsync("binary collation");
+
+        await copy.RunAsync($"ALTER TABLE {copy.Name} {remedy}");
+
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [Theory]
+    [InlineData(".x", "id", "routes.TOPIC", "routes.$.x=other"), InlineData("-x", "ident", "rename.NEW=OLD", "rename.ident=id")]
+    [InlineData("_and_a_name_that_is_longer_than_that_of_any_table_can_be", "id", "setting route", "routes.$#=short")]
+    public async Task The_setting_that_an_error_names_lets_its_topic_continue(string suffix, string key, string text, string setting)
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy, "-x");
+        await Harness.ProduceAsync(copy.Name + suffix, ($$"""{"{{key}}":2}""", Change(0, One).Item2));
+        await sink.ProblemAsync(text);
+
+        setting = setting.Replace("$", copy.Name, StringComparison.Ordinal).Replace("#", suffix, StringComparison.Ordinal);
+        (await sink.ToolAsync("restart", "--set", setting)).Ok();
+
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [Fact]
+    public async Task A_topic_that_is_created_again_stops_only_its_own_table()
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy);
+        await Harness.Client.Admin.DeleteTopicAsync(copy.Name);
+
+        foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(2, One));
+
+        await sink.ProblemAsync("is stopped: topic");
+        Assert.True(await sink.VerifyAsync() is [{ Error: not null }, { Equal: 1 }]);
+        await copy.RunAsync($"DELETE FROM {copy.Name}");
+        await sink.ResetAsync();
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [Fact]
+    public async Task An_offset_beyond_the_log_stays_an_alarm_when_the_log_has_grown()
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy);
+        var paused = await Harness.PauseAsync((await Harness.Catalog.ListAsync())[copy.Name]);
+        await Harness.Catalog.PositionsOf(paused).WriteAsync($"{copy.Name}-0", "2", default);
+        await Harness.Catalog.PutAsync(paused with { Goal = ConnectorGoal.Run });
+        await sink.ProblemAsync("--reset");
+
+        await Harness.ProduceAsync(copy.Name, Change(2, One), Change(3, One));
+
+        await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 1, Lag.Alarm: not null });
+        await sink.ResetAsync();
+        await sink.ExpectEqualAsync(3);
+    }
+
+    [SkippableFact]
+    public async Task Changes_that_were_deleted_unread_come_back_with_a_reset_and_a_snapshot()
+    {
+        var copy = await CreateAsync("postgres");
+        var (source, partition) = ($"{copy.Name}s", new TopicPartition($"{copy.Name}s.public.t", 0));
+        await copy.RunAsync("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2)");
+        var capture = await Harness.CreateAsync(source, "postgres", $"from{copy.To[2..]}", "tables=t");
+        await Harness.ReadAsync(partition.Topic, 2);
+        await using var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To, "route=copied");
+        await sink.ExpectEqualAsync(2);
+        (await sink.ToolAsync("pause")).Ok();
+        await copy.RunAsync("UPDATE t SET id = 3 WHERE id = 1");
+        await Harness.Client.Admin.DeleteRecordsAsync(partition, (await Harness.ReadAsync(partition.Topic, 5))[^1].Offset);
+        await sink.ToolAsync("resume");
+        await sink.ProblemAsync("connect snapshot SOURCE TABLE");
+
+        await copy.RunAsync("TRUNCATE copied");
+        await sink.ResetAsync();
+        (await CliRun.OfAsync("connect", "snapshot", source, "public.t", "-b", Harness.Node.Bootstrap, "--timeout", "90")).Ok();
+
+        await Eventually.GetAsync(() => copy.RunAsync("SELECT id FROM copied ORDER BY id"), ids => ids == "2\n3", ConnectHarness.TimeLimit);
+        await Harness.Catalog.PutAsync(capture with { Goal = ConnectorGoal.Delete });
+    }
+
+    /// <summary>Starts a sink, and waits until it has written one row.</summary>
+    private async Task<SinkOperator> StartAsync(SqlCopy copy, string suffix = "")
+    {
+        await Harness.ProduceAsync(copy.Name + suffix, Change(1, One));
+        var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To);
+        await sink.StatusAsync(status => status.Records == 1);
+        return sink;
+    }
+}
