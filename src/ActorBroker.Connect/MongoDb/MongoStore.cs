@@ -1,6 +1,6 @@
-using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Stores;
+using ActorBroker.Connect.Verification;
 using ActorBroker.Messages;
 using MongoDB.Bson;
 using MongoDB.Driver;
@@ -13,7 +13,9 @@ namespace ActorBroker.Connect.MongoDb;
 /// is applied again.</remarks>
 internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 {
-    private const string Positions = "actorbroker_positions", PositionField = "position", Role = "readWrite";
+    public const string Positions = "actorbroker_positions";
+
+    private const string PositionField = "position", Role = "readWrite";
     private const int NamespaceExists = 48, DocumentBytesMax = 16 * ByteSizes.MiB, TruncateChunk = 2000;
 
     /// <summary>The codes with which a document is refused: a bad value or name, an invalid or changed <c>_id</c>, a validator, parallel
@@ -38,7 +40,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         await WithRoleAsync(() => CollectionOf(Positions).DeleteOneAsync(new BsonDocument(Id, "none"), ct));
     }
 
-    public string Describe(string target) => $"collection {target}";
+    public IStoreReader CreateReader() => new MongoStoreReader(_mongo, context);
 
     public async Task<string> PrepareAsync(string target, string? known, CancellationToken ct)
     {
@@ -129,22 +131,6 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         }
     }
 
-    public async IAsyncEnumerable<StoredRow> ScanAsync(string target, [EnumeratorCancellation] CancellationToken ct)
-    {
-        using var found = await _mongo.Database.GetCollection<RawBsonDocument>(target).Find(new BsonDocument()).ToCursorAsync(ct);
-        while (await found.MoveNextAsync(ct))
-        {
-            foreach (var raw in found.Current)
-            {
-                var each = RawDocument.CopyOf(raw).Parse();
-                raw.Dispose();
-                yield return RowOf(each) with { Origin = (each.GetValue(Origin, null) as BsonString)?.Value };
-            }
-        }
-    }
-
-    public StoredRow Convert(StoreChange change) => RowOf(_documents.DocumentOf(change, _documents.IdOf(change)));
-
     public ValueTask DisposeAsync()
     {
         _mongo.Dispose();
@@ -153,11 +139,6 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
     /// <summary>Without <c>$eq</c>, a key such as <c>{"$ne": 1}</c> would be a query.</summary>
     private static BsonDocument FilterOf(BsonValue id) => new(Id, new BsonDocument("$eq", id));
-
-    private static StoredRow RowOf(BsonDocument document) => new(
-        BsonText.Relaxed(new BsonDocument(Id, document[Id])),
-        document.Where(field => field.Name is not (Id or Origin)).Select(field =>
-            KeyValuePair.Create(field.Name, field.Value.IsBsonNull ? null : BsonText.Canonical(field.Value))));
 
     /// <summary>Takes the unchanged fields from the stored document. Those that it lacks stay listed as unchanged.</summary>
     private static void Complete(BsonDocument document, StoreChange change, BsonDocument? stored)

@@ -12,15 +12,17 @@ namespace ActorBroker.Connect.Redis;
 internal sealed class RedisValues(ConnectorSettings settings)
 {
     private const string TextKeyField = "_key";
-    private readonly TimeSpan _lifetime =
+
+    public TimeSpan Lifetime { get; } =
         settings.Duration("expire", TimeSpan.Zero, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(36500));
-    private readonly string? _expiryField = settings.OptionalText("expire-field");
+
+    public string? ExpiryField { get; } = settings.OptionalText("expire-field");
 
     public string Type { get; } = settings.Choice("type", "string", "hash");
 
     public bool IsHash => Type == "hash";
 
-    public bool Expires => _lifetime > TimeSpan.Zero || _expiryField is not null;
+    public bool Expires => Lifetime > TimeSpan.Zero || ExpiryField is not null;
 
     /// <summary>The part of the Redis key after the target and a colon.</summary>
     public static string IdOf(StoreChange change) => change.Row.Key switch
@@ -58,9 +60,9 @@ internal sealed class RedisValues(ConnectorSettings settings)
     {
         try
         {
-            if (_expiryField is null || change.Row.Fields[_expiryField] is not { } time || JsonNulls.IsMark(time))
+            if (ExpiryField is null || change.Row.Fields[ExpiryField] is not { } time || JsonNulls.IsMark(time))
             {
-                return _lifetime > TimeSpan.Zero ? DateTimeOffset.FromUnixTimeMilliseconds(change.Row.Record.TimestampMs) + _lifetime
+                return Lifetime > TimeSpan.Zero ? DateTimeOffset.FromUnixTimeMilliseconds(change.Row.Record.TimestampMs) + Lifetime
                     : null;
             }
 
@@ -70,7 +72,7 @@ internal sealed class RedisValues(ConnectorSettings settings)
         }
         catch (Exception cause) when (cause is FormatException or OverflowException or ArgumentOutOfRangeException)
         {
-            throw new FormatException($"its {_expiryField ?? "timestamp"} is neither an ISO 8601 time nor milliseconds since 1970", cause);
+            throw new FormatException($"its {ExpiryField ?? "timestamp"} is neither an ISO 8601 time nor milliseconds since 1970", cause);
         }
     }
 

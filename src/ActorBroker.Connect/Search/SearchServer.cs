@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Http;
 
@@ -111,6 +112,32 @@ internal sealed class SearchServer(RetryingHttpClient peer)
             """), ct);
         var outcome = Read(response, failure);
         if ((bool?)outcome["timed_out"] == true || outcome["failures"] is JsonArray { Count: > 0 }) throw Failed(response, failure);
+    }
+
+    /// <summary>Reads all documents that have been written, each with its <c>_id</c> and <c>_source</c>.</summary>
+    public async IAsyncEnumerable<JsonNode> ScanAsync(string index, [EnumeratorCancellation] CancellationToken ct)
+    {
+        const string Lifetime = "5m";
+        if (await DescribeAsync(index, ct) is null) yield break;
+        var name = Uri.EscapeDataString(index);
+        await PostAsync($"{name}/_refresh", null);
+        var page = await PostAsync($"{name}/_search?scroll={Lifetime}&size=200&sort=_doc", null);
+        while (page["hits"]?["hits"] is JsonArray { Count: > 0 } hits)
+        {
+            foreach (var hit in hits) yield return hit!;
+            page = await PostAsync("_search/scroll", new() { ["scroll"] = Lifetime, ["scroll_id"] = (string?)page["_scroll_id"] });
+        }
+
+        await SendAsync(HttpMethod.Delete, "_search/scroll", new JsonObject { ["scroll_id"] = (string?)page["_scroll_id"] }, ct);
+
+        async Task<JsonObject> PostAsync(string path, JsonObject? body)
+        {
+            var (response, failure) = (await SendAsync(HttpMethod.Post, path, body, ct), $"the index {index} cannot be read");
+            var outcome = Read(response, failure);
+            return (int?)outcome["_shards"]?["failed"] > 0 || (bool?)outcome["timed_out"] == true
+                ? throw Failed(response, failure)
+                : outcome;
+        }
     }
 
     private JsonArray Each(HttpResponse response, string name, int count, string failure) =>

@@ -1,13 +1,14 @@
 using ActorBroker.Client;
 using ActorBroker.Connect.Http;
 using ActorBroker.Connect.Running;
+using ActorBroker.Connect.Verification;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Search;
 
 /// <summary>Replicates topics to Elasticsearch or OpenSearch indexes. Offsets are the external document versions, so the server rejects
 /// stale writes.</summary>
-internal sealed class SearchSink : SinkConnector
+internal sealed class SearchSink : SinkConnector, IVerifiable
 {
     /// <summary>How many stored documents are read at once to complete partial updates. It is small because these documents are large: a
     /// source omits only large unchanged fields.</summary>
@@ -46,6 +47,9 @@ internal sealed class SearchSink : SinkConnector
     internal override string Address { get; }
 
     public override Task OpenAsync(CancellationToken ct) => _server.DetectVersionAsync(ct);
+
+    public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
+        new StoreVerifier(new SearchReader(_server, Reserved), context, common, context.Worker.Options.Clock).RunAsync(ct);
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {

@@ -56,13 +56,7 @@ internal interface ISqlTarget : IAsyncDisposable
     Task UpsertAsync(string table, SqlKey key, IReadOnlyList<SqlRow> rows, CancellationToken ct);
 
     /// <summary>Begins a transaction in which all queries see the same rows.</summary>
-    Task BeginReadAsync(string table, CancellationToken ct);
-
-    /// <summary>Reads all rows, with the same text for equal values.</summary>
-    IAsyncEnumerable<Dictionary<string, string?>> ScanAsync(string table, CancellationToken ct);
-
-    /// <summary>What <see cref="ScanAsync"/> would return for these rows, without writing them. Omits fields that have no column.</summary>
-    Task<List<Dictionary<string, string?>>> ConvertAsync(string table, SqlRow[] rows, CancellationToken ct);
+    Task<ITableReader> BeginReadAsync(string table, CancellationToken ct);
 
     /// <summary>Whether a row caused the failure, and not the database or the table's definition.</summary>
     /// <param name="isSupplied">Whether the topic has a field for a column.</param>

@@ -57,11 +57,6 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
     /// <summary>Whether the sink created the column, and the user has not retyped it since.</summary>
     public bool IsManagedBySink => IsUndecided || (Type is { } type && Comment == MarkOf(type));
 
-    /// <summary>Selects the column as a text that is equal for equal values.</summary>
-    public string TextSql => IsBinary || _family == "bit"
-        ? $"HEX({MySqlDatabase.Quote(Name)})"
-        : $"CAST({MySqlDatabase.Quote(Name)} AS CHAR CHARACTER SET utf8mb4)";
-
     private bool IsInteger => _family is "tinyint" or "smallint" or "mediumint" or "int" or "bigint" or "bit" or "year";
 
     private bool IsNumber => IsInteger || _family is "decimal" or "float" or "double";
@@ -150,11 +145,6 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
         string BytesSql(string text) => $"CAST(CONVERT({(_family == "char" ? $"RTRIM({text})" : text)} USING utf8mb4) AS BINARY)";
     }
 
-    /// <summary>A number keeps the zeros of the widest decimal when its column becomes text.</summary>
-    public string? Canonical(string? text) => text is not null && (_family == "decimal" || WidestText().IsMatch(text))
-        ? Verification.CanonicalText.OfNumber(text)
-        : text;
-
     private static bool FitsWidest(JsonNode value) => Digits().IsMatch(Verification.CanonicalText.OfNumber(JsonText.TextOf(value)!));
 
     [GeneratedRegex(@"^-?[0-9]+(\.0+)?\z")]
@@ -165,7 +155,4 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
 
     [GeneratedRegex(@"^-?[0-9]{1,35}(\.[0-9]{1,30})?\z")]
     private static partial Regex Digits();
-
-    [GeneratedRegex(@"^-?[0-9]+\.[0-9]{30}\z")]
-    private static partial Regex WidestText();
 }

@@ -1,5 +1,4 @@
 using System.Data;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.MySql;
@@ -14,7 +13,6 @@ namespace ActorBroker.Connect.Sql;
 internal sealed partial class MySqlTarget : ISqlTarget
 {
     private const int StatementLength = 500_000, StatementRows = 1000;
-    private const string Probe = "actorbroker_probe";
     private readonly string _connector;
     private readonly MySqlDatabase _database;
     private readonly MySqlSchema _schema;
@@ -27,8 +25,7 @@ internal sealed partial class MySqlTarget : ISqlTarget
         if (address.Database.Length == 0) throw new ConnectorException("the setting to names no Database");
         _database = new(address.ConnectionString) { SqlMode = "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION" };
         (_connector, _schema) = (context.Name, new(_database, context.Settings.Flag("retype", byDefault: true)));
-        Grant = $"GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, ALTER, CREATE TEMPORARY TABLES "
-            + $"ON {Quote(address.Database)}.* TO {Quote(address.UserID)}";
+        Grant = $"GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, ALTER ON {Quote(address.Database)}.* TO {Quote(address.UserID)}";
     }
 
     public string StorePositionSql => $"REPLACE INTO {SqlSink.Positions} VALUES ($1, $2, $3, $4)";
@@ -129,36 +126,13 @@ internal sealed partial class MySqlTarget : ISqlTarget
         }
     }
 
-    public Task BeginReadAsync(string table, CancellationToken ct) => RunAsync(
-        $"SET net_write_timeout = 3600; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; BEGIN; SELECT 1 FROM {Quote(table)} LIMIT 1", ct);
-
-    public async IAsyncEnumerable<Dictionary<string, string?>> ScanAsync(string table, [EnumeratorCancellation] CancellationToken ct)
+    public async Task<ITableReader> BeginReadAsync(string table, CancellationToken ct)
     {
-        MySqlColumn[] columns = [.. (_shape = (await _schema.DescribeAsync(table, ct))!).Columns.Values];
-        await using var command = await _database.CommandAsync(SelectSql(columns, table), ct);
-        command.CommandTimeout = 0;
-        await using var reader = await command.ExecuteReaderAsync(ct);
-        while (await reader.ReadAsync(ct)) yield return TextsOf(columns.Zip(Postgres.Database.ValuesOf(reader)));
-    }
-
-    /// <summary>Writes to a temporary table whose columns have the same types.</summary>
-    public async Task<List<Dictionary<string, string?>>> ConvertAsync(string table, SqlRow[] rows, CancellationToken ct)
-    {
-        string[] names = [.. rows.SelectMany(row => row.Keys).Distinct().Where(_shape.Columns.ContainsKey)];
-        if (names.Length == 0) return [];
-        var columns = Array.ConvertAll(names, name => _shape.Columns[name]);
-        await RunAsync($"""
-            DROP TEMPORARY TABLE IF EXISTS {Probe}; CREATE TEMPORARY TABLE {Probe}
-            ({Probe} int PRIMARY KEY, {string.Join(", ", columns.Select(each => $"{Quote(each.Name)} {each.TypeName} NULL"))})
-            COLLATE={await _schema.CollationAsync(ct)}
+        var columns = await RunAsync($"""
+            SET net_write_timeout = 3600; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; BEGIN; SELECT 1 FROM {Quote(table)} LIMIT 1;
+            SHOW FULL COLUMNS FROM {Quote(table)}
             """, ct);
-        foreach (var values in Join(rows.Select((row, at) => $"({at}, {Values(names, row)})"), ", "))
-        {
-            await ExecuteAsync($"INSERT INTO {Probe} VALUES {values}", ct);
-        }
-
-        var converted = await RunAsync($"{SelectSql(columns, Probe)} ORDER BY {Probe}", ct);
-        return [.. rows.Zip(converted, (row, values) => TextsOf(columns.Zip(values).Where(cell => row.ContainsKey(cell.First.Name))))];
+        return new MySqlTableReader(_database, table, columns, await _database.IsMariaDbAsync(ct));
     }
 
     public bool IsRowError(Exception failure, Func<string, bool> isSupplied) => (failure as MySqlException) switch
@@ -172,12 +146,6 @@ internal sealed partial class MySqlTarget : ISqlTarget
     };
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
-
-    private static string SelectSql(MySqlColumn[] columns, string table) =>
-        $"SELECT {string.Join(", ", columns.Select(column => column.TextSql))} FROM {Quote(table)}";
-
-    private static Dictionary<string, string?> TextsOf(IEnumerable<(MySqlColumn Column, string? Text)> cells) =>
-        cells.ToDictionary(cell => cell.Column.Name, cell => cell.Column.Canonical(cell.Text));
 
     /// <summary>Joins parts into lists that each fit into a statement.</summary>
     private static IEnumerable<string> Join(IEnumerable<string> parts, string separator)

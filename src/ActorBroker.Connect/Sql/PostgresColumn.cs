@@ -30,7 +30,7 @@ internal sealed record PostgresColumn(string TypeName, string BaseName, string? 
     /// <summary>Whether the sink created the column, and the user has not retyped it since.</summary>
     public bool IsManagedBySink => IsUndecided || Comment == MarkOf(TypeName);
 
-    private bool IsText => BaseName == "text" || BaseName.StartsWith("character", StringComparison.Ordinal);
+    public bool IsText => BaseName == "text" || BaseName.StartsWith("character", StringComparison.Ordinal);
 
     public static string MarkOf(string typeName) => $"actorbroker: {typeName}";
 

@@ -1,9 +1,7 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Postgres;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Verification;
 using ActorBroker.Messages;
 using Npgsql;
 using static ActorBroker.Connect.Postgres.Database;
@@ -84,26 +82,12 @@ internal sealed class PostgresTarget : ISqlTarget
 
     /// <summary>Locks the table before the transaction takes its snapshot, because a table that is rewritten after the snapshot would look
     /// empty.</summary>
-    public Task BeginReadAsync(string table, CancellationToken ct) => QueryAsync(
-        $"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = 0; LOCK {Quote(table)} IN ACCESS SHARE MODE", ct);
-
-    public async IAsyncEnumerable<Dictionary<string, string?>> ScanAsync(string table, [EnumeratorCancellation] CancellationToken ct)
+    public async Task<ITableReader> BeginReadAsync(string table, CancellationToken ct)
     {
-        _columns = await _schema.ColumnsAsync(table, ct);
-        string[] names = [.. _columns.Keys.Where(name => name != PostgresSchema.Search && _columns[name].TypeName != "-")];
-        await using var command = await _database.CommandAsync($"SELECT {Quote(names)} FROM {Quote(table)}", ct);
-        await using var reader = await command.ExecuteReaderAsync(ct);
-        while (await reader.ReadAsync(ct)) yield return TextsOf(names.Zip(ValuesOf(reader)));
-    }
-
-    /// <summary>Uses the columns as <see cref="ScanAsync"/> has found them.</summary>
-    public async Task<List<Dictionary<string, string?>>> ConvertAsync(string table, SqlRow[] rows, CancellationToken ct)
-    {
-        string[] names = [.. rows.SelectMany(row => row.Keys).Distinct().Where(_columns.ContainsKey)];
-        if (names.Length == 0) return [];
-        var known = rows.Select(row => row.Where(cell => _columns.ContainsKey(cell.Key)));
-        var converted = await QueryAsync($"SELECT * FROM {InputRowsSql(names)}", ct, JsonOf(known));
-        return [.. rows.Zip(converted, (row, values) => TextsOf(names.Zip(values).Where(cell => row.ContainsKey(cell.First))))];
+        await QueryAsync($"""
+            BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = 0; LOCK {Quote(table)} IN ACCESS SHARE MODE
+            """, ct);
+        return new PostgresTableReader(_database, table, await _schema.ColumnsAsync(table, ct));
     }
 
     public bool IsRowError(Exception failure, Func<string, bool> isSupplied) => (failure as PostgresException) switch
@@ -144,12 +128,7 @@ internal sealed class PostgresTarget : ISqlTarget
         return $"(SELECT {string.Join(", ", values)} FROM jsonb_to_recordset($1) AS r ({string.Join(", ", fields)})) AS g";
     }
 
-    /// <summary>A numeric's trailing zeros depend on the type that its column had when it was written.</summary>
-    private Dictionary<string, string?> TextsOf(IEnumerable<(string Name, string? Text)> cells) => cells.ToDictionary(
-        cell => cell.Name,
-        cell => cell.Text is { } text && _columns[cell.Name].Type?.Kind == DataKind.Decimal ? CanonicalText.OfNumber(text) : cell.Text);
-
-    private string JsonOf(IEnumerable<IEnumerable<KeyValuePair<string, (JsonNode? Value, DataType? Type)>>> rows) =>
+    private string JsonOf(IEnumerable<SqlRow> rows) =>
         JsonSerializer.Serialize(
             rows.Select(row => row.ToDictionary(cell => cell.Key, cell => InputOf(_columns[cell.Key], cell.Value.Value, cell.Value.Type))),
             JsonText.Options);

@@ -1,6 +1,6 @@
-using System.Data;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
 using ActorBroker.Messages;
@@ -10,62 +10,79 @@ namespace ActorBroker.Connect.Sql;
 
 /// <summary>Compares the tables of a SQL sink with its topics.</summary>
 /// <remarks>A table is read in one transaction with the offsets that were stored with its rows. A key with a later record is counted as
-/// changing. The database itself converts the records' values, so rounding or formatting by a column's type does not count as a
-/// difference.</remarks>
+/// changing.</remarks>
 /// <param name="connectorId">The ID under which the sink stores its offsets in the database.</param>
-internal sealed class SinkVerifier(ISqlTarget target, string connectorId, string[] reserved, VerifyContext context, CommonSettings common)
+internal sealed class SinkVerifier(
+    ISqlTarget target, string connectorId, string[] reserved, FieldRules rules, VerifyContext context, CommonSettings common)
 {
     private const string KeylessColumn = "_key";
     private readonly SinkTopics _topics = new(context, common);
 
-    public async IAsyncEnumerable<VerifyResult> RunAsync([EnumeratorCancellation] CancellationToken ct)
-    {
-        var (offsets, tables) = await _topics.CatchUpAsync(SqlSink.TableOf, ct);
-        var sinkState = SinkRun.SinkStateOf(offsets);
-        foreach (var table in tables)
-        {
-            string[] topics = [.. table.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
-            using var comparison = new RowComparison();
-            var copy = new VerifiedTable(table.Key, table.ToDictionary(each => each, each => NextOf(offsets, each)), comparison);
-            copy.Columns.UnionWith(table.SelectMany(partition => new TableHistory(sinkState, partition, table.Key).Columns));
-            await ReadAsync(copy, topics, ct);
-            yield return await comparison.CompareAsync(new($"table {table.Key}", $"topic {string.Join(", ", topics)}"), context, ct);
-        }
-    }
+    /// <summary>Each partition's last header, which also describes the keys of its tombstones, and its types by field.</summary>
+    private readonly Dictionary<TopicPartition, (ChangeColumns? Header, Dictionary<string, DataType?> Types)> _listed = [];
+
+    public IAsyncEnumerable<VerifyResult> RunAsync(CancellationToken ct) =>
+        _topics.CompareAsync(SqlSink.TableOf, table => $"table {table}", ListWrittenAsync, ReadAsync, ct);
 
     private static string KeyOf(IEnumerable<string> names, Dictionary<string, string?> row) => string.Join(", ", names
         .Order(StringComparer.Ordinal).Where(name => row.GetValueOrDefault(name) is not null)
         .Select(name => $"{name}={JsonSerializer.Serialize(row[name], JsonText.Options)}"));
 
-    private async Task ReadAsync(VerifiedTable copy, string[] topics, CancellationToken ct)
+    private async Task<IEnumerable<string>> ListWrittenAsync(CancellationToken ct) =>
+        await target.DescribeAsync(SqlSink.Positions, ct) is null ? []
+            : (await target.QueryAsync($"SELECT connector, origin FROM {SqlSink.Positions}", ct))
+                .Where(row => row[0]!.StartsWith($"{context.Connector.Name}.", StringComparison.Ordinal)).Select(row => row[1]!);
+
+    private async Task<string?> ReadAsync(SinkTarget table, RowComparison comparison, CancellationToken ct)
     {
+        var (topics, sinkState) = (table.Topics, SinkRun.SinkStateOf(_topics.Offsets));
+        var copy =
+            new VerifiedTable(table.Name, table.Partitions.ToDictionary(each => each, each => NextOf(_topics.Offsets, each)), comparison);
         if (await target.DescribeAsync(copy.Table, ct) is { } shape)
         {
             copy.Shape = shape;
+            copy.Columns.UnionWith(
+                table.Partitions.SelectMany(each => new TableHistory(sinkState, each, table.Name).Columns).Select(copy.ColumnOf));
             copy.IsKeyless = shape.Key is [KeylessColumn] && await RowsAsync(copy, topics, ct).FirstOrDefaultAsync(ct) is [var first, ..]
                 && first is { IsDatabaseChange: true, Record.Key: null };
             await ReadTableAsync(copy, ct);
         }
 
         await foreach (var rows in RowsAsync(copy, topics, ct)) await AddAsync(copy, rows, ct);
-        foreach (var topic in topics) copy.Comparison.SourceLostRecords |= await context.HasLostRecordsAsync(topic, ct);
+        if (copy.Reader is null || (copy.HasPartialRows && await MayLackRecordsAsync(topics, ct))) return null;
+        comparison.MustBeInSource = copy.Columns.Except(await copy.Reader.ListDefaultedAsync(ct)).ToHashSet().Contains;
+        return null;
+    }
+
+    private async Task<bool> MayLackRecordsAsync(string[] topics, CancellationToken ct)
+    {
+        var compacted = new KeyedTopics(context.Client.Admin);
+        foreach (var topic in topics)
+        {
+            if (await context.HasLostRecordsAsync(topic, ct) || await compacted.HoldsRowsAsync(topic, exists: false, ct)) return true;
+        }
+
+        return false;
     }
 
     private async Task ReadTableAsync(VerifiedTable copy, CancellationToken ct)
     {
-        await target.BeginReadAsync(copy.Table, ct);
+        copy.Reader = await target.BeginReadAsync(copy.Table, ct);
+
+        // Only from here on can the sink add no column.
+        copy.Shape = await target.DescribeAsync(copy.Table, ct);
         var stored = await target.QueryAsync($"SELECT origin, next_offset FROM {SqlSink.Positions} WHERE connector = $1", ct, connectorId);
         var offsets = stored.ToDictionary(row => row[0]!, row => row[1]!);
 
         // Use the higher offset. If the database's offset is behind the cluster's, the database has lost rows, which must count as
         // differences.
         foreach (var partition in copy.Next.Keys) copy.Next[partition] = Math.Max(copy.Next[partition], NextOf(offsets, partition));
-        var (origins, count) = (copy.Next.Keys.Select(partition => $"{partition}").ToHashSet(), 0L);
-        await foreach (var row in target.ScanAsync(copy.Table, ct))
+        var count = 0L;
+        await foreach (var row in copy.Reader.ScanAsync(ct))
         {
             count++;
             if (context.IsReportDue) await context.ReportAsync($"table {copy.Table}: read {MessageFormat.Count(count, "row")}", ct);
-            if (row.GetValueOrDefault(SqlTable.Origin) is { } origin && !origins.Contains(origin)) continue;
+            if (_topics.IsOfOtherSink(row.GetValueOrDefault(SqlTable.Origin))) continue;
             copy.Comparison.Add(copy.IsKeyless
                 ? new(KeyOf(copy.Content, row), IsSource: false, RowOperation.Add, [])
                 : new(KeyOf(copy.Shape!.Key, row), IsSource: false, RowOperation.Put, CellsOf(copy, row), Identity: count));
@@ -82,8 +99,9 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, string
 
     private async Task AddAsync(VerifiedTable copy, RowChange[] rows, CancellationToken ct)
     {
-        var after = await StoredAsync(copy, [.. rows.Select(row => new SqlRow().With(row.Fields, row).With(row.Key, row))], ct);
-        var before = copy.IsKeyless ? await StoredAsync(copy, [.. rows.Select(row => new SqlRow().With(row.Before ?? [], row))], ct) : [];
+        var listed = Array.ConvertAll(rows, ListedTypesOf);
+        var after = await ExpectAsync(copy, rows, listed, row => row.Fields.Concat(row.Key), ct);
+        var before = copy.IsKeyless ? await ExpectAsync(copy, rows, listed, row => row.Before ?? [], ct) : [];
         foreach (var (at, row) in rows.Index())
         {
             var (partition, offset) = (row.Record.TopicPartition, row.Record.Offset.Value);
@@ -103,8 +121,10 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, string
                 // A change event has the whole row, whereas other records leave the columns that they omit as they are.
                 var action = row.Action == RowAction.Delete ? RowOperation.Delete
                     : row.IsDatabaseChange ? RowOperation.Put : RowOperation.Merge;
-                Add(KeyOf(row.Key.Select(field => field.Key), after[at]), action,
-                    [.. CellsOf(copy, after[at]), .. row.Unchanged.Select(copy.Comparison.Unchanged)]);
+                copy.HasPartialRows |= action == RowOperation.Merge;
+                after[at][SqlTable.Origin] = $"{partition}";
+                Add(KeyOf(row.Key.Select(field => copy.ColumnOf(field.Key)), after[at]), action,
+                    [.. copy.Comparison.Unchanged(row.Unchanged.Select(copy.ColumnOf)), .. CellsOf(copy, after[at])]);
             }
 
             void Add(string key, RowOperation action, Cell[] cells) => copy.Comparison.Add(
@@ -115,28 +135,44 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, string
     private static Cell[] CellsOf(VerifiedTable copy, Dictionary<string, string?> row) =>
         [.. row.Select(cell => copy.Comparison.CellOf(cell.Key, cell.Value))];
 
-    /// <summary>The rows as the table would hold them. A row with a value that the table cannot hold is left unconverted, and so is
-    /// reported as a difference.</summary>
-    private async Task<List<Dictionary<string, string?>>> StoredAsync(VerifiedTable copy, SqlRow[] rows, CancellationToken ct)
+    /// <summary>The rows as the table should hold them. A field without a column keeps its text, and so is a difference.</summary>
+    private static async Task<Dictionary<string, string?>[]> ExpectAsync(
+        VerifiedTable copy, RowChange[] rows, Dictionary<string, DataType?>[] listed,
+        Func<RowChange, IEnumerable<KeyValuePair<string, JsonNode?>>> fieldsOf, CancellationToken ct)
     {
-        var all = rows.Select(row => row.ToDictionary(cell => cell.Key, cell => JsonText.TextOf(cell.Value.Value))).ToList();
-        if (copy.Shape is not null) await ConvertAsync(0, rows.Length);
-        return all;
-
-        async Task ConvertAsync(int start, int count)
+        var expected = Array.ConvertAll(rows, _ => new Dictionary<string, string?>());
+        var columns = from row in rows.Index()
+                      from cell in fieldsOf(row.Item)
+                      group (row.Index, Name: cell.Key, cell.Value) by copy.ColumnOf(cell.Key);
+        foreach (var column in columns)
         {
-            try
-            {
-                foreach (var (at, row) in (await target.ConvertAsync(copy.Table, rows[start..(start + count)], ct)).Index())
-                {
-                    foreach (var (name, value) in row) all[start + at][name] = value;
-                }
-            }
-            catch (Exception refused) when (refused is DataException || target.IsRowError(refused, _ => true))
-            {
-                if (count > 1) await ConvertAsync(start, count / 2);
-                if (count > 1) await ConvertAsync(start + (count / 2), count - (count / 2));
-            }
+            foreach (var cell in column) expected[cell.Index][column.Key] = null;
+            var cells = column.Where(cell => cell.Value is not null).ToArray();
+            var values = Array.ConvertAll(cells, cell => new RecordValue(
+                cell.Value!, rows[cell.Index].Types.GetValueOrDefault(cell.Name), listed[cell.Index].GetValueOrDefault(cell.Name)));
+            var texts = copy.Shape?.Columns.Contains(column.Key) == true
+                ? await copy.Reader!.ExpectAsync(column.Key, values, ct)
+                : Array.ConvertAll(values, string? (value) => value.Text);
+            foreach (var (cell, text) in cells.Zip(texts)) expected[cell.Index][column.Key] = text;
+        }
+
+        return expected;
+    }
+
+    private Dictionary<string, DataType?> ListedTypesOf(RowChange row)
+    {
+        var (last, types) = _listed.GetValueOrDefault(row.Record.TopicPartition);
+        try
+        {
+            if ((row.Record.Value is null ? last : ChangeColumns.Read(row.Record.Headers, last)) is not { } header) return [];
+            if (ReferenceEquals(header, last)) return types;
+            _listed[row.Record.TopicPartition] = (header, types = []);
+            foreach (var column in header.Columns.Where(each => rules.IsPicked(each.Name))) types[rules.Renamed(column.Name)] = column.Type;
+            return types;
+        }
+        catch (FormatException)
+        {
+            return [];
         }
     }
 
@@ -146,6 +182,12 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, string
         /// <summary>Null if the table does not exist.</summary>
         public TableShape? Shape { get; set; }
 
+        /// <inheritdoc cref="Shape"/>
+        public ITableReader? Reader { get; set; }
+
+        /// <summary>Whether a row may have values from earlier records than its last.</summary>
+        public bool HasPartialRows { get; set; }
+
         /// <summary>The columns that the sink has written.</summary>
         public HashSet<string> Columns { get; } = [];
 
@@ -153,5 +195,7 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, string
         public bool IsKeyless { get; set; }
 
         public IEnumerable<string> Content => Columns.Where(name => name != KeylessColumn);
+
+        public string ColumnOf(string name) => Shape is not null && Shape.Columns.TryGetValue(name, out var column) ? column : name;
     }
 }

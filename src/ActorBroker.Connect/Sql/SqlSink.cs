@@ -14,6 +14,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     public const string Positions = "actorbroker_positions";
 
     private readonly ISqlTarget _target;
+    private readonly FieldRules _rules;
     private readonly SourceTypes _sourceTypes;
     private readonly string _name;
     private readonly string _connectorId;
@@ -33,9 +34,10 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             _ => new PostgresTarget(context),
         };
         if (_target is PostgresTarget) _reserved = [.. _reserved, "tableoid", "xmin", "xmax", "cmin", "cmax", "ctid"];
+        _rules = new(context.Settings);
 
         // A column that cannot be widened later must begin as wide as possible.
-        _sourceTypes = new(new(context.Settings), _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
+        _sourceTypes = new(_rules, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
 
         // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
         (_name, _connectorId) = (context.Name, $"{context.Name}.{context.Lineage}");
@@ -50,7 +52,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     public static string TableOf(string target) => target.Replace('.', '_').Replace('-', '_');
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
-        new SinkVerifier(_target, _connectorId, _reserved, context, common).RunAsync(ct);
+        new SinkVerifier(_target, _connectorId, _reserved, _rules, context, common).RunAsync(ct);
 
     public override async Task OpenAsync(CancellationToken ct)
     {

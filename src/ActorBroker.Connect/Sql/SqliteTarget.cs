@@ -1,6 +1,5 @@
 using System.Data;
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
 using Microsoft.Data.Sqlite;
@@ -20,11 +19,15 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
     private const string Exactly = " COLLATE BINARY";
     private const int TooBig = 18, Constraint = 19, Mismatch = 20, NotNull = 1299;
     private static readonly string[] NumericTypes = ["INT", "REAL", "FLOA", "DOUB", "NUM", "DEC", "BOOL", "DATE", "TIME"];
+    private static readonly string[] TextTypes = ["CHAR", "CLOB", "TEXT"];
     private readonly SqliteConnection _connection = new(
         new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ConnectionString);
 
     /// <summary>The prepared table's columns for which an empty text means null.</summary>
     private HashSet<string> _numeric = [];
+
+    /// <summary>Its text columns, which would keep only 15 digits of a double.</summary>
+    private HashSet<string> _texts = [];
 
     public async Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments)
     {
@@ -69,6 +72,7 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         }
 
         _numeric = [.. present.Keys.Where(name => NumericTypes.Any(type => present[name].Contains(type, StringComparison.Ordinal)))];
+        _texts = [.. present.Keys.Where(name => TextTypes.Any(type => present[name].Contains(type, StringComparison.Ordinal)))];
     }
 
     public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct)
@@ -105,35 +109,11 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         }
     }
 
-    public Task BeginReadAsync(string table, CancellationToken ct) => QueryAsync("BEGIN DEFERRED", ct);
-
-    public async IAsyncEnumerable<Dictionary<string, string?>> ScanAsync(string table, [EnumeratorCancellation] CancellationToken ct)
+    public async Task<ITableReader> BeginReadAsync(string table, CancellationToken ct)
     {
-        await using var select = new SqliteCommand($"SELECT * FROM {Quote(table)}", _connection);
-        await using var reader = await select.ExecuteReaderAsync(ct);
-        while (await reader.ReadAsync(ct)) yield return TextsOf(reader);
-    }
-
-    /// <summary>Writes to a temporary table whose columns have the same affinities.</summary>
-    public async Task<List<Dictionary<string, string?>>> ConvertAsync(string table, SqlRow[] rows, CancellationToken ct)
-    {
-        const string Probe = "temp.actorbroker_probe";
-        await PrepareAsync(table, new Dictionary<string, SqlColumn>(), ct);
-        await QueryAsync($"DROP TABLE IF EXISTS {Probe}; CREATE TABLE {Probe} AS SELECT * FROM main.{Quote(table)} LIMIT 0", ct);
-        var present = (await DescribeAsync(table, ct))!.Columns;
-        List<Dictionary<string, string?>> converted = [];
-        await using var insert = _connection.CreateCommand();
-        foreach (var row in rows)
-        {
-            string[] names = [.. row.Keys.Where(present.Contains)];
-            insert.CommandText = names is [] ? "SELECT 1 WHERE 0"
-                : $"INSERT INTO {Probe} ({Quote(names)}) VALUES ({Placeholders(names)}) RETURNING {Quote(names)}";
-            await using var reader = await Bind(insert, names.Select(name => ValueOf(row, name))).ExecuteReaderAsync(ct);
-            await reader.ReadAsync(ct);
-            converted.Add(names.Index().ToDictionary(each => each.Item, each => TextOf(reader[each.Index])));
-        }
-
-        return converted;
+        await QueryAsync("BEGIN DEFERRED", ct);
+        var columns = await QueryAsync("SELECT name, upper(type), dflt_value FROM pragma_table_xinfo($1)", ct, table);
+        return new SqliteTableReader(_connection, table, columns);
     }
 
     public bool IsRowError(Exception failure, Func<string, bool> isSupplied) => (failure as SqliteException) switch
@@ -154,15 +134,8 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         var all => all,
     };
 
-    private static Dictionary<string, string?> TextsOf(SqliteDataReader reader) =>
-        Enumerable.Range(0, reader.FieldCount).ToDictionary(reader.GetName, at => TextOf(reader[at]));
-
-    private static string? TextOf(object value) => value switch
-    {
-        DBNull => null,
-        byte[] bytes => Convert.ToBase64String(bytes),
-        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
-    };
+    private static bool IsShort(double number) =>
+        double.Parse(number.ToString($"G{DigitsMax}", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture) == number;
 
     private static string Placeholders(string[] columns, string suffix = "") =>
         string.Join(", ", columns.Select((_, place) => $"${place + 1}{suffix}"));
@@ -199,7 +172,8 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
             (DataKind.Bytes, _) => Convert.FromBase64String((string)value!),
             (_, DataKind.Boolean) => (bool)value,
             (_, DataKind.Int64) => (long)value,
-            (_, DataKind.Decimal) when TypeWidening.ExactDouble(value.ToJsonString()) is { } number => number,
+            (_, DataKind.Decimal) when TypeWidening.ExactDouble(value.ToJsonString()) is { } number
+                && (!_texts.Contains(name) || IsShort(number)) => number,
             (_, DataKind.String) when _numeric.Contains(name) && (string?)value == "" => DBNull.Value,
             _ => (object)JsonText.TextOf(value)!,
         };

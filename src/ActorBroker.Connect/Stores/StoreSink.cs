@@ -28,37 +28,11 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
     public override Task OpenAsync(CancellationToken ct) => store.OpenAsync(ct);
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
-        new StoreVerifier(store, context, common, clock).RunAsync(ct);
-
-    /// <summary>Reads the records as changes, and rejects those that are none.</summary>
-    public static IEnumerable<StoreChange> ChangesOf(SinkBatch batch, bool takesOpaqueValues)
-    {
-        foreach (var record in batch.Records)
-        {
-            var content = batch.ContentOf(record);
-            var isOpaque = takesOpaqueValues && content.Value is { } value && value.AsSpan().TrimStart(" \t\r\n"u8) is not [(byte)'{', ..];
-            if (content.Failure is { } failure)
-            {
-                batch.Fail(record, failure);
-            }
-            else if (RowChange.Read(record, isOpaque ? content with { Value = null } : content, marksJsonNulls: true, out var problem)
-                is { } row)
-            {
-                yield return new(batch.TargetOf(record), isOpaque ? row with { Action = RowAction.Upsert } : row, content)
-                {
-                    IsOpaque = isOpaque,
-                };
-            }
-            else
-            {
-                batch.Reject(record, problem);
-            }
-        }
-    }
+        new StoreVerifier(store.CreateReader(), context, common, clock).RunAsync(ct);
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        foreach (var changes in ChangesOf(batch, store.TakesOpaqueValues).GroupBy(change => change.Row.Record.TopicPartition))
+        foreach (var changes in StoreChange.AllOf(batch, store.TakesOpaqueValues).GroupBy(change => change.Row.Record.TopicPartition))
         {
             var partition = changes.Key;
             foreach (var target in changes.Select(change => change.Target).Distinct())

@@ -20,10 +20,21 @@ internal sealed class RowComparison : IDisposable
     /// <summary>The copy is a topic that no longer has its first records.</summary>
     public bool CopyLostRecords { get; set; }
 
+    /// <summary>Selects the columns in which a value that only the copy has is a difference. The others are the user's own.</summary>
+    public Func<string, bool> MustBeInSource { get; set; } = _ => false;
+
     /// <param name="value">Equal values must have the same text.</param>
     public Cell CellOf(string column, string? value) => new(NumberOf(column), value is null ? Cell.Null : HashOf(value));
 
     public Cell Unchanged(string column) => new(NumberOf(column), Cell.Unchanged);
+
+    /// <summary>Includes the known columns that may have been flattened from these fields. Later cells of an entry replace them.</summary>
+    public Cell[] Unchanged(IEnumerable<string> fields) =>
+    [
+        .. from field in fields
+           from column in _columns.Keys.Where(name => name.StartsWith($"{field}_", StringComparison.Ordinal)).Append(field).ToArray()
+           select Unchanged(column),
+    ];
 
     public (int Partition, long Offset) PositionOf(TopicPartition partition, long offset)
     {
@@ -113,7 +124,7 @@ internal sealed class RowComparison : IDisposable
             [] => CopyLostRecords && copy.Rows.Count == 0 ? (Verdict.Expired, 1, null) : Different("missing"),
             _ when expected.Length == 0 =>
                 SourceLostRecords && source.Rows.Count == 0 ? (Verdict.Expired, 1, null) : Different("not in the source"),
-            [var actual] => expected.Select(row => DifferingColumns(row, actual)).MinBy(names => names.Count) is [_, ..] names
+            [var actual] => expected.Select(row => DifferingColumns(row, actual, expected)).MinBy(names => names.Count) is [_, ..] names
                 ? Different($"differs in {MessageFormat.Shorten(string.Join(", ", names), NamesLengthMax)}")
                 : (Verdict.Equal, 1, null),
             var all => Different($"{all.Length} rows have this key"),
@@ -122,13 +133,15 @@ internal sealed class RowComparison : IDisposable
         static (Verdict, long, string?) Different(string problem) => (Verdict.Different, 1, problem);
     }
 
-    /// <summary>Columns that only the copy has are ignored.</summary>
-    private List<string> DifferingColumns(Dictionary<long, ulong> expected, Dictionary<long, ulong> actual) =>
+    /// <param name="all">The rows that the source has under the key, whose columns a copy may have merged.</param>
+    private List<string> DifferingColumns(Dictionary<long, ulong> expected, Dictionary<long, ulong> actual, Dictionary<long, ulong>[] all) =>
     [
         .. from cell in expected
            let found = actual.GetValueOrDefault(cell.Key, Cell.Null)
            where cell.Value != found && cell.Value != Cell.Unchanged && !(found == Cell.Unchanged && CopyLostRecords)
            select _columns.GetAt((int)cell.Key).Key,
+        .. actual.Where(cell => cell.Value > Cell.Null && !Array.Exists(all, row => row.ContainsKey(cell.Key)))
+            .Select(cell => _columns.GetAt((int)cell.Key).Key).Where(MustBeInSource),
     ];
 
     private enum Verdict

@@ -10,34 +10,57 @@ using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
 namespace ActorBroker.Connect.Verification;
 
+/// <summary>A table, collection, index or key prefix, with the partitions that feed it or have fed it.</summary>
+internal sealed record SinkTarget(string Name, TopicPartition[] Partitions)
+{
+    public string[] Topics { get; } = [.. Partitions.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
+}
+
 /// <summary>Reads the topics of a sink as the sink does, to compare them with its targets.</summary>
 internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
 {
     private const int BatchRecords = 2000, BatchBytes = 8 * ByteSizes.MiB;
+    private HashSet<string> _existing = [];
+
+    /// <summary>The sink's offsets before the comparison.</summary>
+    public ImmutableDictionary<string, string> Offsets { get; private set; } = [];
 
     public static long NextOf(IReadOnlyDictionary<string, string> offsets, TopicPartition partition) =>
         long.Parse(offsets.GetValueOrDefault($"{partition}", "0"), CultureInfo.InvariantCulture);
 
-    /// <summary>Waits until the sink has written the records that exist now.</summary>
+    /// <summary>Compares every target, including those whose topics are gone.</summary>
     /// <param name="nameOf">Gives the name that a target has in the sink's store.</param>
-    /// <returns>The sink's offsets, and the partitions that feed each of those names.</returns>
-    public async Task<(ImmutableDictionary<string, string> Offsets, IGrouping<string, TopicPartition>[] Targets)> CatchUpAsync(
-        Func<string, string> nameOf, CancellationToken ct)
+    /// <param name="listWritten">Gives the partitions for which the store has a position.</param>
+    /// <param name="read">Adds both sides to the comparison, and returns why it could not, or null.</param>
+    public async IAsyncEnumerable<VerifyResult> CompareAsync(
+        Func<string, string> nameOf, Func<string, string> describe, Func<CancellationToken, Task<IEnumerable<string>>> listWritten,
+        Func<SinkTarget, RowComparison, CancellationToken, Task<string?>> read, [EnumeratorCancellation] CancellationToken ct)
     {
-        Dictionary<TopicPartition, long> ends = [];
-        foreach (var topic in (await context.Client.Admin.ListTopicsAsync(ct: ct)).Where(topic => common.Reads(topic.Name)))
-        {
-            foreach (var (partition, end) in await context.EndsAsync(topic.Name, ct)) ends[partition] = end;
-        }
-
-        var offsets = await context.AwaitOffsetsAsync(
-            context.Connector, "catch up", stored => ends.All(end => NextOf(stored, end.Key) >= end.Value), ct);
-        var sinkState = SinkRun.SinkStateOf(offsets);
-        var targets = from partition in ends.Keys
+        var current = await CatchUpAsync(ct);
+        var sinkState = SinkRun.SinkStateOf(Offsets);
+        var earlier = Offsets.Keys.Concat(await listWritten(ct)).Select(PartitionOf).OfType<TopicPartition>()
+            .Where(partition => !_existing.Contains(partition.Topic) && common.Reads(partition.Topic));
+        var targets = from partition in current.Union(earlier)
                       from name in SinkInput.RoutesOf(partition, sinkState).DefaultIfEmpty(common.Transforms.Route(partition.Topic))
-                      group partition by nameOf(name);
-        return (offsets, [.. targets.OrderBy(each => each.Key, StringComparer.Ordinal)]);
+                      group partition by nameOf(name) into partitions
+                      select new SinkTarget(partitions.Key, [.. partitions.Distinct()]);
+        foreach (var target in targets.OrderBy(each => each.Name, StringComparer.Ordinal))
+        {
+            using var comparison = new RowComparison();
+            var result = new VerifyResult(describe(target.Name), $"topic {string.Join(", ", target.Topics)}")
+            {
+                Error = target.Partitions.Intersect(current).Max(each => Offsets.GetValueOrDefault(SinkStops.NameOf(each)))
+                    ?? await read(target, comparison, ct),
+            };
+            foreach (var topic in target.Topics) comparison.SourceLostRecords |= await context.HasLostRecordsAsync(topic, ct);
+            if (result.Error is null) result = await comparison.CompareAsync(result, context, ct);
+            if (result.Different > 0 || target.Topics.Any(_existing.Contains)) yield return result;
+        }
     }
+
+    /// <summary>Whether a row came from a topic that this sink has never read. Sinks may share a target.</summary>
+    public bool IsOfOtherSink(string? origin) => origin is not null && !Offsets.ContainsKey(origin)
+        && PartitionOf(origin) is { Topic: var topic } && _existing.Contains(topic) && !common.Reads(topic);
 
     /// <summary>Reads the topics to their ends, and keeps the records whose target is wanted.</summary>
     public async IAsyncEnumerable<SinkBatch> ReadAsync(
@@ -67,5 +90,26 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
             accepted.RemoveAll(record => !isWanted(batch.TargetOf(record)));
             return batch;
         }
+    }
+
+    private static TopicPartition? PartitionOf(string name) => name.LastIndexOf('-') is > 0 and var dash
+        && !name.Contains(' ', StringComparison.Ordinal)
+        && int.TryParse(name.AsSpan(dash + 1), CultureInfo.InvariantCulture, out var number)
+            ? new TopicPartition(name[..dash], number)
+            : null;
+
+    /// <summary>Waits until the sink has written the records that exist now, except in the partitions that it has stopped.</summary>
+    private async Task<TopicPartition[]> CatchUpAsync(CancellationToken ct)
+    {
+        _existing = [.. (await context.Client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name)];
+        Dictionary<TopicPartition, long> ends = [];
+        foreach (var topic in _existing.Where(common.Reads))
+        {
+            foreach (var (partition, end) in await context.EndsAsync(topic, ct)) ends[partition] = end;
+        }
+
+        Offsets = await context.AwaitOffsetsAsync(context.Connector, "catch up", stored =>
+            ends.All(end => NextOf(stored, end.Key) >= end.Value || stored.ContainsKey(SinkStops.NameOf(end.Key))), ct);
+        return [.. ends.Keys];
     }
 }

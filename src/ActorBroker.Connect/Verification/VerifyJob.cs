@@ -97,7 +97,8 @@ internal sealed class VerifyJob(ConnectorContext context) : SelfRunningConnector
         {
             var verifiable = connector as IVerifiable
                 ?? throw new ConnectorException(
-                    $"{context.Connector} cannot be verified: only database sources, tables, and the SQL, MongoDB and Redis sinks can");
+                    $"{context.Connector} cannot be verified: only database sources, tables, and the "
+                    + "SQL, MongoDB, Redis and search sinks can");
             await foreach (var result in verifiable.VerifyAsync(context, common, ct)) await onResult(result);
         });
 }
