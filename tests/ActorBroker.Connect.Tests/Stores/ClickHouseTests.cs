@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.MultiNode.Support;
 
@@ -17,7 +18,7 @@ public sealed class ClickHouseTests(PostgresServer postgres, SharedHarness share
 
     [SkippableFact]
     [Trait(Tier.Name, Tier.Gate)]
-    public async Task The_recipe_keeps_the_current_rows_and_skips_aborted_records()
+    public async Task The_recipe_keeps_the_current_rows_skips_aborted_records_and_fails_after_a_truncate_until_it_is_refilled()
     {
         await Program.RequireAsync();
         var database = await postgres.CreateAsync("""
@@ -44,6 +45,17 @@ public sealed class ClickHouseTests(PostgresServer postgres, SharedHarness share
                 ? throw new InvalidOperationException(server.Output)
                 : QueryAsync("SELECT id, title FROM orders ORDER BY id FORMAT TabSeparatedRaw"),
             rows => rows == "1\tnew\n3\ta, \"after\":{ \\ ü\u007f\n4\tx\n5\ty\n", ConnectHarness.TimeLimit);
+
+        // These rows follow the truncate events of both partitions.
+        await database.RunAsync("TRUNCATE orders; INSERT INTO orders SELECT i, 'z' FROM generate_series(11, 20) i");
+        await AwaitAsync("SELECT count() FROM orders_changes FINAL WHERE id > 10", "10\n");
+        Assert.Contains("throwIf", await QueryAsync("SELECT title FROM orders WHERE id = 1"), StringComparison.Ordinal);
+        Assert.Equal("", await QueryAsync("TRUNCATE TABLE orders_changes"));
+        (await CliRun.OfAsync("connect", "snapshot", "shop", "public.orders", "-b", _harness.Node.Bootstrap, "--timeout", "90")).Ok();
+        await AwaitAsync("SELECT count(), min(id) FROM orders", "10\t11\n");
+
+        Task AwaitAsync(string sql, string expected) =>
+            Eventually.GetAsync(() => QueryAsync(sql), rows => rows == expected, ConnectHarness.TimeLimit);
     }
 
     private async Task<ChildProcess> StartAsync()
