@@ -23,9 +23,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     private static readonly int[] DocumentErrors = [2, 15, 52, 53, 56, 57, 66, 121, 171, 10334, 11000, 16755, 17419, 17420];
     private readonly MongoConnection _mongo = new(context, "to");
     private readonly RowDocuments _documents = new(context.Settings);
-
-    /// <summary>The collections with a collation, in which different texts can be the same <c>_id</c>.</summary>
-    private readonly HashSet<string> _collated = [];
+    private readonly Dictionary<string, WaitingDocuments> _waiting = [];
     private bool _hasTransactions;
 
     public string Address => context.Settings.Unresolved("to");
@@ -51,7 +49,14 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
         if (known is null) await CreateAsync(target, ct);
         var found = await _mongo.ListAsync(target, ct) is [var one] && one["type"] == "collection" ? one : null;
-        if (found?["options"].AsBsonDocument.Contains("collation") == true) _collated.Add(target);
+        if (found is not null && !_waiting.ContainsKey(target))
+        {
+            _waiting[target] = new(CollectionOf(target), CollectionOf(Positions), $"{context.Name}.{context.Lineage} {target}")
+            {
+                HasCollation = found["options"].AsBsonDocument.Contains("collation"),
+            };
+        }
+
         var id = found is null ? null : MongoConnection.IdOf(found);
         if (id is not null && (known ?? id) == id) return id;
         throw known is null
@@ -70,16 +75,18 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     {
         List<(int Index, string Target, WriteModel<BsonDocument> Model)> writes = [];
         Dictionary<(string, BsonValue), BsonDocument?> written = [];
+        List<(WaitingDocuments Waiting, BsonValue Id)> superseded = [];
         for (var i = 0; i < changes.Count; i++)
         {
             try
             {
                 var (change, id) = (changes[i], _documents.IdOf(changes[i]));
                 var document = change.Row.Action == RowAction.Delete ? null : _documents.DocumentOf(change, id);
-                if (document is null && _collated.Contains(change.Target) && await IsOfOtherKeyAsync(change, id, ct)) continue;
+                var waiting = _waiting[change.Target] is var ofTarget && ofTarget.Concerns(change.Row, id) ? ofTarget : null;
                 if (change.Row.Unchanged.Count > 0)
                 {
                     var stored = written.TryGetValue((change.Target, id), out var earlier) ? earlier
+                        : waiting is not null ? await waiting.FindAsync(change.Row, id, ct)
                         : await CollectionOf(change.Target).Find(FilterOf(id)).FirstOrDefaultAsync(ct);
                     if (stored is null && needsWholeRows) return new(i, SinkBatch.IncompleteRow);
                     Complete(document!, change, stored);
@@ -87,9 +94,13 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
                 if (document is not null) CheckSize(document, change);
                 written[(change.Target, id)] = document;
-                writes.Add((i, change.Target, document is null
-                    ? new DeleteOneModel<BsonDocument>(FilterOf(id))
-                    : new ReplaceOneModel<BsonDocument>(FilterOf(id), document) { IsUpsert = true }));
+                var filter = waiting is null ? FilterOf(id)
+                    : document is null ? waiting.ExactFilterOf(change.Row, id)
+                    : await waiting.UpsertFilterOfAsync(change.Row, document, isFirst: i == 0, ct);
+                if (waiting is not null && filter is not null) superseded.Add((waiting, id));
+                writes.Add(filter is null ? (i, Positions, waiting!.Put(document!)) : (i, change.Target, document is null
+                    ? new DeleteOneModel<BsonDocument>(filter)
+                    : new ReplaceOneModel<BsonDocument>(filter, document) { IsUpsert = true }));
             }
             catch (FormatException invalid)
             {
@@ -111,12 +122,25 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
                 }
             }
 
+            var removals = superseded.GroupBy(each => each.Waiting, each => each.Id, (waiting, ids) => waiting.Remove(ids));
+            if (superseded.Count > 0) await CollectionOf(Positions).BulkWriteAsync(session, removals, cancellationToken: ct);
             return null;
         }, ct);
     }
 
+    public async Task<string?> WriteWaitingAsync(string target, CancellationToken ct) =>
+        _waiting.TryGetValue(target, out var waiting) && await waiting.WriteAsync(_hasTransactions, ct) is > 0 and var count
+            ? $"collection {target} lacks {MessageFormat.Count(count, "document")}, because it has equal keys of another spelling, like a "
+                + $"and A. If this lasts, the source has both: drop the collection with its collation. Then {SinkRun.RecoveryAdvice}"
+            : null;
+
     public async Task TruncateAsync(string target, PositionUpdate position, CancellationToken ct)
     {
+        await AtPositionAsync(position with { Next = position.Expected ?? "" }, async session =>
+        {
+            await _waiting[target].TruncateAsync(session, $"{position.Partition}", ct);
+            return null;
+        }, ct);
         var origin = new BsonElement(Origin, $"{position.Partition}");
         using var found = await CollectionOf(target).Find(new BsonDocument(origin), new() { BatchSize = TruncateChunk })
             .Project(new BsonDocument(Id, 1)).ToCursorAsync(ct);
@@ -138,7 +162,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     }
 
     /// <summary>Without <c>$eq</c>, a key such as <c>{"$ne": 1}</c> would be a query.</summary>
-    private static BsonDocument FilterOf(BsonValue id) => new(Id, new BsonDocument("$eq", id));
+    public static BsonDocument FilterOf(BsonValue id) => new(Id, new BsonDocument("$eq", id));
 
     /// <summary>Takes the unchanged fields from the stored document. Those that it lacks stay listed as unchanged.</summary>
     private static void Complete(BsonDocument document, StoreChange change, BsonDocument? stored)
@@ -158,11 +182,6 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         var bytes = document.ToBson(writerSettings: new() { MaxDocumentSize = int.MaxValue }).Length;
         if (bytes > DocumentBytesMax) throw new FormatException($"it has {bytes} bytes as BSON, and MongoDB takes {DocumentBytesMax}");
     }
-
-    /// <summary>When a key changes its case, the tombstone of the old spelling may follow the insert from another partition.</summary>
-    private async Task<bool> IsOfOtherKeyAsync(StoreChange delete, BsonValue id, CancellationToken ct) =>
-        await CollectionOf(delete.Target).Find(FilterOf(id)).FirstOrDefaultAsync(ct) is { } stored && stored[Id] != id
-        && stored.GetValue(Origin, null) is BsonString origin && origin.Value != $"{delete.Row.Record.TopicPartition}";
 
     private IMongoCollection<BsonDocument> CollectionOf(string name) => _mongo.Database.GetCollection<BsonDocument>(name);
 

@@ -110,13 +110,14 @@ internal sealed class PostgresTarget : ISqlTarget
 
     private static string Of(string alias, IEnumerable<string> names) => string.Join(", ", names.Select(name => $"{alias}.{Quote(name)}"));
 
-    /// <summary>A numeric keeps its trailing zeros. They may change with a column's type, so they count only between partitions.</summary>
+    /// <summary>A number keeps its trailing zeros. They may change with a column's type, so they count only between partitions.</summary>
     private string KeyMatchSql(SqlKey key) => $"({Of("t", key.Names)}) = ({Of("g", key.Names)})" + string.Concat(
         from name in key.Names
         let same = $"t.{Quote(name)}::text COLLATE \"C\" = g.{Quote(name)}::text"
         where key.IsExact
         select _columns[name].IgnoresSpelling ? $" AND {same}"
-            : _columns[name].BaseName == "numeric" ? $" AND ({same} OR (t.{SqlTable.Origin} = {Literal(key.Origin)}) IS NOT FALSE)"
+            : _columns[name].BaseName is "numeric" or "jsonb"
+                ? $" AND ({same} OR (t.{SqlTable.Origin} = {Literal(key.Origin)}) IS NOT FALSE)"
             : "");
 
     /// <summary>The server reads every <c>null</c> as SQL's NULL, so the value of a JSON column travels inside an array.</summary>

@@ -38,6 +38,10 @@ internal interface IKeyedStore : IAsyncDisposable
     /// <returns>Null on success. Otherwise the position is unchanged.</returns>
     Task<Refusal?> WriteAsync(ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct);
 
+    /// <summary>Writes the rows that have waited for the delete of an equal key.</summary>
+    /// <returns>An alarm about those that still wait, or null.</returns>
+    Task<string?> WriteWaitingAsync(string target, CancellationToken ct) => Task.FromResult<string?>(null);
+
     /// <summary>Deletes the target's rows that came from the partition, as long as the position is the expected one.</summary>
     Task TruncateAsync(string target, PositionUpdate position, CancellationToken ct);
 

@@ -34,14 +34,15 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
     {
         foreach (var changes in StoreChange.AllOf(batch, store.TakesOpaqueValues).GroupBy(change => change.Row.Record.TopicPartition))
         {
-            var partition = changes.Key;
-            foreach (var target in changes.Select(change => change.Target).Distinct())
+            var (partition, targets) = (changes.Key, changes.Select(change => change.Target).Distinct().ToArray());
+            foreach (var target in targets)
             {
                 batch.Notes[NoteOf(target)] = await store.PrepareAsync(target, Read(batch.Notes, NoteOf(target)), ct);
             }
 
             var writer = await OpenWriterAsync(partition, batch.Notes, ct);
             await writer.WriteAsync([.. changes], batch, ct);
+            foreach (var target in targets) await store.WriteWaitingAsync(target, ct);
             batch.Notes.TryAdd(FirstNoteOf(partition), $"{changes.First().Offset}");
             batch.Notes[NoteOf(partition)] = $"{writer.Next}";
         }
@@ -54,7 +55,7 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
     {
         if (Read(sinkState, NoteOf(target.Key)) is { } known) await store.PrepareAsync(target.Key, known, ct);
         foreach (var partition in target) await OpenWriterAsync(partition, sinkState, ct);
-        return null;
+        return await store.WriteWaitingAsync(target.Key, ct);
     }
 
     protected override ValueTask CloseAsync() => store.DisposeAsync();

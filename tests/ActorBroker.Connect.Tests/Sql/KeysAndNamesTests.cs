@@ -59,33 +59,10 @@ public sealed class KeysAndNamesTests(MySqlServers servers, PostgresServer postg
     [SkippableTheory, MemberData(nameof(Kinds))]
     public async Task Keys_that_change_case_end_as_in_the_source_in_any_order_of_the_partitions(string kind)
     {
-        var (copy, random) = (await CreateAsync(kind), new Random(1));
+        var copy = await CreateAsync(kind);
         await CreateCaselessAsync(copy, kind, "items");
-        string[] spellings = ["ab", "AB", "Ab", "aB"];
-        List<(string?, string?)>[] partitions = [[], [], []];
-        Dictionary<int, (int Spelling, int Version, int Large)> source = [];
-        for (var version = 0; version < 120; version++)
-        {
-            var (id, spelling) = (random.Next(20), random.Next(4));
-            var isUpdate = source.TryGetValue(id, out var old) && old.Spelling == spelling;
-            if (!isUpdate && source.ContainsKey(id)) partitions[old.Spelling % 3].Add((KeyOf(spellings[old.Spelling] + id), null));
-            var large = isUpdate ? "\"_unchanged\":[\"large\"]" : $"\"large\":{version}";
-            partitions[spelling % 3].Add(Put(spellings[spelling] + id, $"\"v\":{version},{large}"));
-            source[id] = (spelling, version, isUpdate ? old.Large : version);
-        }
 
-        var (sink, batches) = (copy.Driver(), partitions.Select(each => new Queue<(string?, string?)[]>(each.Chunk(7))).ToArray());
-        while (batches.Any(each => each.Count > 0))
-        {
-            sink.Partition = random.Next(3);
-            if (batches[sink.Partition].TryDequeue(out var batch)) await sink.WriteAsync(batch);
-        }
-
-        Assert.Equal(
-            from row in source
-            orderby row.Value.Version
-            select $"{spellings[row.Value.Spelling]}{row.Key}|{row.Value.Version}|{row.Value.Large}",
-            (await copy.RunAsync("SELECT id, v, large FROM items ORDER BY v")).Split('\n'));
+        Assert.Equal(await ChangeCasesAsync(copy.Driver()), await copy.RunAsync("SELECT id, v, large FROM items ORDER BY v"));
     }
 
     [SkippableTheory, MemberData(nameof(Kinds))]
@@ -129,6 +106,35 @@ public sealed class KeysAndNamesTests(MySqlServers servers, PostgresServer postg
 
         static (string?, string?) Keyless(string op, string image, string value) =>
             (null, $$"""{"op":"{{op}}","source":{"connector":"x"},"{{image}}":{"v":"{{value}}","f":0.1,"j":[1,2]} }""");
+    }
+
+    /// <summary>Changes the case of keys at random, and delivers three partitions in a random order.</summary>
+    /// <returns>The source's rows by <c>v</c>, as lines of <c>id|v|large</c>.</returns>
+    internal static async Task<string> ChangeCasesAsync(SinkDriver sink)
+    {
+        var random = new Random(1);
+        string[] spellings = ["ab", "AB", "Ab", "aB"];
+        List<(string?, string?)>[] partitions = [[], [], []];
+        Dictionary<int, (int Spelling, int Version, int Large)> source = [];
+        for (var version = 0; version < 120; version++)
+        {
+            var (id, spelling) = (random.Next(20), random.Next(4));
+            var isUpdate = source.TryGetValue(id, out var old) && old.Spelling == spelling;
+            if (!isUpdate && source.ContainsKey(id)) partitions[old.Spelling % 3].Add((KeyOf(spellings[old.Spelling] + id), null));
+            var large = isUpdate ? "\"_unchanged\":[\"large\"]" : $"\"large\":{version}";
+            partitions[spelling % 3].Add(Put(spellings[spelling] + id, $"\"v\":{version},{large}"));
+            source[id] = (spelling, version, isUpdate ? old.Large : version);
+        }
+
+        var batches = partitions.Select(each => new Queue<(string?, string?)[]>(each.Chunk(7))).ToArray();
+        while (batches.Any(each => each.Count > 0))
+        {
+            sink.Partition = random.Next(3);
+            if (batches[sink.Partition].TryDequeue(out var batch)) await sink.WriteAsync(batch);
+        }
+
+        return string.Join('\n', source.OrderBy(row => row.Value.Version)
+            .Select(row => $"{spellings[row.Value.Spelling]}{row.Key}|{row.Value.Version}|{row.Value.Large}"));
     }
 
     private static RecordHeader[] HeadersOf(bool hasServerText, params ChangeColumn[] columns) =>

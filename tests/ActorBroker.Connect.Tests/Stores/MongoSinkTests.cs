@@ -72,10 +72,43 @@ public sealed class MongoSinkTests(StoreServers servers)
         AssertDocuments(await database.AllAsync("items"), """{ _id: "A" }""");
     }
 
+    [SkippableTheory, InlineData(true), InlineData(false)]
+    public async Task Keys_that_change_case_end_as_in_the_source_in_any_order_of_the_partitions(bool isReplicaSet)
+    {
+        await using var standalone = new MongoServer { IsReplicaSet = false };
+        var (database, sink) = await CreateAsync(isReplicaSet ? servers.Mongo : standalone);
+        await database.RunAsync("""{ create: "items", collation: { locale: "en", strength: 2 } }""");
+
+        var expected = await Sql.KeysAndNamesTests.ChangeCasesAsync(sink);
+
+        var documents = (await database.AllAsync("items")).OrderBy(each => each["v"]);
+        Assert.Equal(expected, string.Join('\n', documents.Select(each => $"{each["_id"]}|{each["v"]}|{each["large"]}")));
+    }
+
+    [SkippableTheory, InlineData("8", "NumberLong(8)"), InlineData("{ n: 6 }", "{ n: 6.0 }")]
+    public async Task A_key_that_changes_its_type_of_number_survives_the_partition_of_the_old_one(string old, string current)
+    {
+        var database = await servers.Mongo.CreateAsync();
+        var sink = new SinkDriver(() => Create(servers.Mongo.UrlOf($"{database.DatabaseNamespace}"), "documents=extended-json"));
+        await sink.WriteAsync(Put(current));
+
+        sink.Partition = 1;
+        await sink.WriteAsync(Put("1"), Put(old), (Put(old).Key, null));
+        AssertDocuments(await database.AllAsync("items"), "{ _id: 1 }", $"{{ _id: {current} }}");
+        await sink.WriteAsync(Put(old));
+        sink.Partition = 0;
+        await sink.WriteAsync((Put(current).Key, null));
+
+        AssertDocuments(await database.AllAsync("items"), "{ _id: 1 }", $"{{ _id: {old} }}");
+
+        static (string? Key, string? Value) Put(string id) => ($$"""{"_id":"{{id}}"}""", Change(0, """{"document":"{}"}""").Item2);
+    }
+
     private static void AssertDocuments(List<BsonDocument> actual, params string[] expected) =>
         Assert.Equal(expected.Select(each => BsonText.Canonical(BsonDocument.Parse(each))), actual.Select(BsonText.Canonical));
 
-    private static StoreSink Create(string url) => new(new MongoStore(Batches.Context(".", $"to={url}")), TimeProvider.System);
+    private static StoreSink Create(string url, params string[] settings) =>
+        new(new MongoStore(Batches.Context(".", [$"to={url}", .. settings])), TimeProvider.System);
 
     private static async Task<(IMongoDatabase, SinkDriver)> CreateAsync(MongoServer server)
     {

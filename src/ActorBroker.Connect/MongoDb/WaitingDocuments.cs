@@ -1,0 +1,124 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ActorBroker.Messages;
+using MongoDB.Bson;
+using MongoDB.Driver;
+using static ActorBroker.Connect.MongoDb.RowDocuments;
+
+namespace ActorBroker.Connect.MongoDb;
+
+/// <summary>The documents whose <c>_id</c> is taken by an equal one of another spelling: another case under a collation, or another type of
+/// number. They wait in the collection of positions, for the reason that <see cref="Sql.WaitingRows"/> gives.</summary>
+/// <param name="owner">Identifies the connector's offsets and the collection.</param>
+internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IMongoCollection<BsonDocument> positions, string owner)
+{
+    /// <summary>Every batch tries them all.</summary>
+    private const int CountMax = 10_000;
+    private const string OwnerField = "waiting";
+
+    /// <summary>Saves most collections a query for each batch.</summary>
+    private bool _mayHaveAny = true;
+
+    public bool HasCollation { get; init; }
+
+    /// <summary>Whether a key can have other spellings.</summary>
+    public bool Concerns(RowChange row, BsonValue id)
+    {
+        var isAmbiguous = HasCollation || HasTypedNumbers(row, id);
+        _mayHaveAny |= isAmbiguous;
+        return isAmbiguous;
+    }
+
+    /// <summary>Finds an <c>_id</c> in its own spelling. Only the collation can use the index, and a hash ignores the collation.</summary>
+    public BsonDocument ExactFilterOf(RowChange row, BsonValue id)
+    {
+        var filter = HasTypedNumbers(row, id) ? OwnFilterOf(id, row.Record.TopicPartition) : MongoStore.FilterOf(id);
+        return !HasCollation ? filter
+            : filter.Add("$expr", new BsonDocument("$eq", new BsonArray { HashOf($"${Id}"), HashOf(new BsonDocument("$literal", id)) }));
+
+        static BsonDocument HashOf(BsonValue value) => new("$toHashedIndexKey", value);
+    }
+
+    /// <summary>Chooses the filter of an upsert, with which the server refuses to replace another spelling.</summary>
+    /// <param name="isFirst">Only the first change of a write is looked up. A later one becomes the first when it is refused.</param>
+    /// <returns>Null if the document must wait.</returns>
+    public async Task<BsonDocument?> UpsertFilterOfAsync(RowChange row, BsonDocument document, bool isFirst, CancellationToken ct)
+    {
+        if (!row.IsDatabaseChange || (isFirst && !await IsTakenAsync(document, ct))) return MongoStore.FilterOf(document[Id]);
+        return isFirst && await positions.CountDocumentsAsync(new BsonDocument(OwnerField, owner), cancellationToken: ct) < CountMax
+            ? null
+            : OwnFilterOf(document[Id], row.Record.TopicPartition);
+    }
+
+    /// <summary>Finds a key's document, whether it waits or not.</summary>
+    public async Task<BsonDocument?> FindAsync(RowChange row, BsonValue id, CancellationToken ct) =>
+        (await positions.Find(EntryOf(id)).FirstOrDefaultAsync(ct))?[Document].AsBsonDocument
+        ?? await target.Find(ExactFilterOf(row, id)).FirstOrDefaultAsync(ct);
+
+    public WriteModel<BsonDocument> Put(BsonDocument document) =>
+        new ReplaceOneModel<BsonDocument>(EntryOf(document[Id]), new(OwnerField, owner) { [Document] = document }) { IsUpsert = true };
+
+    public WriteModel<BsonDocument> Remove(IEnumerable<BsonValue> ids) =>
+        new DeleteManyModel<BsonDocument>(new BsonDocument(Id, new BsonDocument("$in", new BsonArray(ids.Select(KeyOf)))));
+
+    public Task TruncateAsync(IClientSessionHandle session, string origin, CancellationToken ct) =>
+        positions.DeleteManyAsync(session, new BsonDocument(OwnerField, owner) { [$"{Document}.{Origin}"] = origin }, null, ct);
+
+    /// <summary>Moves the documents whose keys have become free.</summary>
+    /// <returns>How many still wait.</returns>
+    public async Task<int> WriteAsync(bool hasTransactions, CancellationToken ct)
+    {
+        if (!_mayHaveAny) return 0;
+        BsonDocument keys = new() { [$"{Document}.{Id}"] = 1, [$"{Document}.{Origin}"] = 1 };
+        var left = 0;
+        foreach (var entry in await positions.Find(new BsonDocument(OwnerField, owner)).Project(keys).ToListAsync(ct))
+        {
+            if (await IsTakenAsync(entry[Document], ct) || !await TryMoveAsync(entry[Document][Id], hasTransactions, ct)) left++;
+        }
+
+        _mayHaveAny = left > 0;
+        return left;
+    }
+
+    /// <summary>A MongoDB source keeps the types of the numbers in an <c>_id</c>, unless that is a plain number in its record.</summary>
+    private static bool HasTypedNumbers(RowChange row, BsonValue id) =>
+        row.Key[Id] is { } given && (id.IsBsonDocument || (id.IsNumeric && given.GetValueKind() != JsonValueKind.Number));
+
+    /// <summary>No filter tells the types of nested numbers apart. But within a partition the changes are in order, so it is enough to
+    /// leave out the topic's other partitions.</summary>
+    private static BsonDocument OwnFilterOf(BsonValue id, TopicPartition partition) => MongoStore.FilterOf(id).Add(
+        Origin, new BsonDocument("$not", new BsonRegularExpression($"^{Regex.Escape(partition.Topic)}-(?!{partition.Partition}$)[0-9]+$")));
+
+    private string KeyOf(BsonValue id) => $"{OwnerField} {owner} {BsonText.Canonical(id)}";
+
+    private BsonDocument EntryOf(BsonValue id) => new(Id, KeyOf(id));
+
+    private async Task<bool> IsTakenAsync(BsonValue document, CancellationToken ct) =>
+        await target.Find(MongoStore.FilterOf(document[Id])).Project(new BsonDocument(Origin, 1)).FirstOrDefaultAsync(ct) is { } other
+        && KeyOf(other[Id]) != KeyOf(document[Id])
+        && (other[Id].CompareTo(document[Id]) != 0 || other.GetValue(Origin, document[Origin]) != document[Origin]);
+
+    private async Task<bool> TryMoveAsync(BsonValue id, bool hasTransactions, CancellationToken ct)
+    {
+        using var session = await target.Database.Client.StartSessionAsync(cancellationToken: ct);
+        try
+        {
+            return await (hasTransactions ? session.WithTransactionAsync((_, _) => MoveAsync(), cancellationToken: ct) : MoveAsync());
+        }
+        catch (MongoWriteException)
+        {
+            return false;    // another task has taken the key, or the collection refuses the document
+        }
+
+        async Task<bool> MoveAsync()
+        {
+            if (await positions.Find(session, EntryOf(id)).FirstOrDefaultAsync(ct) is not { } entry) return true;
+
+            // Matches no document of another partition, which another task may just have written.
+            var filter = MongoStore.FilterOf(id).Add(Origin, entry[Document][Origin]);
+            await target.ReplaceOneAsync(session, filter, entry[Document].AsBsonDocument, new ReplaceOptions { IsUpsert = true }, ct);
+            await positions.DeleteOneAsync(session, EntryOf(id), cancellationToken: ct);
+            return true;
+        }
+    }
+}
