@@ -24,6 +24,9 @@ public abstract class SinkConnector : Connector
     /// <summary>Whether the sink can write its other targets after a failure, once <see cref="CheckServerAsync"/> has passed.</summary>
     internal virtual bool IsolatesTargets => false;
 
+    /// <summary>Whether the sink needs <see cref="Running.SinkTruncates"/>.</summary>
+    internal virtual bool AlignsTruncates => false;
+
     /// <summary>The setting that names the sink's server, with its secrets unresolved.</summary>
     internal virtual string? Address => null;
 

@@ -21,6 +21,9 @@ internal enum SinkLoss
 
     /// <summary>Another topic overwrites the target's rows.</summary>
     Shared,
+
+    /// <summary>Keys have moved to other partitions, and the target orders their records by offset.</summary>
+    Moved,
 }
 
 /// <summary>Keeps the <see cref="KnownLosses"/> of a sink. Each partition has its own, because it has its own task and its own truncate

@@ -122,6 +122,18 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         }
     }
 
+    /// <summary>The server remembers the version of a deleted document, and ignores a lower one from the key's new partition.</summary>
+    private static void ReportMovedKeys(RowChange row, string partitionCount, SinkBatch batch)
+    {
+        var (topic, note) = (row.Record.Topic, $"partitions of {row.Record.Topic}");
+        if (batch.Notes.TryAdd(note, partitionCount) || batch.Notes[note] == partitionCount || row.Action != RowAction.Truncate) return;
+        batch.Notes[note] = partitionCount;
+        batch.Losses.Add((SinkLoss.Moved, row.Record.TopicPartition,
+            "it has more partitions now, and the versions of keys that have moved are not comparable: delete the index, and run "
+            + $"`actorbroker topics delete {topic}`, `actorbroker connect snapshot SOURCE TABLE` and "
+            + "`actorbroker connect offsets NAME --reset`. The topic's other sinks need a reset too"));
+    }
+
     /// <returns>Null if the row was rejected.</returns>
     private async ValueTask<DocumentChange?> ToChangeAsync(
         RowChange row, SinkBatch batch, Dictionary<string, SearchIndex> indexes, CancellationToken ct)
@@ -134,9 +146,11 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
             await index.PrepareAsync(ct);
         }
 
-        if (!_topicIds.TryGetValue(row.Record.Topic, out var id))
+        if (!_topicIds.TryGetValue(row.Record.Topic, out var id) || row.Action == RowAction.Truncate)
         {
-            _topicIds[row.Record.Topic] = id = (await _admin.DescribeTopicsAsync([row.Record.Topic], ct: ct))[0].Id;
+            var topic = (await _admin.DescribeTopicsAsync([row.Record.Topic], ct: ct))[0];
+            _topicIds[row.Record.Topic] = id = topic.Id;
+            ReportMovedKeys(row, $"{topic.Partitions.Length}", batch);
         }
 
         string[] jsonNulls = row.HasJsonNulls ? [.. JsonNulls.MarksIn(row.Fields)] : [];

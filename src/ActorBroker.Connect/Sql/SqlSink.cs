@@ -47,6 +47,8 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     internal override bool IsolatesTargets => true;
 
+    internal override bool AlignsTruncates => true;
+
     internal override string Address { get; }
 
     public static string TableOf(string target) => target.Replace('.', '_').Replace('-', '_');

@@ -14,6 +14,8 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
 
     internal override bool IsolatesTargets => true;
 
+    internal override bool AlignsTruncates => true;
+
     internal override string Address => store.Address;
 
     /// <summary>A write is cheap, and its readers expect it soon.</summary>

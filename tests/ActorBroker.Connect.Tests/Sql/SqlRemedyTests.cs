@@ -96,7 +96,7 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
 
         await copy.RunAsync($"ALTER TABLE {copy.Name} ADD v");
 
-        var status = await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 2, Lag.Amount: 0 });
+        var status = await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 2, Lag.Alarm: not null });
         Assert.Contains("column v", status.Lag!.Alarm, StringComparison.Ordinal);
         await sink.ResetAsync();
         await sink.ExpectEqualAsync(2);

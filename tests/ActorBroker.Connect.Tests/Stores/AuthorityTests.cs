@@ -5,7 +5,7 @@ namespace ActorBroker.Connect.Tests.Stores;
 
 [Trait(Tier.Name, Tier.Integration)]
 [Collection(nameof(StoreServers))]
-public sealed class AuthorityTests(StoreServers servers)
+public sealed class AuthorityTests(StoreServers servers, SharedHarness shared) : IClassFixture<SharedHarness>
 {
     [SkippableTheory, InlineData("redis"), InlineData("opensearch")]
     public async Task A_named_authority_is_checked_and_needs_TLS(string kind)
@@ -25,6 +25,6 @@ public sealed class AuthorityTests(StoreServers servers)
         await Sink(secure, "certificate.pem").WriteAsync();
 
         SinkDriver Sink(string to, string authorities) => new(() => (SinkConnector)new ConnectOptions().Kinds[kind](
-            Batches.Context(redis.Folder, $"to={to}", $"authorities={authorities}", setting)));
+            Batches.Context(redis.Folder, $"to={to}", $"authorities={authorities}", setting) with { Client = shared.Harness.Client }));
     }
 }

@@ -1,0 +1,189 @@
+using System.IO.Hashing;
+using System.Runtime.ExceptionServices;
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using static ActorBroker.Connect.Running.SinkOffsets;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>Checks a sink's topics, server and targets, and decides which partitions a failure stops.</summary>
+internal sealed class SinkChecks(
+    WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions, SinkOffsets offsets)
+{
+    private const string RecoveryAdvice = SinkRun.RecoveryAdvice;
+
+    /// <summary>Has a hash of the <see cref="SinkConnector.Address"/> with which the sink last started. It is too short to reveal a
+    /// password in that setting.</summary>
+    private const string ServerKey = "server";
+
+    /// <summary>A sink checks its targets, and retries the stopped ones, once in this many lag measurements.</summary>
+    private const int MeasurementsPerCheck = 5;
+
+    /// <summary>A busy sink with many targets writes at least this many times as long as it checks.</summary>
+    private const int WriteTimePerCheckTime = 30;
+
+    private readonly TimeProvider _clock = workerContext.Options.Clock;
+    private long? _checkedAt;
+    private TimeSpan _checkTime;
+    private TopicPartition[] _partitions = [];
+
+    public SinkStops Stops { get; } = new(common, offsets.Deferred);
+
+    public SinkLosses Losses { get; } = new(common, offsets.Deferred);
+
+    /// <summary>The task's partitions that are not stopped.</summary>
+    public TopicPartition[] Active => Array.FindAll(_partitions, partition => !Stops.IsStopped(partition));
+
+    public static async Task<TopicDescription[]> TopicsAsync(BrokerAdmin admin, CommonSettings common, CancellationToken ct) =>
+        [.. (await admin.ListTopicsAsync(ct: ct)).Where(topic => common.Reads(topic.Name))];
+
+    public static TopicPartition[] PartitionsOf(TopicDescription[] topics, ConnectorTask task) =>
+        [.. topics.SelectMany(topic => topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number))).Where(task.Owns)];
+
+    public static string IdOf(TopicDescription topic) => $"topic {topic.Name}";
+
+    public static string AlarmKeyOf(TopicPartition partition) => $"checked {partition}";
+
+    public static bool IsFailure(Exception thrown, CancellationToken ct) => thrown is not RewindException && !ct.IsCancellationRequested;
+
+    public string TargetOf(TopicPartition partition) => common.Transforms.Route(partition.Topic);
+
+    public async Task OpenAsync(CancellationToken ct)
+    {
+        offsets.Deferred[ServerKey] = sink.Address is { } to ? $"{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(to)) >> 16:x4}" : null;
+        _partitions = PartitionsOf(await TopicsAsync(workerContext.Client.Admin, common, ct), transactions.AssignedTask);
+        await CheckServerAsync(sink.OpenAsync, ct);
+    }
+
+    public void MakeDue() => _checkedAt = null;
+
+    public async Task<ConnectorException> ExplainAsync(OffsetOutOfRangeException gone, CancellationToken ct)
+    {
+        var (partition, offset) = (gone.Partition!.Value, gone.Offset);
+        var starts = await workerContext.Client.Admin.OffsetsAsync([partition], OffsetSpec.Earliest, ct: ct);
+
+        // New records soon make a shortened log long enough to hide its loss.
+        return offset < starts[partition].Offset
+            ? new($"records of {partition} from offset {offset} on were deleted before they were read: {RecoveryAdvice}", gone)
+            : new($"{partition} has lost records before offset {offset}, and the sink skips the new ones there: {RecoveryAdvice}",
+                new SinkLossException(SinkLoss.Ahead));
+    }
+
+    /// <summary>Finds the task's partitions, and checks their targets if that is due.</summary>
+    public async Task RefreshAsync(bool isBusy, CancellationToken ct)
+    {
+        var topics = await TopicsAsync(workerContext.Client.Admin, common, ct);
+        _partitions = PartitionsOf(topics, transactions.AssignedTask);
+        var age = _checkedAt is { } last ? _clock.GetElapsedTime(last) : TimeSpan.MaxValue;
+        var isDue = age >= MeasurementsPerCheck * workerContext.Options.MeasureInterval
+            && (!isBusy || age >= WriteTimePerCheckTime * _checkTime);
+        if (isDue) Stops.Retry();
+        var positions = offsets.All;
+        foreach (var topic in topics.Where(topic => positions.GetValueOrDefault(IdOf(topic)) != $"{topic.Id}"))
+        {
+            if (!positions.ContainsKey(IdOf(topic))) offsets.Deferred[IdOf(topic)] = $"{topic.Id}";
+            else if (Active.Any(partition => partition.Topic == topic.Name))
+            {
+                var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records: {RecoveryAdvice}";
+                await StopAsync(common.Transforms.Route(topic.Name), new ConnectorException(reason), [], ct);
+            }
+        }
+
+        if (isDue) await CheckAsync(ct);
+        if (offsets.Deferred.Count > 0) await offsets.CommitAsync([], ct);
+    }
+
+    /// <summary>Stops reading the partitions of a target. The run fails instead if no other target could continue.</summary>
+    /// <param name="ends">The ends of the batch that failed.</param>
+    public async Task StopAsync(string target, Exception failure, Dictionary<TopicPartition, Offset> ends, CancellationToken ct)
+    {
+        var partitions = Array.FindAll(_partitions, partition => TargetOf(partition) == target);
+        await StoreLossAsync(partitions, failure, ct);
+        if (!Active.Except(partitions).Any()) ExceptionDispatchInfo.Throw(failure);
+        await RecoverAsync(failure, ct);
+        foreach (var partition in partitions) Stops.Stop(partition, failure.Message, ends.GetValueOrDefault(partition));
+
+        // A failure may take longer than the time between two retries, and the other targets need their turn.
+        if (ends.Count > 0) _checkedAt = _clock.GetTimestamp();
+        await offsets.CommitAsync([], ct);
+    }
+
+    /// <summary>Rethrows a failure, unless the sink and its server can go on.</summary>
+    public async Task RecoverAsync(Exception failure, CancellationToken ct)
+    {
+        if (!sink.IsolatesTargets) ExceptionDispatchInfo.Throw(failure);
+        try
+        {
+            await CheckServerAsync(sink.CheckServerAsync, ct);
+        }
+        catch (Exception consequence) when (IsFailure(consequence, ct))
+        {
+            ExceptionDispatchInfo.Throw(failure);
+        }
+    }
+
+    private async Task CheckAsync(CancellationToken ct)
+    {
+        var (startedAt, positions, sinkState) = (_clock.GetTimestamp(), offsets.All, SinkRun.SinkStateOf(offsets.All));
+        await CheckServerAsync(sink.CheckServerAsync, ct);
+        foreach (var partitions in Active.GroupBy(TargetOf))
+        {
+            try
+            {
+                if (partitions.Select(each => positions.GetValueOrDefault(SinkLosses.NameOf(SinkLoss.Replaced, each))).Max() is { } loss)
+                {
+                    throw new ConnectorException($"{loss}. `actorbroker connect accept NAME` continues with the copy as it is");
+                }
+
+                string? alarm = null;
+                var targets = from partition in partitions
+                              from name in SinkInput.RoutesOf(partition, sinkState).DefaultIfEmpty(partitions.Key)
+                              group partition by common.Transforms.RoutesByField ? name : partitions.Key;
+                foreach (var target in targets) alarm = await sink.CheckAsync(sinkState, target, ct) ?? alarm;
+                foreach (var partition in partitions)
+                {
+                    offsets.Deferred[AlarmKeyOf(partition)] = alarm;
+                    Stops.Advance(partition, OffsetOf(positions, $"{partition}") ?? Offset.Zero);
+                }
+            }
+            catch (Exception failure) when (IsFailure(failure, ct))
+            {
+                await StopAsync(partitions.Key, failure, [], ct);
+            }
+        }
+
+        (_checkedAt, _checkTime) = (_clock.GetTimestamp(), _clock.GetElapsedTime(startedAt));
+    }
+
+    /// <summary>A loss of the server affects all that was written to it.</summary>
+    private async Task CheckServerAsync(Func<CancellationToken, Task> check, CancellationToken ct)
+    {
+        try
+        {
+            await check(ct);
+        }
+        catch (ConnectorException failure)
+        {
+            var positions = offsets.All;
+            await StoreLossAsync(Array.FindAll(_partitions, partition => positions.ContainsKey($"{partition}")), failure, ct);
+            throw;
+        }
+    }
+
+    private async Task StoreLossAsync(TopicPartition[] partitions, Exception failure, CancellationToken ct)
+    {
+        if (failure.InnerException is not SinkLossException loss || partitions is []) return;
+
+        // A mistaken change of the address must not leave a loss behind when it is undone.
+        if (transactions.Positions.TryGetValue(ServerKey, out var server) && server != offsets.All.GetValueOrDefault(ServerKey))
+        {
+            ExceptionDispatchInfo.Throw(failure);
+        }
+
+        foreach (var partition in partitions) Losses.Raise(loss.Cause, partition, failure.Message);
+        foreach (var note in SinkRun.SinkStateOf(offsets.All).Keys.Where(loss.Invalidates)) offsets.Deferred[SinkStatePrefix + note] = null;
+        await transactions.StoreAsync([], [], offsets.Deferred, ct);
+    }
+}

@@ -1,0 +1,295 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Tests.Sql;
+using MongoDB.Driver;
+using static ActorBroker.Connect.Tests.Support.SinkDriver;
+
+namespace ActorBroker.Connect.Tests.Stores;
+
+/// <summary>What all sinks that keep current rows do when their copy is damaged.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class EverySinkTests(
+    MySqlServers servers, PostgresServer postgres, SharedHarness shared, StoreServers stores, SinkServers search)
+    : SqlTargetTests(servers, postgres, shared), IClassFixture<StoreServers>, IClassFixture<SinkServers>
+{
+    public static TheoryData<string> Sinks => ["sqlite", "postgres", "mariadb", "mysql", "mongodb-sink", "redis", "opensearch"];
+
+    [SkippableTheory, MemberData(nameof(Sinks))]
+    public async Task Verify_names_exactly_the_rows_that_were_damaged(string kind)
+    {
+        const int Rows = 250;
+        var (copy, random) = (await CopyAsync(kind), new Random(kind.Sum(letter => letter)));
+        await Harness.Client.Admin.EnsureTopicAsync(new NewTopic(copy.Name, 2));
+        await Harness.ProduceAsync(copy.Name, [.. Enumerable.Range(0, Rows).Select(id => Change(id, """{"a":"x","b":"1.0","c":null}"""))]);
+        await Harness.ProduceAsync(copy.Name, Change(-1, """{"rare":"x"}"""), Change(0, """{"b":"1.0","_unchanged":["a"]}"""));
+        await using var sink = await copy.StartAsync(Harness);
+        await sink.ExpectEqualAsync(Rows + 1);
+        (string Column, string? Value)[] edits =
+            [("a", "X"), ("a", "x "), ("a", null), ("b", "1"), ("c", ""), ("c", "null"), ("rare", "x")];
+        SortedDictionary<int, string> damaged = [];
+
+        foreach (var (at, id) in Enumerable.Range(0, Rows).OrderBy(_ => random.Next()).Take(20).Index())
+        {
+            var (key, problem, work) = (at % 10) switch
+            {
+                7 => (id, "missing", copy.DeleteAsync(id)),
+                8 => (Rows + id, "not in the source", copy.AddAsync(Rows + id, $"{copy.Name}-{random.Next(4)}")),
+                9 => (Rows + id, "not in the source", copy.AddAsync(Rows + id, "elsewhere-0")),
+                var edit => (id, $"differs in {edits[edit].Column}", copy.SetAsync(id, edits[edit].Column, edits[edit].Value)),
+            };
+            await work;
+            damaged[key] = problem;
+        }
+
+        var result = Assert.Single(await sink.VerifyAsync());
+        Assert.Equal(damaged, new SortedDictionary<int, string>(result.Keys.ToDictionary(each => IdOf(each.Key), each => each.Problem)));
+        Assert.Equal(damaged.Count, result.Different);
+
+        static int IdOf(string key) => int.Parse(Regex.Matches(key, "[0-9]+")[^1].Value, CultureInfo.InvariantCulture);
+    }
+
+    [SkippableTheory, MemberData(nameof(Sinks))]
+    public async Task Verify_finds_a_target_whose_topic_is_gone(string kind)
+    {
+        var copy = await CopyAsync(kind);
+        await using var sink = await StartTwoAsync(copy);
+
+        await Harness.Client.Admin.DeleteTopicAsync(copy.Name);
+        if (kind != "opensearch") await sink.ResetAsync();
+
+        Assert.True(await sink.VerifyAsync() is [{ Different: 1 }, { Equal: 1 }]);
+        await copy.DropAsync();
+        await sink.ExpectEqualAsync(1);
+    }
+
+    [SkippableTheory, MemberData(nameof(Sinks))]
+    public async Task Verify_finds_no_difference_in_a_right_copy_of_many_types(string kind)
+    {
+        var (copy, source) = (await CopyAsync(kind), await CreateAsync("postgres"));
+        await source.RunAsync("""
+            CREATE TYPE pair AS (data bytea, day date);
+            CREATE TABLE t AS SELECT 1.50::numeric(5,2) AS id, '\x00ff'::bytea AS part, true AS flag, 0.1::real AS single, '' AS empty,
+                0.30000000000000004::float8 AS weight, 1234567890123456789012345678901234.5678::numeric(38,4) AS huge, 10.0 AS exact,
+                9223372036854775807 AS large, date '1969-12-31' AS day, time '03:04:05.000006' AS clock, gen_random_uuid() AS token,
+                timestamp '1900-01-01 00:00:00.000001' AS wall, timestamptz 'infinity' AS instant, interval '1 day' AS span, 1 AS _id,
+                '{"b":[1.0,null],"a":"ä"}'::jsonb AS spec, '"x"'::jsonb AS scalar, 'null'::jsonb AS nothing, '{1,NULL}'::int[] AS counts,
+                ARRAY['\x01'::bytea] AS blobs, ('\x02', '2026-01-02')::pair AS nested, NULL::int AS absent, 'x' AS _origin;
+            ALTER TABLE t ADD PRIMARY KEY (id, part)
+            """);
+        foreach (var encoding in (string[])["json", "typed-json", "avro"])
+        {
+            var capture = await Harness.CreateAsync(
+                copy.Name + encoding, "postgres", $"from{source.To[2..]}", "tables=t", $"encoding={encoding}");
+            await Harness.StatusAsync(capture, status => status.Records == 1);
+            await Harness.Catalog.PutAsync(capture with { Goal = ConnectorGoal.Delete });
+        }
+
+        await using var sink = await copy.StartAsync(Harness);
+
+        await sink.ExpectEqualAsync(3);
+    }
+
+    [SkippableTheory, MemberData(nameof(Sinks))]
+    public async Task One_dead_letter_of_a_change_is_an_alarm_until_a_truncate(string kind)
+    {
+        var (copy, truncate) = (await CopyAsync(kind), ("{}", """{"op":"t","source":{"connector":"x"}}"""));
+        await Harness.ProduceAsync(copy.Name, Change(1, "{}"), Row(1, "no change event"));
+        await using var sink = await copy.StartAsync(Harness);
+        await sink.ExpectEqualAsync(1);
+
+        await Harness.ProduceAsync(copy.Name, truncate, Change(2, "null"), Change(3, "{}"));
+
+        await sink.ProblemAsync("a change became a dead letter");
+        (await sink.ToolAsync("restart")).Ok();
+        await sink.ProblemAsync("a change became a dead letter");
+        await Harness.ProduceAsync(copy.Name, truncate, Change(2, "{}"), Change(3, "{}"));
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [SkippableTheory]
+    [InlineData("sqlite"), InlineData("postgres"), InlineData("mariadb"), InlineData("mongodb-sink"), InlineData("opensearch")]
+    public async Task A_busy_sink_notices_a_dropped_target_and_goes_on_with_the_others(string kind)
+    {
+        var copy = await CopyAsync(kind);
+        await using var sink = await StartTwoAsync(copy);
+
+        await copy.DropAsync();
+
+        await Eventually.TrueAsync(async () =>
+        {
+            await Harness.ProduceAsync($"{copy.Name}_other", Change(1, "{}"));
+            return (await sink.StatusAsync(_ => true)).Lag?.Alarm?.Contains("--reset", StringComparison.Ordinal) == true;
+        }, ConnectHarness.TimeLimit);
+        foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(2, "{}"));
+        Assert.True(await sink.VerifyAsync() is [{ Error: not null }, { Equal: 2 }]);
+        await sink.ResetAsync();
+        await sink.ExpectEqualAsync(4);
+    }
+
+    [SkippableTheory]
+    [InlineData("sqlite", 1), InlineData("postgres", 2), InlineData("mariadb", 1), InlineData("mongodb-sink", 2), InlineData("redis", 1)]
+    public async Task Keys_that_change_partitions_at_a_truncate_keep_their_rows(string kind, int tasks)
+    {
+        var copy = await CopyAsync(kind);
+        await Harness.Client.Admin.EnsureTopicAsync(new NewTopic(copy.Name, 3));
+        await using var producer = Harness.Client.CreateProducer<string, string>();
+        for (var round = 0; round < 4; round++)
+        {
+            // The third partition stays empty, and must not be waited for.
+            foreach (var partition in (int[])[0, 1]) await SendAsync(partition, ("{}", """{"op":"t","source":{"connector":"x"}}"""));
+            foreach (var id in (int[])[0, 1]) await SendAsync((id + round) % 2, Change(id, $$"""{"v":{{round}}}"""));
+
+            // The last truncate events are in other batches than the rows that they remove.
+            if (round == 2) await Task.WhenAll(Enumerable.Range(0, 10_000).Select(n => SendAsync(n % 2, Row(2 + (n % 2), null))));
+        }
+
+        await using var sink = await (copy with { Settings = [.. copy.Settings, $"tasks={tasks}"] }).StartAsync(Harness);
+
+        await sink.ExpectEqualAsync(2);
+
+        Task SendAsync(int partition, (string? Key, string? Value) record) =>
+            producer.SendAsync(new(copy.Name, record.Key, record.Value) { Partition = partition });
+    }
+
+    [SkippableFact]
+    public async Task Keys_that_Redis_has_evicted_stay_an_alarm_after_its_policy_is_corrected()
+    {
+        await using var sink = await StartTwoAsync(await CopyAsync("redis"));
+
+        await stores.Redis.RunAsync("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "1");
+        await stores.Redis.AwaitAsync("0", "DBSIZE");
+        await stores.Redis.RunAsync("CONFIG", "SET", "maxmemory", "1gb");
+        await sink.ProblemAsync("has evicted keys");
+        await stores.Redis.RunAsync("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+
+        await sink.StatusAsync(status => status is { State: ConnectorState.Running, Lag.Alarm: not null });
+        await sink.ResetAsync();
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [SkippableTheory]
+    [InlineData("redis", "type=string", "type=hash", "type=string"), InlineData("redis", "route=actorbroker", "set route", "route=own")]
+    [InlineData("mongodb-sink", "route=system.x", "setting route", "route=own")]
+    [InlineData("opensearch", "mask=v", "fill a new index", "route=masked")]
+    public async Task A_reset_with_the_setting_that_an_error_names_gives_an_equal_copy(string kind, string wrong, string text, string right)
+    {
+        var copy = await CopyAsync(kind);
+        await Harness.ProduceAsync(copy.Name, Row(1, """{"v":true}"""));
+        await using var sink = await copy.StartAsync(Harness);
+        await sink.ExpectEqualAsync(1);
+        var connector = (await Harness.Catalog.ListAsync())[copy.Name];
+        var settings = ConnectHarness.Settings(wrong).UnionBy(connector.Settings, each => each.Key).ToDictionary();
+        await Harness.StatusAsync(await Harness.Catalog.PutAsync(connector with { Settings = settings }), _ => true);
+        await Harness.ProduceAsync(copy.Name, Row(2, """{"v":true}"""));
+        await sink.ProblemAsync(text);
+
+        await sink.ResetAsync(right);
+
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [SkippableFact]
+    public async Task Topics_that_differ_in_case_are_an_alarm_in_opensearch_until_they_are_routed_apart()
+    {
+        var copy = await CopyAsync("opensearch");
+        await using var sink = await StartTwoAsync(copy);
+        await Harness.ProduceAsync($"{copy.Name}_OTHER", Change(1, """{"v":1}"""));
+        await sink.ProblemAsync("routes.TOPIC");
+
+        await search.SearchAsync(HttpMethod.Delete, $"{copy.Name}_other");
+        await sink.ResetAsync($"routes.{copy.Name}_OTHER=apart");
+
+        await sink.ExpectEqualAsync(3);
+    }
+
+    [SkippableFact]
+    public async Task Added_partitions_are_an_alarm_in_opensearch_until_topic_and_index_start_over()
+    {
+        var copy = await CopyAsync("opensearch");
+        await using var sink = await StartTwoAsync(copy);
+        await Harness.Client.Admin.AddPartitionsAsync(copy.Name, 2);
+        await Harness.ProduceAsync(copy.Name, ("{}", """{"op":"t","source":{"connector":"x"}}"""));
+        await sink.ProblemAsync("topics delete");
+
+        await copy.DropAsync();
+        await Harness.Client.Admin.DeleteTopicAsync(copy.Name);
+        await Harness.ProduceAsync(copy.Name, Change(1, "{}"));
+        await sink.ResetAsync();
+
+        await sink.ExpectEqualAsync(2);
+    }
+
+    [SkippableFact]
+    public async Task Keys_that_a_collection_cannot_tell_apart_are_an_alarm_until_it_is_rebuilt()
+    {
+        var database = await stores.Mongo.CreateAsync();
+        await database.RunAsync("""{ create: "caseless", collation: { locale: "en", strength: 2 } }""");
+        await Harness.ProduceAsync("caseless", ("a", Change(0, "{}").Item2), ("A", Change(0, "{}").Item2));
+        await using var sink = await SinkOperator.StartAsync(
+            Harness, "caseless", "mongodb-sink", $"to={stores.Mongo.UrlOf($"{database.DatabaseNamespace}")}");
+        await sink.ProblemAsync("another spelling");
+
+        await database.DropCollectionAsync("caseless");
+        await sink.ResetAsync();
+
+        await sink.ExpectEqualAsync(2);
+    }
+
+    private async Task<SinkOperator> StartTwoAsync(Copy copy)
+    {
+        foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(1, "{}"));
+        var sink = await copy.StartAsync(Harness);
+        await sink.ExpectEqualAsync(2);
+        return sink;
+    }
+
+    private async Task<Copy> CopyAsync(string kind)
+    {
+        var (name, redis) = ($"t{Guid.NewGuid():N}"[..9], stores.Redis);
+        switch (kind)
+        {
+            case "redis":
+                await redis.StartAsync();
+                return new(name, kind, [$"to={redis.Url}", "type=hash"],
+                    (id, field, value) =>
+                        redis.RunAsync(value is null ? ["HDEL", $"{name}:{id}", field] : ["HSET", $"{name}:{id}", field, value]),
+                    id => redis.RunAsync("DEL", $"{name}:{id}"),
+                    (id, _) => redis.RunAsync(id % 2 == 0 ? "HSET" : "RPUSH", $"{name}:{id}", "a", "x"),
+                    () => redis.RunAsync("DEL", $"{name}:1"));
+            case "mongodb-sink":
+                var database = await stores.Mongo.CreateAsync();
+                return new(name, kind, [$"to={stores.Mongo.UrlOf($"{database.DatabaseNamespace}")}"],
+                    (id, field, value) => database.Of(name).UpdateOneAsync($"{{ _id: {id} }}", Update("$set", field, value)),
+                    id => database.Of(name).DeleteOneAsync($"{{ _id: {id} }}"),
+                    (id, origin) => database.InsertAsync(name, $"{{ _id: {id}, _origin: '{origin}' }}"),
+                    () => database.DropCollectionAsync(name));
+            case "opensearch":
+                return new(name, kind, [$"to={await search.SearchAsync()}"],
+                    (id, field, value) => search.SearchAsync(HttpMethod.Post, $"{name}/_update/{id}", Update("doc", field, value)),
+                    id => search.SearchAsync(HttpMethod.Delete, $"{name}/_doc/{id}"),
+                    (id, origin) => search.SearchAsync(HttpMethod.Put, $"{name}/_doc/{id}", Update("actorbroker", "origin", origin)),
+                    () => search.SearchAsync(HttpMethod.Delete, name));
+            default:
+                var sql = await CreateAsync(kind);
+                return new(name, "sql", [sql.To],
+                    (id, field, value) =>
+                        sql.RunAsync($"UPDATE {name} SET {field} = {(value is null ? "NULL" : $"'{value}'")} WHERE id = {id}"),
+                    id => sql.RunAsync($"DELETE FROM {name} WHERE id = {id}"),
+                    (id, origin) => sql.RunAsync($"INSERT INTO {name} (id, _origin) VALUES ({id}, '{origin}')"),
+                    () => sql.RunAsync($"DROP TABLE {name}"));
+        }
+
+        static string Update(string outer, string field, string? value) =>
+            $$"""{ "{{outer}}": { "{{field}}": {{(value is null ? "null" : $"\"{value}\"")}} } }""";
+    }
+
+    /// <summary>A target, and ways to change it with the store's own client.</summary>
+    private sealed record Copy(
+        string Name, string Kind, string[] Settings, Func<int, string, string?, Task> SetAsync, Func<int, Task> DeleteAsync,
+        Func<int, string, Task> AddAsync, Func<Task> DropAsync)
+    {
+        public Task<SinkOperator> StartAsync(ConnectHarness harness) => SinkOperator.StartAsync(harness, Name, Kind, Settings);
+    }
+}
