@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Stores;
 using MongoDB.Bson;
 
 namespace ActorBroker.Connect.MongoDb;

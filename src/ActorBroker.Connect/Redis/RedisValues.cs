@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Stores;
 
 namespace ActorBroker.Connect.Redis;
 
