@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ActorBroker.Client;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Tables;
 using Akka.Actor;
 using Akka.Actor.Setup;
 
@@ -13,21 +12,24 @@ namespace ActorBroker.Connect.Tests.Capture;
 internal sealed class KillableWorker : IAsyncDisposable
 {
     private readonly SemaphoreSlim _killing = new(1);
-    private readonly TablesHarness _shared;
+    private readonly Func<ConnectOptions> _options;
     private readonly Func<Task> _disconnect;
     private (ActorSystem System, SeverableNetwork Network, ConnectWorker Worker) _current;
 
     /// <param name="disconnect">Ends the database sessions that would have died with the process.</param>
-    public KillableWorker(TablesHarness shared, Func<Task> disconnect)
+    public KillableWorker(ConnectHarness harness, Func<ConnectOptions> options, Func<Task> disconnect)
     {
-        (_shared, _disconnect) = (shared, disconnect);
+        (Harness, _options, _disconnect) = (harness, options, disconnect);
         _current = Start();
     }
 
-    private ConnectHarness Harness => _shared.Harness;
+    private ConnectHarness Harness { get; }
 
     /// <summary>Kills the worker, and starts another one.</summary>
-    public async Task KillAsync(CancellationToken ct)
+    public Task KillAsync(CancellationToken ct) => KillAsync(() => Task.CompletedTask, ct);
+
+    /// <param name="meanwhile">Runs while there is no worker.</param>
+    public async Task KillAsync(Func<Task> meanwhile, CancellationToken ct)
     {
         await _killing.WaitAsync(ct);
         try
@@ -39,6 +41,7 @@ internal sealed class KillableWorker : IAsyncDisposable
             await EndAsync();
             await _disconnect();
             await ExpireAsync(members[0].MemberId, ct);
+            await meanwhile();
             _current = Start();
         }
         finally
@@ -73,7 +76,7 @@ internal sealed class KillableWorker : IAsyncDisposable
         var network = new SeverableNetwork();
         var config = BootstrapSetup.Create().WithConfig(Harness.System.Settings.Config);
         var system = ActorSystem.Create("worker", ActorSystemSetup.Create(config, new ClientSetup(network)));
-        return (system, network, ConnectWorker.Start(system, TableConnector.AddTo(Harness.Options, new(_shared.Store, concurrencyMax: 2))));
+        return (system, network, ConnectWorker.Start(system, _options()));
     }
 
     private sealed class SeverableNetwork : IBrokerNetwork

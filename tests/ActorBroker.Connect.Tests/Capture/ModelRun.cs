@@ -13,7 +13,6 @@ namespace ActorBroker.Connect.Tests.Capture;
 internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable> create, KillableWorker worker, int seed)
 {
     private const int Steps = 40;
-    private static readonly string[] Encodings = ["json", "typed-json", "avro", "protobuf", "json-schema"];
     private readonly ConnectHarness _harness = shared.Harness;
     private readonly Random _random = new(seed);
     private readonly List<string> _log = [];
@@ -74,7 +73,7 @@ internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable
         _table = (await _harness.Catalog.ListAsync(ct: ct))[table];
         string[] settings =
         [
-            $"tables={_name}.t", $"encoding={Encodings[seed % Encodings.Length]}", $"format={(isRowOnlyFormat ? "after" : "change")}",
+            $"tables={_name}.t", $"encoding={CdcModel.EncodingOf(seed)}", $"format={(isRowOnlyFormat ? "after" : "change")}",
             $"chunk-rows={_random.Next(2, 12)}", "heartbeat=300ms",
         ];
         _log.Add($"-- {string.Join(' ', settings)}, {_partitions} partitions");
@@ -121,8 +120,7 @@ internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable
                 break;
             case "wait":
                 // Lets the connectors reach different stages of their reaction to the last statements.
-                var (since, pause) = (TimeProvider.System.GetTimestamp(), TimeSpan.FromMilliseconds(_random.Next(500)));
-                await Eventually.TrueAsync(() => TimeProvider.System.GetElapsedTime(since) >= pause);
+                await CdcModel.PauseAsync(_random.Next(500));
                 break;
         }
     }

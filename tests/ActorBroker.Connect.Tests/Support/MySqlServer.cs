@@ -29,7 +29,7 @@ public sealed class MySqlServers : IAsyncLifetime, ICollectionFixture<MySqlServe
 
 /// <summary>A server on loopback with the settings that change data capture needs, started on first use. It reads no my.cnf.
 /// ACTORBROKER_MYSQLD names the program of another version of MySQL.</summary>
-internal sealed class MySqlServer(string kind) : IAsyncDisposable
+internal sealed class MySqlServer(string kind) : IDatabaseServer, IAsyncDisposable
 {
     private const string MariaDbPath = "/usr/sbin/mariadbd";
     private static readonly string MySqlPath = Environment.GetEnvironmentVariable("ACTORBROKER_MYSQLD")
@@ -50,6 +50,8 @@ internal sealed class MySqlServer(string kind) : IAsyncDisposable
     public bool IsRecent { get; private set; }
 
     public int Port { get; } = FreePorts.Take();
+
+    public int Id { get; init; } = 1;
 
     /// <summary>The server's self-signed certificate, for 127.0.0.1.</summary>
     public string CertificateFile => $"{_folder.Path}/certificate.pem";
@@ -85,16 +87,24 @@ internal sealed class MySqlServer(string kind) : IAsyncDisposable
 
     public async Task StartAsync()
     {
+        if (!File.Exists(CertificateFile)) await WriteCertificateAsync();
         string[] own = IsMariaDb
             ? ["--feedback=OFF", "--binlog-format=ROW"]
             : ["--mysqlx=OFF", "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--skip-innodb-log-writer-threads"];
         _process = ChildProcess.Start(IsMariaDb ? MariaDbPath : MySqlPath,
         [
-            .. Options, .. own, "--bind-address=127.0.0.1", $"--port={Port}", $"--socket={_folder.Path}/socket", "--server-id=1",
+            .. Options, .. own, "--bind-address=127.0.0.1", $"--port={Port}", $"--socket={_folder.Path}/socket", $"--server-id={Id}",
             "--log-bin=binlog", "--binlog-row-metadata=FULL", "--sync-binlog=0", "--performance-schema=OFF", "--max-allowed-packet=64M",
             $"--ssl-cert={CertificateFile}", $"--ssl-key={_folder.Path}/key.pem", .. _added,
         ]);
         await Eventually.TrueAsync(IsUpAsync, ConnectHarness.TimeLimit);
+    }
+
+    public async Task ShutDownAsync()
+    {
+        await _process!.TerminateAsync();
+        await _process.ExitAsync(ConnectHarness.TimeLimit);
+        await KillAsync();
     }
 
     /// <summary>Ends the server with SIGKILL.</summary>
@@ -110,7 +120,7 @@ internal sealed class MySqlServer(string kind) : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private MySqlTestDatabase Of(string name) => new(name, $"Host=127.0.0.1;Port={Port};Database={name};Username=root;SSL Mode=None");
+    public MySqlTestDatabase Of(string name) => new(name, $"Host=127.0.0.1;Port={Port};Database={name};Username=root;SSL Mode=None");
 
     private async Task<bool> IsUpAsync()
     {
@@ -126,7 +136,7 @@ internal sealed class MySqlServer(string kind) : IAsyncDisposable
         }
     }
 
-    private async Task InstallAsync()
+    private async Task WriteCertificateAsync()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var (request, names) = (new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
@@ -136,6 +146,10 @@ internal sealed class MySqlServer(string kind) : IAsyncDisposable
         using var certificate = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
         await File.WriteAllTextAsync(CertificateFile, certificate.ExportCertificatePem());
         await File.WriteAllTextAsync($"{_folder.Path}/key.pem", key.ExportPkcs8PrivateKeyPem());
+    }
+
+    private async Task InstallAsync()
+    {
         string[] own = IsMariaDb ? ["--auth-root-authentication-method=normal", "--skip-test-db", "--force"] : ["--initialize-insecure"];
         var (exitCode, output) =
             await ChildProcess.RunAsync(IsMariaDb ? "mariadb-install-db" : MySqlPath, [.. Options, .. own], ConnectHarness.TimeLimit);

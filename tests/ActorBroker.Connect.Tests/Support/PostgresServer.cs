@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Tests.Support;
 
 /// <summary>A PostgreSQL server for one test class, started on first use. ACTORBROKER_POSTGRES names the folder of its programs, if they
 /// are not Debian's.</summary>
-public sealed class PostgresServer : IAsyncLifetime
+public sealed class PostgresServer : IDatabaseServer, IAsyncLifetime
 {
     private const string Debian = "/usr/lib/postgresql";
     private static readonly string? Programs = Environment.GetEnvironmentVariable("ACTORBROKER_POSTGRES")
@@ -16,8 +16,13 @@ public sealed class PostgresServer : IAsyncLifetime
     private static readonly ClientProgram Program = new(
         "PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Programs is not null));
     private readonly string _data = Path.Combine(Path.GetTempPath(), $"actorbroker-postgres-{Guid.NewGuid():N}");
-    private readonly int _port = FreePorts.Take();
     private int _databases;
+
+    public string DataFolder => _data;
+
+    internal static string Psql => $"{Programs}/psql";
+
+    internal int Port { get; } = FreePorts.Take();
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -35,7 +40,7 @@ public sealed class PostgresServer : IAsyncLifetime
             await RunAsync("initdb", "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C");
             await File.AppendAllTextAsync(
                 $"{_data}/postgresql.conf",
-                $"port = {_port}\nwal_level = logical\nfsync = off\nunix_socket_directories = ''\nmax_replication_slots = 30\n"
+                "wal_level = logical\nfsync = off\nunix_socket_directories = ''\nmax_replication_slots = 30\n"
                     + "max_wal_senders = 30\n");
             await StartAsync();
         }
@@ -66,12 +71,16 @@ public sealed class PostgresServer : IAsyncLifetime
         };
     }
 
-    internal Task StartAsync() => RunAsync("pg_ctl", "start", "--log", $"{_data}/log");
+    public Task StartAsync() => RunAsync("pg_ctl", "start", "--log", $"{_data}/log", "--options", $"-p {Port}");
+
+    public Task ShutDownAsync() => StopAsync("fast");
+
+    public Task KillAsync() => StopAsync("immediate");
 
     /// <param name="mode"><c>fast</c> for a clean shutdown, <c>immediate</c> for a crash.</param>
     internal Task StopAsync(string mode) => RunAsync("pg_ctl", "stop", "--mode", mode, "--timeout", "40");
 
-    private TestDatabase Of(string name) => new($"Host=127.0.0.1;Port={_port};Database={name};Username=postgres");
+    internal TestDatabase Of(string name) => new($"Host=127.0.0.1;Port={Port};Database={name};Username=postgres");
 
     /// <summary>Drops root privileges, because the server refuses to run as root.</summary>
     private async Task RunAsync(string program, params string[] arguments)

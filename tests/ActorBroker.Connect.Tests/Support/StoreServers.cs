@@ -92,7 +92,7 @@ internal sealed class RedisServer : IAsyncDisposable
 }
 
 /// <summary>MongoDB on loopback, started on first use, and by default a replica set of one.</summary>
-internal sealed class MongoServer(params string[] options) : IAsyncDisposable
+internal sealed class MongoServer(params string[] options) : IDatabaseServer, IAsyncDisposable
 {
     private static readonly string Path = $"{ClientPrograms.Folder}/mongodb/bin/mongod";
     private static readonly ClientProgram Program = new(
@@ -105,6 +105,8 @@ internal sealed class MongoServer(params string[] options) : IAsyncDisposable
     public int Port { get; } = FreePorts.Take();
 
     public string Folder => _folder.Path;
+
+    public string DataFolder => $"{Folder}/data";
 
     public bool IsReplicaSet { get; init; } = true;
 
@@ -123,7 +125,7 @@ internal sealed class MongoServer(params string[] options) : IAsyncDisposable
     public async Task StartAsync()
     {
         if (_process is not null) return;
-        var isNew = !Directory.Exists($"{Folder}/data");
+        var isNew = !Directory.Exists(DataFolder);
         await LaunchAsync();
         if (isNew && IsReplicaSet)
         {
@@ -139,10 +141,18 @@ internal sealed class MongoServer(params string[] options) : IAsyncDisposable
         await Program.RequireAsync();
         _process = ChildProcess.Start(Path,
         [
-            "--bind_ip=127.0.0.1", $"--port={Port}", "--nounixsocket", $"--dbpath={Directory.CreateDirectory($"{Folder}/data")}",
+            "--bind_ip=127.0.0.1", $"--port={Port}", "--nounixsocket", $"--dbpath={Directory.CreateDirectory(DataFolder)}",
             $"--logpath={Folder}/log", "--logappend", "--wiredTigerCacheSizeGB=0.5", "--setParameter=diagnosticDataCollectionEnabled=false",
             .. IsReplicaSet ? ["--replSet=test"] : (string[])[], .. options,
         ]);
+    }
+
+    public async Task ShutDownAsync()
+    {
+        await AdminAsync("{ setParameter: 1, shutdownTimeoutMillisForSignaledShutdown: 0 }");
+        await _process!.TerminateAsync();
+        await _process.ExitAsync(ConnectHarness.TimeLimit);
+        await KillAsync();
     }
 
     /// <summary>Ends the server with SIGKILL.</summary>
