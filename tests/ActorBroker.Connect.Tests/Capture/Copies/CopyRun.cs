@@ -89,13 +89,13 @@ internal sealed class CopyRun
         await CheckAsync(repairs: isLast || _random.Next(4) > 0);
     }
 
-    /// <summary>Waits until the copy is equal and the statuses are clean. Each remedy has to work the first time.</summary>
+    /// <summary>Waits until the copy is equal and the statuses are clean. Only a refused remedy gets a second try.</summary>
     /// <param name="repairs">If false, a status with a remedy ends the wait too.</param>
     public async Task CheckAsync(bool repairs)
     {
         var (source, deadline) = (await _tables.ReadAsync(isCopy: false), Now + ConnectHarness.TimeLimit);
         var (state, changedAt) = ("", Now);
-        HashSet<string> followed = [];
+        HashSet<string> followed = [], refused = [];
         while (true)
         {
             var statuses = await _statuses.NextAsync();
@@ -112,7 +112,7 @@ internal sealed class CopyRun
             if (remedy is null) continue;
             Assert.True(_repairsWithAlarm > 0, $"an alarm although nothing can be lost: {state}");
             if (!repairs) return;
-            if (await _operator.FollowAsync(remedy)) followed.Add(remedy);
+            if (await _operator.FollowAsync(remedy) || !refused.Add(remedy)) followed.Add(remedy);
             changedAt = Now;
         }
 

@@ -41,9 +41,9 @@ internal sealed partial class ModelOperator(ConnectHarness harness, ICopiedTable
         if (complaint.Contains($"{name}.u was dropped", StringComparison.Ordinal)) yield return Recreate;
         foreach (var command in Command().Matches(complaint).Select(match => match.Groups[1].Value))
         {
-            var words = command.Split(' ')
+            var words = command.Split(' ').Select(word => word.Trim('\''))
                 .Select(word => word switch { "NAME" => connector.Name, "SOURCE" => name, "TABLE" => $"{name}.*", _ => word });
-            yield return string.Join(' ', words) + (complaint.Contains("with `--set truncate-first=on`") ? " --set truncate-first=on" : "");
+            yield return string.Join(' ', words);
         }
     }
 

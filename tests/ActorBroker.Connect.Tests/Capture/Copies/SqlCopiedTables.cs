@@ -84,8 +84,8 @@ internal abstract class SqlCopiedTables(ModelSeed seed, int number) : ICopiedTab
     private string[] Step() => Random.Next(100) switch
     {
         0 => [$"TRUNCATE {Name}.{Random.Pick("t", "u", "u")}"],
-        1 when number % 4 == 0 => ["BEGIN", .. Uncommitted(), "ROLLBACK"],
-        2 when number % 4 == 0 => ["BEGIN", Insert("t", KeyOf(++_lastKey)), "SAVEPOINT p", .. Uncommitted(), "ROLLBACK TO p", "COMMIT"],
+        < 4 when number % 4 == 0 => ["BEGIN", .. Uncommitted(), "ROLLBACK"],
+        < 7 when number % 4 == 0 => ["BEGIN", Insert("t", KeyOf(++_lastKey)), "SAVEPOINT p", .. Uncommitted(), "ROLLBACK TO p", "COMMIT"],
         < 15 => ["BEGIN", Change(), Change(), Change(), "COMMIT"],
         _ => [Change()],
     };
@@ -95,7 +95,7 @@ internal abstract class SqlCopiedTables(ModelSeed seed, int number) : ICopiedTab
     [
         $"CREATE TEMPORARY TABLE scratch{++_lastKey} (i int)",
         $"INSERT INTO {Name}.t (id, s) SELECT {SeriesKey}, repeat('{ICopiedTables.RolledBack}', 500) "
-            + $"FROM {Series(Random.Next(6) == 0 ? 2000 : 2)}",
+            + $"FROM {Series(Random.Next(16) == 0 ? 2000 : 2)}",
     ];
 
     private string Change()
