@@ -1,10 +1,12 @@
 namespace ActorBroker.Connect.Tests.Capture.Copies;
 
-/// <summary>Seeds that share their servers and worker, and go through every fault of the servers together, in a random order.</summary>
+/// <summary>Seeds that share their servers and worker, and go through faults of the servers together, in a random order.</summary>
 /// <param name="number">Fixes the faults, so a seed meets the same ones when it runs alone.</param>
 /// <param name="report">Receives a seed and its failure.</param>
 internal sealed class SeedGroup(KillableWorker worker, int number, Action<int, string> report)
 {
+    /// <summary>Keeps long ranges of seeds cheap. The first group, which runs by default, has every fault.</summary>
+    private const int FaultsMax = 4;
     private List<CopyRun> _runs = [];
 
     public Random Random { get; } = new(number);
@@ -18,6 +20,7 @@ internal sealed class SeedGroup(KillableWorker worker, int number, Action<int, s
         var faults = servers.Faults.Where(fault => wanted?.Contains(fault.Method.Name[..^"Async".Length]) != false).ToArray();
         Assert.NotEmpty(faults);
         Random.Shuffle(faults);
+        if (number > 0) faults = [.. faults.Take(FaultsMax)];
         await EachAsync(run => run.StartAsync());
         foreach (var fault in faults.TakeWhile(_ => _runs.Count > 0))
         {
