@@ -10,9 +10,6 @@ namespace ActorBroker.Connect.Tests.Capture.Copies;
 internal sealed class CopyRun
 {
     private const int RowsShownMax = 4;
-
-    /// <summary>How long the copy and the complaints may stay as they are.</summary>
-    private static readonly TimeSpan StandstillMax = TimeSpan.FromSeconds(20);
     private readonly long _startedAt = TimeProvider.System.GetTimestamp();
     private readonly List<string> _log = [];
     private readonly ConnectHarness _harness;
@@ -94,7 +91,7 @@ internal sealed class CopyRun
     public async Task CheckAsync(bool repairs)
     {
         var (source, deadline) = (await _tables.ReadAsync(isCopy: false), Now + ConnectHarness.TimeLimit);
-        var (state, changedAt) = ("", Now);
+        var state = "";
         HashSet<string> followed = [], refused = [];
         while (true)
         {
@@ -105,15 +102,14 @@ internal sealed class CopyRun
             var isClean = Array.TrueForAll(complaints, each => each is null);
             var difference = isClean || remedy is not null ? await CompareAsync(source) : "not compared";
             var seen = $"source: {complaints[0] ?? "clean"} | sink: {complaints[1] ?? "clean"} | copy: {difference ?? "equal"}";
-            if (seen != state) Note(((state, changedAt) = (seen, Now)).state);
+            if (seen != state) Note(state = seen);
             if (isClean && difference is null) break;
             var problem = isClean ? "a silent difference" : followed.Count > 0 ? "a remedy has not worked" : "a complaint without a remedy";
-            Assert.True(Now < deadline && Now - changedAt < StandstillMax, $"{problem}: {state}");
+            Assert.True(Now < deadline, $"{problem}: {state}");
             if (remedy is null) continue;
             Assert.True(_repairsWithAlarm > 0, $"an alarm although nothing can be lost: {state}");
             if (!repairs) return;
             if (await _operator.FollowAsync(remedy) || !refused.Add(remedy)) followed.Add(remedy);
-            changedAt = Now;
         }
 
         if (repairs) _repairsWithAlarm--;

@@ -58,7 +58,7 @@ internal sealed class MongoModelServers : ModelServers
         }, ConnectHarness.TimeLimit);
 
         async Task<BsonValue> OplogEndAsync(int order) =>
-            (await Source.Client.GetDatabase("local").Of("oplog.rs").Find("{}").Sort($"{{ $natural: {order} }}").FirstAsync())["ts"];
+            (await LocalOf(Source).Of("oplog.rs").Find("{}").Sort($"{{ $natural: {order} }}").FirstAsync())["ts"];
     }
 
     protected override Task AdvanceLogAsync() => Noise.InsertOneAsync(new("text", new string('x', 200_000)));
@@ -78,12 +78,15 @@ internal sealed class MongoModelServers : ModelServers
 
     private static MongoServer CreateSource() => new(SmallJournal, "--oplogSize=1", "--syncdelay=2");
 
+    /// <summary>The default read concern may be a majority, which a server outside its replica set refuses.</summary>
+    private static IMongoDatabase LocalOf(MongoServer server) => server.Client.GetDatabase("local").WithReadConcern(ReadConcern.Local);
+
     private static string Member(int id, MongoServer server) => $"_id: {id}, host: '127.0.0.1:{server.Port}'";
 
     /// <summary>A server refuses this until it has loaded its configuration.</summary>
     private static async Task ConfigureAsync(MongoServer server, string members)
     {
-        var version = (await server.Client.GetDatabase("local").Of("system.replset").Find("{}").FirstAsync())["version"];
+        var version = (await LocalOf(server).Of("system.replset").Find("{}").FirstAsync())["version"];
         var command = $$"""
             { replSetReconfig: { _id: 'test', version: {{version}}, members: [{{members}}], settings: { heartbeatIntervalMillis: 200 } },
               force: true }
