@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Tests.Sql;
-using MongoDB.Driver;
 using static ActorBroker.Connect.Tests.Support.SinkDriver;
 
 namespace ActorBroker.Connect.Tests.Stores;
