@@ -25,6 +25,9 @@ public enum RowAction
 public sealed record RowChange(
     ConsumeResult<byte[], byte[]> Record, RowAction Action, JsonObject Key, JsonObject Fields, IReadOnlyList<string> Unchanged)
 {
+    /// <summary>See <see cref="DecimalKeys"/>. Set only for a keyed store.</summary>
+    internal bool HasDecimalKey { get; init; }
+
     /// <summary>The field of a row that lists <see cref="Unchanged"/>.</summary>
     internal const string UnchangedField = "_unchanged";
 

@@ -75,7 +75,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     {
         List<(int Index, string Target, WriteModel<BsonDocument> Model)> writes = [];
         Dictionary<(string, BsonValue), BsonDocument?> written = [];
-        List<(WaitingDocuments Waiting, BsonValue Id)> superseded = [];
+        List<(WaitingDocuments Waiting, (RowChange, BsonValue) Key)> superseded = [];
         for (var i = 0; i < changes.Count; i++)
         {
             try
@@ -97,8 +97,8 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
                 var filter = waiting is null ? FilterOf(id)
                     : document is null ? waiting.ExactFilterOf(change.Row, id)
                     : await waiting.UpsertFilterOfAsync(change.Row, document, isFirst: i == 0, ct);
-                if (waiting is not null && filter is not null) superseded.Add((waiting, id));
-                writes.Add(filter is null ? (i, Positions, waiting!.Put(document!)) : (i, change.Target, document is null
+                if (waiting is not null && filter is not null) superseded.Add((waiting, (change.Row, id)));
+                writes.Add(filter is null ? (i, Positions, waiting!.Put(change.Row, document!)) : (i, change.Target, document is null
                     ? new DeleteOneModel<BsonDocument>(filter)
                     : new ReplaceOneModel<BsonDocument>(filter, document) { IsUpsert = true }));
             }
@@ -122,7 +122,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
                 }
             }
 
-            var removals = superseded.GroupBy(each => each.Waiting, each => each.Id, (waiting, ids) => waiting.Remove(ids));
+            var removals = superseded.GroupBy(each => each.Waiting, each => each.Key, (waiting, keys) => waiting.Remove(keys));
             if (superseded.Count > 0) await CollectionOf(Positions).BulkWriteAsync(session, removals, cancellationToken: ct);
             return null;
         }, ct);

@@ -44,7 +44,11 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
     /// <returns>Null if the document must wait.</returns>
     public async Task<BsonDocument?> UpsertFilterOfAsync(RowChange row, BsonDocument document, bool isFirst, CancellationToken ct)
     {
-        if (!row.IsDatabaseChange || (isFirst && !await IsTakenAsync(document, ct))) return MongoStore.FilterOf(document[Id]);
+        if (!row.IsDatabaseChange || (isFirst && !await IsTakenAsync(document, row.HasDecimalKey, ct)))
+        {
+            return MongoStore.FilterOf(document[Id]);
+        }
+
         return isFirst && await positions.CountDocumentsAsync(new BsonDocument(OwnerField, owner), cancellationToken: ct) < CountMax
             ? null
             : OwnFilterOf(document[Id], row.Record.TopicPartition);
@@ -52,14 +56,14 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
 
     /// <summary>Finds a key's document, whether it waits or not.</summary>
     public async Task<BsonDocument?> FindAsync(RowChange row, BsonValue id, CancellationToken ct) =>
-        (await positions.Find(EntryOf(id)).FirstOrDefaultAsync(ct))?[Document].AsBsonDocument
+        (await positions.Find(EntryOf(row, id)).FirstOrDefaultAsync(ct))?[Document].AsBsonDocument
         ?? await target.Find(ExactFilterOf(row, id)).FirstOrDefaultAsync(ct);
 
-    public WriteModel<BsonDocument> Put(BsonDocument document) =>
-        new ReplaceOneModel<BsonDocument>(EntryOf(document[Id]), new(OwnerField, owner) { [Document] = document }) { IsUpsert = true };
+    public WriteModel<BsonDocument> Put(RowChange row, BsonDocument document) =>
+        new ReplaceOneModel<BsonDocument>(EntryOf(row, document[Id]), new(OwnerField, owner) { [Document] = document }) { IsUpsert = true };
 
-    public WriteModel<BsonDocument> Remove(IEnumerable<BsonValue> ids) =>
-        new DeleteManyModel<BsonDocument>(new BsonDocument(Id, new BsonDocument("$in", new BsonArray(ids.Select(KeyOf)))));
+    public WriteModel<BsonDocument> Remove(IEnumerable<(RowChange Row, BsonValue Id)> keys) => new DeleteManyModel<BsonDocument>(
+        new BsonDocument(Id, new BsonDocument("$in", new BsonArray(keys.Select(key => EntryOf(key.Row, key.Id)[Id])))));
 
     public Task TruncateAsync(IClientSessionHandle session, string origin, CancellationToken ct) =>
         positions.DeleteManyAsync(session, new BsonDocument(OwnerField, owner) { [$"{Document}.{Origin}"] = origin }, null, ct);
@@ -73,7 +77,8 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
         var left = 0;
         foreach (var entry in await positions.Find(new BsonDocument(OwnerField, owner)).Project(keys).ToListAsync(ct))
         {
-            if (await IsTakenAsync(entry[Document], ct) || !await TryMoveAsync(entry[Document][Id], hasTransactions, ct)) left++;
+            var isTaken = await IsTakenAsync(entry[Document], hasDecimalKey: false, ct);
+            if (isTaken || !await TryMoveAsync(new(Id, entry[Id]), hasTransactions, ct)) left++;
         }
 
         _mayHaveAny = left > 0;
@@ -81,8 +86,8 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
     }
 
     /// <summary>A MongoDB source keeps the types of the numbers in an <c>_id</c>, unless that is a plain number in its record.</summary>
-    private static bool HasTypedNumbers(RowChange row, BsonValue id) =>
-        row.Key[Id] is { } given && (id.IsBsonDocument || (id.IsNumeric && given.GetValueKind() != JsonValueKind.Number));
+    private static bool HasTypedNumbers(RowChange row, BsonValue id) => row.HasDecimalKey
+        || (row.Key[Id] is { } given && (id.IsBsonDocument || (id.IsNumeric && given.GetValueKind() != JsonValueKind.Number)));
 
     /// <summary>No filter tells the types of nested numbers apart. But within a partition the changes are in order, so it is enough to
     /// leave out the topic's other partitions.</summary>
@@ -91,14 +96,15 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
 
     private string KeyOf(BsonValue id) => $"{OwnerField} {owner} {BsonText.Canonical(id)}";
 
-    private BsonDocument EntryOf(BsonValue id) => new(Id, KeyOf(id));
+    private BsonDocument EntryOf(RowChange row, BsonValue id) =>
+        new(Id, row.HasDecimalKey ? $"{KeyOf(id)} {row.Record.Partition}" : KeyOf(id));
 
-    private async Task<bool> IsTakenAsync(BsonValue document, CancellationToken ct) =>
+    private async Task<bool> IsTakenAsync(BsonValue document, bool hasDecimalKey, CancellationToken ct) =>
         await target.Find(MongoStore.FilterOf(document[Id])).Project(new BsonDocument(Origin, 1)).FirstOrDefaultAsync(ct) is { } other
-        && KeyOf(other[Id]) != KeyOf(document[Id])
+        && (hasDecimalKey || KeyOf(other[Id]) != KeyOf(document[Id]))
         && (other[Id].CompareTo(document[Id]) != 0 || other.GetValue(Origin, document[Origin]) != document[Origin]);
 
-    private async Task<bool> TryMoveAsync(BsonValue id, bool hasTransactions, CancellationToken ct)
+    private async Task<bool> TryMoveAsync(BsonDocument entryKey, bool hasTransactions, CancellationToken ct)
     {
         using var session = await target.Database.Client.StartSessionAsync(cancellationToken: ct);
         try
@@ -112,12 +118,12 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
 
         async Task<bool> MoveAsync()
         {
-            if (await positions.Find(session, EntryOf(id)).FirstOrDefaultAsync(ct) is not { } entry) return true;
+            if (await positions.Find(session, entryKey).FirstOrDefaultAsync(ct) is not { } entry) return true;
 
             // Matches no document of another partition, which another task may just have written.
-            var filter = MongoStore.FilterOf(id).Add(Origin, entry[Document][Origin]);
+            var filter = MongoStore.FilterOf(entry[Document][Id]).Add(Origin, entry[Document][Origin]);
             await target.ReplaceOneAsync(session, filter, entry[Document].AsBsonDocument, new ReplaceOptions { IsUpsert = true }, ct);
-            await positions.DeleteOneAsync(session, EntryOf(id), cancellationToken: ct);
+            await positions.DeleteOneAsync(session, entryKey, cancellationToken: ct);
             return true;
         }
     }

@@ -83,7 +83,19 @@ internal sealed record TableShape(string[] Key, HashSet<string> Columns, HashSet
 /// <param name="IsExact">A row whose key is equal but spelled otherwise, as in another case, is not found, and an upsert that meets it is a
 /// row error. See <see cref="WaitingRows"/>.</param>
 /// <param name="Origin">The partition that the changes come from.</param>
-internal sealed record SqlKey(string[] Names, bool IsExact, string Origin);
+internal sealed record SqlKey(string[] Names, bool IsExact, string Origin)
+{
+    /// <summary>See <see cref="DecimalKeys"/>.</summary>
+    public bool HasDecimal { get; init; }
+
+    /// <summary>Empty, or a condition that leaves out the rows of the topic's other partitions. Topic names need no escapes.</summary>
+    public string OriginSql(string column = SqlTable.Origin)
+    {
+        if (!IsExact || !HasDecimal) return "";
+        var topic = Origin[..(Origin.LastIndexOf('-') + 1)];
+        return $" AND ({column} IS NULL OR {column} = '{Origin}' OR substr({column}, 1, {topic.Length}) <> '{topic}')";
+    }
+}
 
 /// <summary>Values by column, with their declared types.</summary>
 internal sealed class SqlRow : Dictionary<string, (JsonNode? Value, DataType? Type)>

@@ -80,11 +80,11 @@ internal sealed partial class MySqlTarget : ISqlTarget
         _shape = await GrantedAsync(() => _schema.PrepareAsync(table, columns, ct));
 
     public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
-        await RunAsync($"SELECT 1 FROM {Quote(table)} WHERE {Match(key.Names, values, key.IsExact)}", ct) is [_, ..];
+        await RunAsync($"SELECT 1 FROM {Quote(table)} WHERE {Match(key, values)}", ct) is [_, ..];
 
     public async Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
-        foreach (var matches in Join(keys.Select(each => $"({Match(key.Names, each, key.IsExact)})"), " OR "))
+        foreach (var matches in Join(keys.Select(each => $"({Match(key, each)})"), " OR "))
         {
             await ExecuteAsync($"DELETE FROM {Quote(table)} WHERE {matches}", ct);
         }
@@ -106,7 +106,7 @@ internal sealed partial class MySqlTarget : ISqlTarget
         {
             foreach (var row in rows)
             {
-                var update = $"UPDATE {Quote(table)} SET {Assignments(names, row)} WHERE {Match(key.Names, row, key.IsExact)}";
+                var update = $"UPDATE {Quote(table)} SET {Assignments(names, row)} WHERE {Match(key, row)}";
                 if (await ExecuteAsync(update, ct) == 0) await ExecuteAsync($"{insert} ({Values(names, row)})", ct);
             }
 
@@ -116,8 +116,9 @@ internal sealed partial class MySqlTarget : ISqlTarget
         // A key of another spelling is set to NULL, which the server refuses.
         var guards = from name in key.Names
                      let column = _shape.Columns[name]
-                     where key.IsExact && column.IgnoresSpelling
-                     select $"{Quote(name)} = IF({column.MatchSql($"VALUES({Quote(name)})", isExact: true)}, {Quote(name)}, NULL)";
+                     where key.IsExact && (column.IgnoresSpelling || key.HasDecimal)
+                     let match = column.MatchSql($"VALUES({Quote(name)})", isExact: true) + key.OriginSql()
+                     select $"{Quote(name)} = IF({match}, {Quote(name)}, NULL)";
         var assignments =
             string.Join(", ", guards.Concat(names.Except(key.Names).Select(name => $"{Quote(name)} = VALUES({Quote(name)})")));
         foreach (var values in Join(rows.Select(row => $"({Values(names, row)})"), ", "))
@@ -175,6 +176,8 @@ internal sealed partial class MySqlTarget : ISqlTarget
 
     private string Assignments(string[] names, SqlRow row) =>
         string.Join(", ", names.Select(name => $"{Quote(name)} = {LiteralOf(name, row)}"));
+
+    private string Match(SqlKey key, SqlRow row) => Match(key.Names, row, key.IsExact) + key.OriginSql();
 
     private string Match(IEnumerable<string> names, SqlRow row, bool isExact) =>
         string.Join(" AND ", names.Select(name => _shape.Columns[name].MatchSql(LiteralOf(name, row), isExact)));

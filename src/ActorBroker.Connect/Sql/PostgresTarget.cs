@@ -118,7 +118,7 @@ internal sealed class PostgresTarget : ISqlTarget
         select _columns[name].IgnoresSpelling ? $" AND {same}"
             : _columns[name].BaseName is "numeric" or "jsonb"
                 ? $" AND ({same} OR (t.{SqlTable.Origin} = {Literal(key.Origin)}) IS NOT FALSE)"
-            : "");
+            : "") + key.OriginSql($"t.{SqlTable.Origin}");
 
     /// <summary>The server reads every <c>null</c> as SQL's NULL, so the value of a JSON column travels inside an array.</summary>
     private string InputRowsSql(IEnumerable<string> names)

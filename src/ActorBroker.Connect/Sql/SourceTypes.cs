@@ -33,7 +33,7 @@ internal sealed class SourceTypes(FieldRules rules, bool sizesDecimals)
         }
     }
 
-    private static ChangeColumns? HeaderOf(RowChange row, ChangeColumns? previous)
+    public static ChangeColumns? HeaderOf(RowChange row, ChangeColumns? previous)
     {
         try
         {

@@ -163,6 +163,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 {
                     Connector = _name,
                     RefusesIncompleteRows = batch.MovesRows,
+                    HasDecimalKeys = DecimalKeys.AreIn(rows, sinkState),
                     Waiting = waiting is not null || rows.Any(row => row.IsDatabaseChange) ? new(waiting) : null,
                 };
                 await writer.WriteAsync([.. rows.Where(row => row.Record.Offset.Value >= next)], ct);

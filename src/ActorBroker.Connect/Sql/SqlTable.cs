@@ -29,6 +29,9 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     /// <summary>Null unless the table has had change events. Other records replace any row that has an equal key.</summary>
     public WaitingRows? Waiting { get; init; }
 
+    /// <summary>See <see cref="DecimalKeys"/>.</summary>
+    public bool HasDecimalKeys { get; init; }
+
     public static bool IsName(string name) =>
         name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= NameBytesMax && !name.Contains('\0', StringComparison.Ordinal);
 
@@ -86,7 +89,8 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
             ? Verification.CanonicalText.OfNumber(text)
             : text));
 
-    private SqlKey KeyOf(string[] names, RowChange row) => new(names, IsExact: Waiting is not null, $"{row.Record.TopicPartition}");
+    private SqlKey KeyOf(string[] names, RowChange row) =>
+        new(names, IsExact: Waiting is not null, $"{row.Record.TopicPartition}") { HasDecimal = HasDecimalKeys };
 
     private void CheckKey(RowChange row, string[] key)
     {

@@ -142,7 +142,7 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
 
     /// <summary>Only the first comparison can use an index that has another collation.</summary>
     private static string MatchSql(SqlKey key) => $"({Quote(key.Names)}) = ({Placeholders(key.Names)})"
-        + (key.IsExact ? $" AND ({Quote(key.Names)}) = ({Placeholders(key.Names, Exactly)})" : "");
+        + (key.IsExact ? $" AND ({Quote(key.Names)}) = ({Placeholders(key.Names, Exactly)})" : "") + key.OriginSql();
 
     private static SqliteCommand Bind(SqliteCommand command, IEnumerable<object> values)
     {

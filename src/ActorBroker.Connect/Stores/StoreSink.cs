@@ -43,7 +43,10 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
             }
 
             var writer = await OpenWriterAsync(partition, batch.Notes, ct);
-            await writer.WriteAsync([.. changes], batch, ct);
+            var marked = DecimalKeys.AreIn(changes.Select(change => change.Row), batch.Notes)
+                ? changes.Select(change => change with { Row = change.Row with { HasDecimalKey = true } })
+                : changes;
+            await writer.WriteAsync([.. marked], batch, ct);
             foreach (var target in targets) await store.WriteWaitingAsync(target, ct);
             batch.Notes.TryAdd(FirstNoteOf(partition), $"{changes.First().Offset}");
             batch.Notes[NoteOf(partition)] = $"{writer.Next}";

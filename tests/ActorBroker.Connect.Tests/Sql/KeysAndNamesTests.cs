@@ -78,6 +78,17 @@ public sealed class KeysAndNamesTests(MySqlServers servers, PostgresServer postg
         Assert.Equal("1", await copy.RunAsync("SELECT count(*) FROM items"));
     }
 
+    [SkippableTheory, MemberData(nameof(Kinds))]
+    public async Task A_decimal_key_survives_its_earlier_notations_in_a_column_that_drops_zeros(string kind)
+    {
+        var copy = await CreateAsync(kind);
+        await copy.RunAsync("CREATE TABLE items (id decimal(10,4) PRIMARY KEY, v int)");
+
+        await ChangeZerosAsync(copy.Driver());
+
+        Assert.Equal("3", await copy.RunAsync("SELECT v FROM items"));
+    }
+
     [SkippableFact]
     public async Task A_numeric_key_that_gains_a_zero_in_another_partition_keeps_its_row()
     {
@@ -135,6 +146,18 @@ public sealed class KeysAndNamesTests(MySqlServers servers, PostgresServer postg
 
         return string.Join('\n', source.OrderBy(row => row.Value.Version)
             .Select(row => $"{spellings[row.Value.Spelling]}{row.Key}|{row.Value.Version}|{row.Value.Large}"));
+    }
+
+    /// <summary>The key goes from 1.0 to 1.00 to 1.000, each in another partition. The last has a <c>v</c> of 3.</summary>
+    internal static async Task ChangeZerosAsync(SinkDriver sink)
+    {
+        foreach (var (zeros, isDelete) in ((int, bool)[])[(1, false), (3, false), (2, false), (2, true), (1, true)])
+        {
+            sink.Partition = zeros - 1;
+            sink.Headers = isDelete ? [] : HeadersOf(true, new ChangeColumn(1, "id", DataType.Of(DataKind.Decimal)));
+            await sink.WriteAsync(
+                ($$"""{"id":1.{{new string('0', zeros)}}}""", isDelete ? null : Change(0, $$"""{"v":{{zeros}}}""").Item2));
+        }
     }
 
     private static RecordHeader[] HeadersOf(bool hasServerText, params ChangeColumn[] columns) =>

@@ -104,6 +104,16 @@ public sealed class MongoSinkTests(StoreServers servers)
         static (string? Key, string? Value) Put(string id) => ($$"""{"_id":"{{id}}"}""", Change(0, """{"document":"{}"}""").Item2);
     }
 
+    [SkippableFact]
+    public async Task A_decimal_key_survives_its_earlier_notations()
+    {
+        var (database, sink) = await CreateAsync(servers.Mongo);
+
+        await Sql.KeysAndNamesTests.ChangeZerosAsync(sink);
+
+        Assert.Equal(3, Assert.Single(await database.AllAsync("items"))["v"].ToInt32());
+    }
+
     private static void AssertDocuments(List<BsonDocument> actual, params string[] expected) =>
         Assert.Equal(expected.Select(each => BsonText.Canonical(BsonDocument.Parse(each))), actual.Select(BsonText.Canonical));
 
