@@ -21,7 +21,7 @@ internal sealed class ConnectVerifyCommand(CommandContext context, ConnectorCata
 
     public static Command Create(CliIo io)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of a CDC source, a table, or a SQL, MongoDB or Redis sink." };
+        var name = new Argument<string>("NAME") { Description = "Name of a CDC source, a table, or a SQL, MongoDB, Redis or search sink." };
         var keys = OptionFactory.Number(
             "--keys", "How many differing keys to name for each topic or table.", "N", 0, VerifyJob.KeysMax, 20);
         const string Help = "Compare a connector's topics or tables with their source. Exits with 1 if they differ.";
