@@ -30,6 +30,8 @@ internal static class ConnectAcceptCommand
                 throw new CliException($"{connector} has no known loss{(losses.Count == 0 ? "" : $" of {only}, only of {others}")}");
             }
 
+            var accepted = string.Join(", ", chosen.Select(KnownLosses.SubjectOf).Distinct());
+            await context.Io.Error.WriteLineAsync($"accepting that these copies may differ: {accepted}");
             await admin.ChangeAsync(connector, chosen);
         });
     }

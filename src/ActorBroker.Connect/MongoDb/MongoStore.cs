@@ -131,7 +131,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     public async Task<string?> WriteWaitingAsync(string target, CancellationToken ct) =>
         _waiting.TryGetValue(target, out var waiting) && await waiting.WriteAsync(_hasTransactions, ct) is > 0 and var count
             ? $"collection {target} lacks {MessageFormat.Count(count, "document")}, because it has equal keys of another spelling, like a "
-                + $"and A. If this lasts, the source has both: drop the collection with its collation. Then {SinkRun.RecoveryAdvice}"
+                + $"and A. If this lasts, the source has both: drop the collection with its collation. {SinkRun.RecoveryAdvice}"
             : null;
 
     public async Task TruncateAsync(string target, PositionUpdate position, CancellationToken ct)

@@ -32,8 +32,10 @@ internal static class KnownLosses
             .Select(each => each.Value).Distinct().ToList();
         return losses.Count == 0 ? null : string.Join("; ", losses.Take(ListedMax))
             + (losses.Count > ListedMax ? $"; `actorbroker connect offsets {connector}` shows {losses.Count - ListedMax} more" : "")
-            + $". To keep the copy as it is, run `actorbroker connect accept {connector}`";
+            + $". {AcceptAdvice(connector)}";
     }
+
+    public static string AcceptAdvice(string connector) => $"To keep the copy as it is, run `actorbroker connect accept {connector}`";
 
     /// <summary>The value of <see cref="Stop"/>.</summary>
     public static string StopOf(ConnectorDescription connector, string because)

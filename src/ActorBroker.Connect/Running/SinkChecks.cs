@@ -66,8 +66,8 @@ internal sealed class SinkChecks(
 
         // New records soon make a shortened log long enough to hide its loss.
         return offset < starts[partition].Offset
-            ? new($"records of {partition} from offset {offset} on were deleted before they were read: {RecoveryAdvice}", gone)
-            : new($"{partition} has lost records before offset {offset}, and the sink skips the new ones there: {RecoveryAdvice}",
+            ? new($"records of {partition} from offset {offset} on were deleted before they were read. {RecoveryAdvice}", gone)
+            : new($"{partition} has lost records before offset {offset}, and the sink skips the new ones there. {RecoveryAdvice}",
                 new SinkLossException(SinkLoss.Ahead));
     }
 
@@ -86,7 +86,7 @@ internal sealed class SinkChecks(
             if (!positions.ContainsKey(IdOf(topic))) offsets.Deferred[IdOf(topic)] = $"{topic.Id}";
             else if (Active.Any(partition => partition.Topic == topic.Name))
             {
-                var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records: {RecoveryAdvice}";
+                var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records. {RecoveryAdvice}";
                 await StopAsync(common.Transforms.Route(topic.Name), new ConnectorException(reason), [], ct);
             }
         }
@@ -134,7 +134,7 @@ internal sealed class SinkChecks(
             {
                 if (partitions.Select(each => positions.GetValueOrDefault(SinkLosses.NameOf(SinkLoss.Replaced, each))).Max() is { } loss)
                 {
-                    throw new ConnectorException($"{loss}. `actorbroker connect accept NAME` continues with the copy as it is");
+                    throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice("NAME")}");
                 }
 
                 string? alarm = null;
@@ -147,6 +147,10 @@ internal sealed class SinkChecks(
                     offsets.Deferred[AlarmKeyOf(partition)] = alarm;
                     Stops.Advance(partition, OffsetOf(positions, $"{partition}") ?? Offset.Zero);
                 }
+            }
+            catch (ConnectorException damage) when (damage.InnerException is SinkLossException { Stops: false })
+            {
+                await StoreLossAsync([.. partitions], damage, ct);
             }
             catch (Exception failure) when (IsFailure(failure, ct))
             {

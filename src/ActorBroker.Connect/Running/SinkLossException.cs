@@ -5,6 +5,9 @@ namespace ActorBroker.Connect.Running;
 /// once the operator has accepted the loss.</param>
 internal sealed class SinkLossException(SinkLoss cause, Func<string, bool>? describesTarget = null) : Exception
 {
+    /// <summary>False if a check has found damage beside which the target can still be written.</summary>
+    public bool Stops { get; init; } = true;
+
     public SinkLoss Cause => cause;
 
     public bool Invalidates(string note) => describesTarget?.Invoke(note) == true;

@@ -58,7 +58,7 @@ internal sealed class SinkLosses(CommonSettings common, Dictionary<string, strin
             if (record.Value is null ? !keepsRows : !IsChangeEvent(record.Headers, batch.ContentOf(record).Value)) continue;
             lost[record.TopicPartition] = record.Offset + 1;
             Raise(SinkLoss.Rejected, record.TopicPartition,
-                $"a change became a dead letter: correct the cause that {common.DeadLetterTopic} names. Then {SinkRun.RecoveryAdvice}");
+                $"a change became a dead letter: correct the cause that {common.DeadLetterTopic} names. {SinkRun.RecoveryAdvice}");
         }
 
         foreach (var record in lost.Count > 0 ? batch.Records : [])

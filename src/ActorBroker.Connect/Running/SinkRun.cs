@@ -17,9 +17,9 @@ namespace ActorBroker.Connect.Running;
 /// each writes those of its partitions.</remarks>
 internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions)
 {
-    public const string RecoveryAdvice = "`actorbroker connect offsets NAME --reset` starts over with the retained records. "
-        + "For an equal copy of a table, empty the target before that, and run `actorbroker connect snapshot SOURCE TABLE` after it "
-        + "if the topic no longer has every row";
+    public const string RecoveryAdvice = "To start over with the retained records, empty the target if it copies a table, and run "
+        + "`actorbroker connect offsets NAME --reset`. If the topic no longer has every row, also run "
+        + "`actorbroker connect snapshot SOURCE TABLE`";
 
     /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
     private const string CreatedByFirstReleaseKey = "created by 1.0";
@@ -43,7 +43,7 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
     {
         var topics = await TopicsAsync(admin, common, ct);
         var partitions = PartitionsOf(topics, task);
-        string[] alarms = [.. partitions.Select(SinkStops.NameOf).Concat(partitions.Select(AlarmKeyOf)).Select(offsets.GetValueOrDefault)
+        string[] alarms = [.. partitions.Select(StopOf).Concat(partitions.Select(AlarmKeyOf).Select(offsets.GetValueOrDefault))
             .Append(common.AlarmFor(topics.Select(topic => topic.Name))).OfType<string>().Distinct()];
         var alarm = alarms is [] ? null : string.Join(". Also, ", alarms.Take(AlarmsMax))
             + (alarms.Length > AlarmsMax ? $". `actorbroker connect offsets NAME` shows {alarms.Length - AlarmsMax} more" : "");
@@ -54,6 +54,11 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         // The offsets of a recreated topic refer to the records of the deleted one.
         var same = topics.Where(topic => offsets.GetValueOrDefault(IdOf(topic)) == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
         return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm);
+
+        // The alarm about a loss gives the reason.
+        string? StopOf(TopicPartition partition) => !offsets.TryGetValue(SinkStops.NameOf(partition), out var stop) ? null
+            : offsets.ContainsKey(SinkLosses.NameOf(SinkLoss.Replaced, partition)) ? $"topic {partition.Topic} is stopped"
+            : stop;
 
         Offset NextOf(TopicPartition partition) =>
             (same.Contains(partition.Topic) ? OffsetOf(offsets, $"{partition}") : null) ?? starts[partition].Offset;

@@ -117,7 +117,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
             foreach (var (_, other) in alike)
             {
                 batch.Losses.Add((SinkLoss.Shared, partition, $"{other} and {target} overwrite each other in one index: "
-                    + $"route one to another name (setting routes.TOPIC). Then {SinkRun.RecoveryAdvice}"));
+                    + $"route one to another name (setting routes.TOPIC). {SinkRun.RecoveryAdvice}"));
             }
         }
     }

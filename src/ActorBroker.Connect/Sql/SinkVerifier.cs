@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
@@ -153,11 +154,19 @@ internal sealed class SinkVerifier(
             var texts = copy.Shape?.Columns.Contains(column.Key) == true
                 ? await copy.Reader!.ExpectAsync(column.Key, values, ct)
                 : Array.ConvertAll(values, string? (value) => value.Text);
-            foreach (var (cell, text) in cells.Zip(texts)) expected[cell.Index][column.Key] = text;
+            foreach (var (cell, value, text) in cells.Zip(values, texts))
+            {
+                expected[cell.Index][column.Key] = rows[cell.Index].IsDatabaseChange && IsRounded(value, text) ? value.Text : text;
+            }
         }
 
         return expected;
     }
+
+    /// <summary>Whether a column keeps less of a decimal than a double would.</summary>
+    private static bool IsRounded(RecordValue value, string? stored) => (value.Declared ?? value.Listed)?.Kind == DataKind.Decimal
+        && double.TryParse(value.Text, CultureInfo.InvariantCulture, out var exact)
+        && double.TryParse(stored, CultureInfo.InvariantCulture, out var kept) && !exact.Equals(kept);
 
     private Dictionary<string, DataType?> ListedTypesOf(RowChange row)
     {

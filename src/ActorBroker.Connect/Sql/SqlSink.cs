@@ -89,7 +89,14 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     {
         var table = TableOf(target.Key);
         var shape = await _target.DescribeAsync(table, ct);
-        foreach (var each in target) new TableHistory(sinkState, each, table).Check(shape, (await ReadAsync($"{each}", ct)).Next, []);
+        foreach (var partition in target)
+        {
+            var (history, next) = (new TableHistory(sinkState, partition, table), (await ReadAsync($"{partition}", ct)).Next);
+            history.Check(shape, next, []);
+            if (await history.FindDamageAsync(shape, next, _target, ct) is not { } damage) continue;
+            throw new ConnectorException(damage, new SinkLossException(SinkLoss.Damaged, history.IsLastRow) { Stops = false });
+        }
+
         var waiting = new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text);
         if (waiting.Count == 0) return null;
         await TransactAsync(null, async isShared =>
@@ -157,6 +164,12 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 _sourceTypes.Declare(rows, shape, history);
                 if (_target is not PostgresTarget) Array.ConvertAll(rows, new ColumnSpelling(shape).Apply).CopyTo(rows, 0);
                 history.Check(shape, next, rows);
+                if (rows.All(row => row.Action != RowAction.Truncate)
+                    && await history.FindDamageAsync(shape, next, _target, ct) is { } damage)
+                {
+                    batch.Losses.Add((SinkLoss.Damaged, partition.Key, damage));
+                }
+
                 history.ClearMissingFields(rows, shape);
                 var waiting = (await ReadAsync(WaitingOf(table), ct)).Text;
                 var writer = new SqlTable(_target, table, [.. history.Columns, .. TableHistory.NamesOf(rows)], rejected, isShared)
