@@ -16,7 +16,7 @@ internal readonly record struct RecordDetails(TypedValue? Key = null, TypedValue
     public bool IsChange => Table is not null;
 
     /// <summary>The table whose change the record is.</summary>
-    public Capture.SourceTable? Table { get; init; }
+    public string? Table { get; init; }
 
     /// <summary>The record deletes a row from the targets that it has left, so the filter and the route do not apply.</summary>
     public RowMove? Move { get; init; }

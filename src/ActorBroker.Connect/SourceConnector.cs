@@ -39,8 +39,8 @@ public abstract class SourceConnector : Connector
     /// <exception cref="LostChangesException">The server cannot continue from the offsets.</exception>
     internal virtual Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct) => Task.CompletedTask;
 
-    /// <summary>The topics, before routing, that the stored offsets show the source to have written.</summary>
-    internal virtual IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) => [];
+    /// <summary>The tables that the stored offsets show the source to have captured.</summary>
+    internal virtual IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => [];
 
     /// <summary>Cleans up with the stored offsets at hand, which record what the connector created.</summary>
     internal virtual Task RemoveAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct) => RemoveAsync(ct);

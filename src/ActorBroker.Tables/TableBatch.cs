@@ -319,7 +319,8 @@ internal sealed class TableBatch
         {
             record = record with { Key = unified };
         }
-        else if (origin.IsChangeEvent && origin.Definition?.Table != 0 && (change.Action == RowAction.Upsert || State.Keys.Shapes.Count > 0))
+        else if (origin.IsChangeEvent && origin.Definition?.Table != 0
+            && (change.Action == RowAction.Upsert || State.Keys.Shapes.Count > 0))
         {
             State.Keys.AddShape(record.Partition, TopicPartitions, given, change.Typed is not null || _keySchemas.HasSchema(given));
         }

@@ -89,12 +89,8 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
             + $"run `actorbroker connect offsets {connector} --reset --set encoding={settings.Encoding} --set truncate-first=on`");
     }
 
-    /// <summary>The table in a connector's offsets that has this topic before routing, or null.</summary>
-    public static string? TableOf(string connector, string topic, IReadOnlyDictionary<string, string> offsets) =>
-        new SourceProgress(offsets).NamesAfter(SnapshotPosition.Prefix).Find(name => RouteTemplate.Escape($"{connector}.{name}") == topic);
-
-    /// <summary>The topics, before routing, of the tables in a connector's offsets.</summary>
-    public static IEnumerable<string> TopicsIn(string connector, IReadOnlyDictionary<string, string> offsets) => offsets.Keys
+    /// <summary>The tables in a connector's offsets.</summary>
+    public static IEnumerable<string> TablesIn( IReadOnlyDictionary<string, string> offsets) => offsets.Keys
         .Where(name => name.StartsWith(SnapshotPosition.Prefix, StringComparison.Ordinal))
-        .Select(name => RouteTemplate.Escape($"{connector}.{name[SnapshotPosition.Prefix.Length..]}"));
+        .Select(name => name[SnapshotPosition.Prefix.Length..]);
 }

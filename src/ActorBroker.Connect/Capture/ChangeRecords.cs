@@ -92,7 +92,7 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
         string? problem = null;
         var details = new RecordDetails(hasKey && row is not null ? schema?.Key(row, ref problem) : null)
         {
-            Table = table,
+            Table = table.ToString(),
             Move = move,
             IsCompacted = settings.Compacts && hasKey,
             Problem = problem,

@@ -23,11 +23,6 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         .Where(each => each.Key == Skipped || each.Key.StartsWith(Gone, StringComparison.Ordinal))
         .Select(each => each.Value);
 
-    /// <summary>The command that reads a table again, quoted for a shell.</summary>
-    public static string Command(string connector, string table) => $"`actorbroker connect snapshot {connector} " + (
-        table.All(each => char.IsLetterOrDigit(each) || each is '.' or '_' or '-') ? $"{table}`"
-        : $"'{table.Replace("'", @"'\''", StringComparison.Ordinal)}'`");
-
     public void SetSkipped(IReadOnlyCollection<string> problems) =>
         progress[Skipped] = problems.Count == 0 ? null : $"not captured: {string.Join("; ", problems.Take(ListedMax))}";
 
@@ -41,7 +36,7 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         foreach (var table in tables)
         {
             progress[KnownLosses.NameOf(cause, $"{table}")] ??= $"the copies of {table.Schema}.* may differ, because {because}: "
-                + $"{Command(connector, $"{table.Schema}.*")} truncates them and reads them again";
+                + $"{KnownLosses.SnapshotCommand(connector, $"{table.Schema}.*")} truncates them and reads them again";
         }
     }
 
@@ -108,7 +103,7 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         }
     }
 
-    public string Command(SourceTable table) => Command(connector, $"{table}");
+    public string Command(SourceTable table) => KnownLosses.SnapshotCommand(connector, $"{table}");
 
     private List<string> LossesOf(SourceTable table)
     {

@@ -86,8 +86,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         await stream.CheckHistoryAsync(position, ct);
     }
 
-    internal override IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) =>
-        ChangeCapture.TopicsIn(_context.Name, offsets);
+    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
 
     protected override ValueTask CloseAsync()
     {

@@ -74,8 +74,7 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
         await foreach (var result in new MySqlVerifier(capture, context, common.Transforms).RunAsync(ct)) yield return result;
     }
 
-    internal override IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) =>
-        ChangeCapture.TopicsIn(_context.Name, offsets);
+    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
 
     protected override ValueTask CloseAsync() => _database.DisposeAsync();
 

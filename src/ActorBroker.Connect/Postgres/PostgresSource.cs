@@ -78,8 +78,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         if (ChangePosition.Read(offsets) is { } next && await _slot.EndsBeforeAsync(next, ct)) throw ServerHistory.SetBack(next);
     }
 
-    internal override IEnumerable<string> TopicsIn(IReadOnlyDictionary<string, string> offsets) =>
-        ChangeCapture.TopicsIn(_context.Name, offsets);
+    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
 
     internal override async Task RemoveAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
     {

@@ -35,6 +35,11 @@ internal static class KnownLosses
             + $". {AcceptAdvice(connector)}";
     }
 
+    /// <summary>The command that reads a table again, quoted for a shell.</summary>
+    public static string SnapshotCommand(string connector, string table) => $"`actorbroker connect snapshot {connector} " + (
+        table.All(each => char.IsLetterOrDigit(each) || each is '.' or '_' or '-') ? $"{table}`"
+        : $"'{table.Replace("'", @"'\''", StringComparison.Ordinal)}'`");
+
     public static string AcceptAdvice(string connector) => $"To keep the copy as it is, run `actorbroker connect accept {connector}`";
 
     /// <summary>The value of <see cref="Stop"/>.</summary>

@@ -1,4 +1,3 @@
-using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
 using Record = ActorBroker.Client.ProducerRecord<byte[], byte[]>;
@@ -27,7 +26,7 @@ internal sealed class SourceRun(
             if (name.Split(' ') is [RouteOffset, var topic, var target]) _routes.Add((topic, target));
         }
 
-        var targets = source.TopicsIn(transactions.Positions)
+        var targets = source.TablesIn(transactions.Positions).Select(TopicOf)
             .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
         var inherited = source.StoresLosses ? await ReviewWrittenAsync(targets, ct) : [];
@@ -46,7 +45,7 @@ internal sealed class SourceRun(
                 var rejected = batch.Rejections.Count;
                 await TransformAsync(batch, batch.Records[i], batch.Details[i], ct);
                 if (batch.Rejections.Count == rejected || batch.Details[i].Table is not { } table) continue;
-                RaiseAlarm(batch, batch.Records[i].Topic, $"{table}");
+                RaiseAlarm(batch, batch.Records[i].Topic, table);
             }
 
             foreach (var (name, value) in inherited) batch.Positions.TryAdd(name, value);
@@ -66,10 +65,10 @@ internal sealed class SourceRun(
         foreach (var (topic, target, exists) in await written.LoadAsync(targets, ct))
         {
             if (!transforms.CanRoute(topic, target)) continue;
-            if (!exists && ChangeCapture.TableOf(written.Connector, topic, transactions.Positions) is { } table)
+            if (!exists && source.TablesIn(transactions.Positions).FirstOrDefault(each => TopicOf(each) == topic) is { } table)
             {
-                losses[KnownLosses.NameOf("deleted", table)] =
-                    $"topic {target} was deleted, so it lacks rows: {SourceAlarms.Command(written.Connector, table)} reads them again";
+                losses[KnownLosses.NameOf("deleted", table)] = $"topic {target} was deleted, so it lacks rows: "
+                    + $"{KnownLosses.SnapshotCommand(written.Connector, table)} reads them again";
             }
 
             if (!exists || !transactions.Positions.IsEmpty) continue;
@@ -82,9 +81,11 @@ internal sealed class SourceRun(
         return offsets;
     }
 
+    private string TopicOf(string table) => RouteTemplate.Escape($"{written.Connector}.{table}");
+
     private void RaiseAlarm(SourceBatch batch, string topic, string table) => batch.Positions[RejectionAlarmOf(topic)] =
         $"{topic} lacks a value or a change that became a dead letter: correct the cause, and run "
-        + SourceAlarms.Command(written.Connector, table);
+        + KnownLosses.SnapshotCommand(written.Connector, table);
 
     private static void Reject(SourceBatch batch, in TransformRecord record, string problem) => batch.Rejections.Add(new Rejection(
         record.TypedKey is { } key ? RowJson.ToBytes(key.Type, key.Value) : record.Key,

@@ -134,7 +134,8 @@ internal sealed class RowComparison : IDisposable
     }
 
     /// <param name="all">The rows that the source has under the key, whose columns a copy may have merged.</param>
-    private List<string> DifferingColumns(Dictionary<long, ulong> expected, Dictionary<long, ulong> actual, Dictionary<long, ulong>[] all) =>
+    private List<string> DifferingColumns(
+        Dictionary<long, ulong> expected, Dictionary<long, ulong> actual, Dictionary<long, ulong>[] all) =>
     [
         .. from cell in expected
            let found = actual.GetValueOrDefault(cell.Key, Cell.Null)

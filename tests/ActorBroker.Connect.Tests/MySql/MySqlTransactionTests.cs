@@ -107,8 +107,11 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
         {
             await using var session = capture.Database.Open();
             var updates = $"UPDATE t SET n = n + 1 WHERE id = {id}{(id == 0 ? "; UPDATE bag SET n = n + 1 LIMIT 1" : "")}";
-            var sql = $"DO SLEEP(0.003); {Prepare($"w{id}", updates)}; XA COMMIT 'w{id}'";
-            while (!stop.IsCancellationRequested) await session.QueryAsync(sql, default);
+            for (var round = 0; !stop.IsCancellationRequested; round++)
+            {
+                var name = $"w{id}-{round % 2}";
+                await session.QueryAsync($"DO SLEEP(0.003); {Prepare(name, updates)}; XA COMMIT '{name}'", default);
+            }
         }));
 
         try

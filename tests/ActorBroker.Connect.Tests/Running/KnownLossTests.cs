@@ -69,7 +69,7 @@ public sealed class KnownLossTests : IAsyncLifetime
             var (first, second) = (KnownLosses.NameOf("test", "t"), KnownLosses.NameOf("test", "u"));
             yield return positions.Count > 0 ? new()
                 : new() { Positions = { ["at"] = "1", [first] = "t differs", [second] = "u differs" } };
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct);
+            await new TaskCompletionSource().Task.WaitAsync(ct);
         }
 
         public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) =>
