@@ -84,7 +84,7 @@ internal sealed class ObjectStoreHarness(ObjectStoreOptions options) : IAsyncDis
         ConnectHarness.TimeLimit);
 
     /// <summary>Waits until a partition has been uploaded up to an offset.</summary>
-    public Task UploadedAsync(string topic, int partition, long end) => Eventually.TrueAsync(
+    public Task UploadedAsync(string topic, int partition, long end) => Eventually.GetAsync(
         async () =>
         {
             var request = new ListOffsetsRequest { ReplicaId = -1 };
@@ -94,8 +94,9 @@ internal sealed class ObjectStoreHarness(ObjectStoreOptions options) : IAsyncDis
                 await using var client = await KafkaClient.ConnectAsync(node);
                 return (await client.AskAsync<ListOffsetsResponse>(request, 9)).Topics[0].Partitions[0].Offset;
             }));
-            return offsets.Contains(end - 1);
+            return offsets.Max();
         },
+        last => last >= end - 1,
         ConnectHarness.TimeLimit);
 
     public Task StopAllAsync() => Task.WhenAll(_nodes.Select(node => node.StopAsync()));
