@@ -90,7 +90,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     }
 
     /// <summary>The tables in a connector's offsets.</summary>
-    public static IEnumerable<string> TablesIn( IReadOnlyDictionary<string, string> offsets) => offsets.Keys
+    public static IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => offsets.Keys
         .Where(name => name.StartsWith(SnapshotPosition.Prefix, StringComparison.Ordinal))
         .Select(name => name[SnapshotPosition.Prefix.Length..]);
 }
