@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using ActorBroker.Client;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Serialization;
 
 namespace ActorBroker.Persistence;
@@ -11,6 +12,8 @@ namespace ActorBroker.Persistence;
 internal sealed class JsonEventSerializer(ExtendedActorSystem system, IReadOnlyDictionary<string, Type> types)
     : SerializerWithStringManifest(system)
 {
+    private readonly JsonEventWriter _writer = new(loss => system.Log.Warning("An event is stored, but {0}.", loss));
+
     /// <summary>Stored in every record, so it never changes.</summary>
     public override int Identifier => 909_201;
 
@@ -18,7 +21,7 @@ internal sealed class JsonEventSerializer(ExtendedActorSystem system, IReadOnlyD
         ? o.GetType().Name
         : throw new SerializationException($"{o.GetType()} could not be read again. Add it to WithJsonEvents, like its base type.");
 
-    public override byte[] ToBinary(object obj) => JsonSerializer.SerializeToUtf8Bytes(obj, obj.GetType(), Deserializers.JsonOptions);
+    public override byte[] ToBinary(object obj) => _writer.Write(obj);
 
     public override object FromBinary(byte[] bytes, string manifest) =>
         (types.TryGetValue(manifest, out var type) ? JsonSerializer.Deserialize(bytes, type, Deserializers.JsonOptions) : null)

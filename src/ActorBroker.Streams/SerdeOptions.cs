@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -14,7 +12,7 @@ namespace ActorBroker.Streams;
 internal static class SerdeOptions
 {
     private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
-    private const string Remedy = "or register a serde with topology.Use";
+    public const string Remedy = "or register a serde with topology.Use";
 
     /// <summary>The client library's options, so that all libraries read the same JSON.</summary>
     public static readonly JsonSerializerOptions Json = new(Deserializers.JsonOptions)
@@ -22,12 +20,13 @@ internal static class SerdeOptions
         TypeInfoResolver = Deserializers.JsonOptions.TypeInfoResolver!.WithAddedModifier(RejectLossyTypes),
     };
 
+    public static void Refuse(string loss) => throw new NotSupportedException($"{loss}, {Remedy}");
+
     private static void RejectLossyTypes(JsonTypeInfo type)
     {
-        if (type.Type.IsGenericType && type.Type.GetGenericTypeDefinition() is var open
-            && (open == typeof(Stack<>) || open == typeof(ConcurrentStack<>) || open == typeof(ImmutableStack<>)))
+        if (JsonLosses.OfStack(type.Type) is { } loss)
         {
-            throw new NotSupportedException($"a {type.Type.Name} is deserialized from JSON in reverse order: use a list, {Remedy}");
+            Refuse(loss);
         }
 
         if (type.Kind != JsonTypeInfoKind.Object)
@@ -42,12 +41,7 @@ internal static class SerdeOptions
                     + $"{Remedy}");
         }
 
-        if (!type.Type.IsSealed && type.PolymorphismOptions is null)
-        {
-            type.OnSerializing += value => _ = value.GetType() == type.Type ? value : throw new NotSupportedException(
-                $"a {value.GetType().Name} would be deserialized from JSON as a {type.Type.Name}: mark that type with [JsonDerivedType], "
-                    + $"{Remedy}");
-        }
+        JsonLosses.OnLostSubtype(type, Refuse);
     }
 
     private static bool IsSerializeOnly(JsonPropertyInfo property) => property is { Get: not null, Set: null, AssociatedParameter: null };

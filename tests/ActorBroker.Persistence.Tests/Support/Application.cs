@@ -18,7 +18,7 @@ internal sealed class Unserializable
 }
 
 /// <summary>An application node with the plugins.</summary>
-internal sealed class Application(string name, ActorSystem system, IHost? host = null) : IAsyncDisposable
+internal sealed class Application(string name, ActorSystem system, IHost? host = null, string? plugins = null) : IAsyncDisposable
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
@@ -30,13 +30,18 @@ internal sealed class Application(string name, ActorSystem system, IHost? host =
 
     public BrokerClient Client => BrokerClient.Get(System);
 
-    public BrokerReadJournal Queries => System.ReadJournalFor<BrokerReadJournal>(BrokerReadJournal.Identifier);
+    public BrokerReadJournal Queries =>
+        System.ReadJournalFor<BrokerReadJournal>($"akka.persistence.query.journal.{plugins ?? "actorbroker"}");
+
+    /// <summary>The same node, for entities that use the plugins with this identifier.</summary>
+    public Application WithPlugins(string identifier) => new(name, system, host, identifier);
 
     /// <summary>Starts an incarnation, and waits for the outcome of its recovery.</summary>
     public async Task<Entity> RecoverAsync(string id, Recovery? recovery = null)
     {
         var outcomes = Channel.CreateUnbounded<object>();
-        var entity = new Entity(System.ActorOf(Props.Create<EntityActor>(id, recovery ?? Recovery.Default, outcomes.Writer)), outcomes);
+        var props = Props.Create<EntityActor>(id, recovery ?? Recovery.Default, outcomes.Writer, plugins ?? "");
+        var entity = new Entity(System.ActorOf(props), outcomes);
         await entity.AwaitRecoveryAsync();
         return entity;
     }
@@ -54,6 +59,13 @@ internal sealed class Application(string name, ActorSystem system, IHost? host =
 
     public async Task<object[]> EventsAsync(Source<EventEnvelope, NotUsed> query) =>
         Array.ConvertAll(await AllAsync(query), envelope => envelope.Event);
+
+    public async Task<Exception> FailureAsync<T>(Source<T, NotUsed> query) =>
+        (await Assert.ThrowsAnyAsync<Exception>(() => AllAsync(query))) switch
+        {
+            AggregateException several => several.Flatten().InnerExceptions[0],
+            var one => one,
+        };
 
     public async ValueTask DisposeAsync()
     {

@@ -51,15 +51,19 @@ public sealed class BrokerFixture : IAsyncLifetime
 
     /// <param name="name">That of another application, to share its topics; null for new ones.</param>
     internal async Task<Application> StartAsync(
-        string? name = null, string settings = "", Action<AkkaPersistenceJournalBuilder>? journal = null)
+        string? name = null, string settings = "", Action<AkkaPersistenceJournalBuilder>? journal = null,
+        Action<AkkaConfigurationBuilder>? more = null, string? address = null)
     {
         name ??= $"journal-{++_journals}";
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("application", akka => akka
-            .AddHocon($"{Defaults}\n{settings}", HoconAddMode.Prepend)
-            .WithActorBrokerPersistence(name, Node.Bootstrap, journal)
-            .WithJsonEvents(typeof(Paid))
-            .WithJsonEvents(typeof(Unserializable)));
+        builder.Services.AddAkka("application", akka =>
+        {
+            akka.AddHocon($"{Defaults}\n{settings}", HoconAddMode.Prepend)
+                .WithActorBrokerPersistence(name, address ?? Node.Bootstrap, journal)
+                .WithJsonEvents(typeof(Paid))
+                .WithJsonEvents(typeof(Unserializable));
+            more?.Invoke(akka);
+        });
         var host = builder.Build();
         await host.StartAsync();
         return new Application(name, host.Services.GetRequiredService<ActorSystem>(), host);

@@ -52,11 +52,21 @@ internal sealed class Entity(IActorRef actor, ChannelReader<object> outcomes)
     }
 }
 
-internal sealed class EntityActor(string id, Recovery recovery, ChannelWriter<object> outcomes) : UntypedPersistentActor
+internal sealed class EntityActor(string id, Recovery recovery, ChannelWriter<object> outcomes, string plugins) : UntypedPersistentActor
 {
     public override string PersistenceId => id;
 
     public override Recovery Recovery => recovery;
+
+    public override void AroundPreStart()
+    {
+        if (plugins.Length > 0)
+        {
+            (JournalPluginId, SnapshotPluginId) = ($"akka.persistence.journal.{plugins}", $"akka.persistence.snapshot-store.{plugins}");
+        }
+
+        base.AroundPreStart();
+    }
 
     public void Confirm(object _) => outcomes.TryWrite(LastSequenceNr);
 

@@ -1,0 +1,160 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Client;
+
+namespace ActorBroker.Persistence;
+
+/// <summary>Writes an event only if its data can be read back. It judges values and not types, because a type whose unsupported member is
+/// never set works. A lost comparer, or a lost field that may be a cache, only causes a warning.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class JsonEventWriter
+{
+    private const string Remedy = "or give the member a [JsonConverter]";
+
+    private static readonly JsonSerializerOptions Plain = Deserializers.JsonOptions;
+
+    private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
+    private readonly JsonSerializerOptions _checking;
+    private readonly Action<string> _warn;
+
+    public JsonEventWriter(Action<string> warn)
+    {
+        _warn = warn;
+        _checking = new(Plain)
+        {
+            Converters = { new JsonLosses.UntypedConverter(Remedy) },
+            TypeInfoResolver = Plain.TypeInfoResolver!.WithAddedModifier(AddChecks),
+        };
+    }
+
+    /// <exception cref="SerializationException">The event would not be recovered.</exception>
+    public byte[] Write(object value)
+    {
+        try
+        {
+            var bytes = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), _checking);
+            ReadBack(bytes, value.GetType());
+            return bytes;
+        }
+        catch (NotSupportedException loss)
+        {
+            throw new SerializationException($"This {value.GetType().Name} could not be recovered: {loss.Message}", loss);
+        }
+    }
+
+    private static void Refuse(string loss) => throw new NotSupportedException($"{loss}, {Remedy}.");
+
+    /// <summary>Constructors, setters and converters may refuse any value, so each event is tried.</summary>
+    private static object? ReadBack(byte[] bytes, Type type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(bytes, type, Plain);
+        }
+        catch (Exception failure)
+        {
+            throw new NotSupportedException(
+                $"{failure.Message} Declare members with concrete types, and mark a constructor that accepts their values with "
+                + $"System.Text.Json's [JsonConstructor], {Remedy}.", failure);
+        }
+    }
+
+    /// <summary>What is wrong with every value of the type, or null.</summary>
+    private static string? LossOf(JsonTypeInfo type)
+    {
+        if (type.Kind != JsonTypeInfoKind.Object)
+        {
+            return null;
+        }
+
+        // Such as a BigInteger, whose JSON only says whether it is even or zero.
+        if (type is { Type.IsValueType: true, Properties.Count: > 0 } && JsonLosses.IsFramework(type.Type)
+            && type.Properties.All(property => property is { Set: null, AssociatedParameter: null }))
+        {
+            return $"the value of a {type.Type.Name} is lost in JSON: use another type";
+        }
+
+        var members = type.Properties.Select(property => (property.AttributeProvider as MemberInfo)?.Name);
+        var parameters = (type.ConstructorAttributeProvider as ConstructorInfo)?.GetParameters() ?? [];
+        return Array.Find(parameters, parameter => !members.Contains(parameter.Name, StringComparer.OrdinalIgnoreCase)) is { } unbound
+            ? $"the constructor parameter {unbound.Name} of {type.Type.Name} gets no value from JSON: name it like its property"
+            : null;
+    }
+
+    /// <returns>Null if JSON cannot show the field's value.</returns>
+    private static bool? Differs(FieldInfo field, object value, object? copy)
+    {
+        try
+        {
+            return !Equals(field.GetValue(value), field.GetValue(copy)) && JsonLosses.Differs(field, value, copy, Plain);
+        }
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static bool IsLazy(FieldInfo field) =>
+        field.FieldType.IsGenericType && field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>);
+
+    private void AddChecks(JsonTypeInfo type)
+    {
+        JsonLosses.OnLostSubtype(type, Refuse);
+        JsonLosses.OnLostComparer(type, WarnOnce);
+        if (LossOf(type) is { } loss)
+        {
+            type.OnSerializing += _ => Refuse(loss);
+        }
+
+        if (JsonLosses.OfStack(type.Type) is { } reversed)
+        {
+            type.OnSerializing += value =>
+            {
+                if (((IEnumerable)value).Cast<object>().Skip(1).Any())
+                {
+                    Refuse(reversed);
+                }
+            };
+        }
+
+        // This runs after the checks of the members, whose messages are more precise.
+        if (Array.FindAll(JsonLosses.HiddenFields(type), field => !IsLazy(field)) is { Length: > 0 } fields)
+        {
+            type.OnSerialized += value => CheckFields(value, type.Type, fields);
+        }
+    }
+
+    private void CheckFields(object value, Type type, FieldInfo[] fields)
+    {
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, type, Plain);
+        var copy = ReadBack(bytes, type);
+
+        // This also fills the caches behind the copy's properties.
+        var looksEqual = JsonSerializer.SerializeToUtf8Bytes(copy, type, Plain).AsSpan().SequenceEqual(bytes);
+        foreach (var field in fields)
+        {
+            var differs = Differs(field, value, copy);
+            if (differs == true && (!looksEqual || field.IsInitOnly || field.IsDefined(typeof(CompilerGeneratedAttribute))))
+            {
+                Refuse(JsonLosses.OfField(field, type));
+            }
+            else if (differs != false)
+            {
+                WarnOnce(JsonLosses.OfField(field, type));
+            }
+        }
+    }
+
+    private void WarnOnce(string loss)
+    {
+        if (_warned.TryAdd(loss, true))
+        {
+            _warn(loss);
+        }
+    }
+}
