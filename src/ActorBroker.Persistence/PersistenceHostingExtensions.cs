@@ -1,6 +1,7 @@
 using ActorBroker.Persistence;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -22,32 +23,41 @@ public static class PersistenceHostingExtensions
         this AkkaConfigurationBuilder builder, string name, string? contactPoints = null,
         Action<AkkaPersistenceJournalBuilder>? journal = null)
     {
-        ArgumentNullException.ThrowIfNull(builder);
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        if (!name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '_' or '-'))
-        {
-            throw new ArgumentException($"'{name}' cannot begin a topic's name. Use letters, digits, '.', '_' and '-'.", nameof(name));
-        }
-
+        AddPlugins(builder, PluginName, name, journal);
         if (contactPoints is not null)
         {
             builder.AddHocon($"{ClientConfiguration.ContactPoints} = [{ClientConfiguration.Quote(contactPoints)}]", HoconAddMode.Prepend);
         }
 
+        return builder;
+    }
+
+    /// <summary>Adds a journal, a snapshot store and a read journal that are not the defaults, such as those of cluster sharding. Their
+    /// plugin IDs are <c>akka.persistence.journal.IDENTIFIER</c>, <c>akka.persistence.snapshot-store.IDENTIFIER</c> and
+    /// <c>akka.persistence.query.journal.IDENTIFIER</c>. All plugins of an actor system use the same brokers.</summary>
+    /// <param name="name">The prefix of their topics.</param>
+    /// <param name="journal">Adds event adapters, or a health check.</param>
+    public static AkkaConfigurationBuilder WithAdditionalActorBrokerPersistence(
+        this AkkaConfigurationBuilder builder, string identifier, string name, Action<AkkaPersistenceJournalBuilder>? journal = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(identifier);
+        if (identifier == PluginName || !identifier.All(each => char.IsAsciiLetterOrDigit(each) || each is '_' or '-'))
+        {
+            throw new ArgumentException(
+                $"'{identifier}' cannot identify a plugin. Use letters, digits, '_' and '-', and not '{PluginName}'.", nameof(identifier));
+        }
+
+        AddPlugins(builder, identifier, name, journal);
+        var queries = $"akka.persistence.query.journal.{identifier}";
         return builder
-            .AddHocon($"akka.persistence.journal.{PluginName}.name = \"{name}\"", HoconAddMode.Prepend)
-            .AddHocon($"akka.persistence.snapshot-store.{PluginName}.name = \"{name}\"", HoconAddMode.Prepend)
-            .WithJournal(new BrokerJournalOptions(), journal)
-            .WithSnapshot(new BrokerSnapshotOptions())
-            .AddHocon(BrokerReadJournal.DefaultConfiguration(), HoconAddMode.Append)
-            .StartActors((system, _, services) =>
-            {
-                ClientConfiguration.ClientOf(system, services.GetService<IConfiguration>());
-            });
+            .AddHocon($"{queries}.write-plugin = akka.persistence.journal.{identifier}", HoconAddMode.Prepend)
+            .AddHocon(
+                BrokerReadJournal.DefaultConfiguration().GetConfig(BrokerReadJournal.Identifier).MoveTo(queries), HoconAddMode.Append);
     }
 
     /// <summary>Serializes these types as plain JSON with System.Text.Json, so that consumers, topologies and tables can read the events.
-    /// The header <see cref="EventHeaders.Manifest"/> has the type's name, without its namespace.</summary>
+    /// The header <see cref="EventHeaders.Manifest"/> has the type's name, without its namespace. The write of an event that would not
+    /// be read back is rejected.</summary>
     /// <exception cref="ArgumentException">Two types have the same name, or one is abstract.</exception>
     public static AkkaConfigurationBuilder WithJsonEvents(this AkkaConfigurationBuilder builder, params Type[] types)
     {
@@ -74,23 +84,54 @@ public static class PersistenceHostingExtensions
         return builder.WithCustomSerializer("actorbroker-json", types, system => new JsonEventSerializer(system, known.ByName));
     }
 
+    private static void AddPlugins(
+        AkkaConfigurationBuilder builder, string identifier, string name, Action<AkkaPersistenceJournalBuilder>? journal)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (!name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '_' or '-'))
+        {
+            throw new ArgumentException($"'{name}' cannot begin a topic's name. Use letters, digits, '.', '_' and '-'.", nameof(name));
+        }
+
+        var setting = $"akka.persistence.journal.{identifier}.name";
+        builder
+            .AddHocon($"{setting} = \"{name}\"", HoconAddMode.Prepend)
+            .AddHocon($"akka.persistence.snapshot-store.{identifier}.name = \"{name}\"", HoconAddMode.Prepend)
+            .WithJournal(new BrokerJournalOptions(identifier), journal)
+            .WithSnapshot(new BrokerSnapshotOptions(identifier))
+            .AddHocon(BrokerReadJournal.DefaultConfiguration(), HoconAddMode.Append)
+            .StartActors((system, _, services) =>
+            {
+                ClientConfiguration.ClientOf(system, services.GetService<IConfiguration>());
+
+                // This is no error, because tests replace an application's name in this way.
+                if (system.Settings.Config.GetString(setting) is var actual && actual != name)
+                {
+                    system.Log.Warning(
+                        "A later call has replaced the journal '{0}', so its events go to {1}.events. To have both journals, add one with "
+                        + nameof(WithAdditionalActorBrokerPersistence) + ".", name, actual);
+                }
+            });
+    }
+
     /// <summary>Collects the types of all calls, because they share one serializer ID.</summary>
     private sealed class JsonEventTypes : Setup
     {
         public Dictionary<string, Type> ByName { get; } = [];
     }
 
-    private sealed class BrokerJournalOptions() : JournalOptions(isDefault: true)
+    private sealed class BrokerJournalOptions(string identifier) : JournalOptions(isDefault: identifier == PluginName)
     {
-        public override string Identifier { get; set; } = PluginName;
+        public override string Identifier { get; set; } = identifier;
 
         protected override Config InternalDefaultConfig =>
             BrokerReadJournal.DefaultConfiguration().GetConfig($"akka.persistence.journal.{PluginName}");
     }
 
-    private sealed class BrokerSnapshotOptions() : SnapshotOptions(isDefault: true)
+    private sealed class BrokerSnapshotOptions(string identifier) : SnapshotOptions(isDefault: identifier == PluginName)
     {
-        public override string Identifier { get; set; } = PluginName;
+        public override string Identifier { get; set; } = identifier;
 
         protected override Config InternalDefaultConfig =>
             BrokerReadJournal.DefaultConfiguration().GetConfig($"akka.persistence.snapshot-store.{PluginName}");
