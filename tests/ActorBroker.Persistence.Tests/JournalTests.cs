@@ -88,12 +88,34 @@ public sealed class JournalTests(BrokerFixture broker)
             }),
             await entity.NextAsync(), await entity.NextAsync(), await entity.NextAsync(),
         ];
-        var tooLarge = await entity.PersistAsync(new string('x', 600_000), new string('y', 600_000));
+        var tooLarge = await entity.PersistAsync(new string('x', 9_000_000), new string('y', 9_000_000));
 
         Assert.Equal([false, true, true, false], outcomes.Select(outcome => outcome is Rejected));
         Assert.Contains("max.message.bytes", Assert.IsType<Rejected>(tooLarge).Cause.Message, StringComparison.Ordinal);
         Assert.Equal(7L, await entity.PersistAsync("7"));
         Assert.Equal(["1", "4", "7"], (await app.RecoverAsync("a")).Replayed);
+    }
+
+    [Fact]
+    public async Task A_new_journal_takes_thousands_of_events_at_once_and_events_of_megabytes()
+    {
+        await using var app = await broker.StartAsync();
+        var entity = await app.RecoverAsync("a");
+
+        Assert.Equal(5000L, await entity.PersistAsync([.. Enumerable.Range(0, 5000).Select(i => new Paid(i))]));
+        Assert.Equal(5001L, await entity.PersistAsync(new byte[2 << 20]));
+        Assert.Equal(5001, (await app.RecoverAsync("a")).Replayed.Count);
+    }
+
+    [Fact]
+    public async Task A_snapshot_above_the_limit_of_a_request_is_refused_whatever_its_topic_allows()
+    {
+        await using var app = await broker.StartAsync(
+            settings: """akka.persistence.snapshot-store.actorbroker.topic-settings = ["max.message.bytes=209715200"]""");
+
+        var outcome = await (await app.RecoverAsync("a")).DoAsync(entity => entity.SaveSnapshot(new byte[101 << 20]));
+
+        Assert.Contains("100 MiB", Assert.IsType<SaveSnapshotFailure>(outcome).Cause.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using Reactive.Streams;
 
 namespace ActorBroker.Persistence.Tests;
 
@@ -77,6 +78,18 @@ public sealed class QueryTests(BrokerFixture broker)
     }
 
     [Fact]
+    public async Task A_current_query_completes_without_demand_after_its_last_event()
+    {
+        await using var app = await broker.StartAsync();
+        await app.WriteAsync("a", "1", "2");
+        var subscriber = new Requesting(2);
+
+        app.Queries.CurrentAllEvents(Offset.NoOffset()).RunWith(Sink.FromSubscriber(subscriber), app.System.Materializer());
+
+        Assert.Equal(2, await subscriber.Task.WaitAsync(Application.Limit));
+    }
+
+    [Fact]
     public async Task An_offset_from_elsewhere_fails_the_query()
     {
         await using var app = await broker.StartAsync();
@@ -102,7 +115,21 @@ public sealed class QueryTests(BrokerFixture broker)
         Assert.Equal(["v2:x", "v2:y"], await app.EventsAsync(app.Queries.CurrentEventsByPersistenceId("a", 0, long.MaxValue)));
     }
 
-    private sealed class Splitter : IEventAdapter
+    private sealed class Requesting(int count)
+        : TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously), ISubscriber<EventEnvelope>
+    {
+        private int _received;
+
+        public void OnSubscribe(ISubscription subscription) => subscription.Request(count);
+
+        public void OnNext(EventEnvelope element) => _received++;
+
+        public void OnError(Exception cause) => SetException(cause);
+
+        public void OnComplete() => SetResult(_received);
+    }
+
+    internal sealed class Splitter : IEventAdapter
     {
         public string Manifest(object evt) => "v2";
 

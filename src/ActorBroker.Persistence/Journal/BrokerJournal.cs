@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Client;
 using ActorBroker.Persistence.Storage;
 using Akka.Actor;
 using Akka.Configuration;
@@ -9,13 +10,19 @@ namespace ActorBroker.Persistence.Journal;
 
 /// <summary>The journal plugin. Each write is conditional on the entity's sequence number, so only one incarnation can continue.</summary>
 /// <remarks>It keeps no state between calls, except for the order of each entity's outstanding operations.</remarks>
-internal sealed class BrokerJournal(Config config) : AsyncWriteJournal
+internal sealed class BrokerJournal : AsyncWriteJournal
 {
-    private readonly EventLog _log = new((ExtendedActorSystem)Context.System, config);
-    private readonly EntityQueue _queue = new();
+    private readonly EventLog _log;
+    private readonly EntityQueue _queue;
+
+    public BrokerJournal(Config config)
+    {
+        _log = new EventLog((ExtendedActorSystem)Context.System, config);
+        _queue = new EntityQueue(new CallDeadline(BrokerClient.Get(Context.System), config, _log.Events, _log.Deletions.Source));
+    }
 
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        _queue.RunAsync(persistenceId, () => ReadCheckedHighestAsync(persistenceId, cancellationToken), cancellationToken);
+        _queue.RunAsync(persistenceId, () => ReadCheckedHighestAsync(persistenceId, cancellationToken));
 
     public override async Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
@@ -38,7 +45,7 @@ internal sealed class BrokerJournal(Config config) : AsyncWriteJournal
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        StoreHealth.CheckAsync(_log.Events, cancellationToken);
+        StoreHealth.CheckAsync([_log.Events, _log.Deletions.Source], cancellationToken);
 
     protected override async Task<IImmutableList<Exception?>?> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
@@ -46,24 +53,16 @@ internal sealed class BrokerJournal(Config config) : AsyncWriteJournal
         var runs = Runs(messages);
         if (runs is [var only])
         {
-            return (await StoreAsync(new EntityWrite(only, _log.Codec), cancellationToken).ConfigureAwait(false))?.ToImmutableList();
+            return (await StoreAsync(new EntityWrite(only, _log.Codec)).ConfigureAwait(false))?.ToImmutableList();
         }
 
-        var results = await Task.WhenAll(runs.Select(run => StoreAsync(new EntityWrite(run, _log.Codec), cancellationToken)))
+        var results = await Task.WhenAll(runs.Select(run => StoreAsync(new EntityWrite(run, _log.Codec))))
             .ConfigureAwait(false);
         return [.. runs.Zip(results).SelectMany(each => each.Second ?? new Exception?[each.First.Count])];
     }
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
-        _queue.RunAsync(
-            persistenceId,
-            async () =>
-            {
-                // A mark beyond the last event would hide events that are yet to be written.
-                var highest = await _log.HighestSequenceNrAsync(persistenceId, cancellationToken).ConfigureAwait(false);
-                await _log.Deletions.AdvanceAsync(persistenceId, Math.Min(toSequenceNr, highest), cancellationToken).ConfigureAwait(false);
-            },
-            cancellationToken);
+        _queue.RunAsync(persistenceId, () => _log.DeleteAsync(persistenceId, toSequenceNr, cancellationToken));
 
     /// <summary>Groups the writes that continue each other. Those of a persistent actor are always one group.</summary>
     private static List<List<AtomicWrite>> Runs(IEnumerable<AtomicWrite> writes)
@@ -85,8 +84,7 @@ internal sealed class BrokerJournal(Config config) : AsyncWriteJournal
         return runs;
     }
 
-    private Task<Exception?[]?> StoreAsync(EntityWrite write, CancellationToken ct) =>
-        _queue.RunAsync(write.PersistenceId, () => write.StoreAsync(_log.Events), ct);
+    private Task<Exception?[]?> StoreAsync(EntityWrite write) => _queue.RunAsync(write.PersistenceId, () => write.StoreAsync(_log.Events));
 
     /// <summary>A mark that has outlived its events would silently hide the entity's next ones, so such an entity does not start.</summary>
     private async Task<long> ReadCheckedHighestAsync(string persistenceId, CancellationToken ct)
@@ -100,7 +98,7 @@ internal sealed class BrokerJournal(Config config) : AsyncWriteJournal
         {
             throw new InvalidDataException(
                 $"'{persistenceId}' has deleted its events up to {deleted}, but topic {_log.Events.Name} has only had {highest}. That "
-                + $"topic was replaced, or is older than {_log.Deletions.Topic}. Restore both, or delete both.");
+                + $"topic was replaced, or is older than {_log.Deletions.Source.Name}. Restore both, or delete both.");
         }
 
         return highest;

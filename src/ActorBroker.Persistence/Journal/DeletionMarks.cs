@@ -8,7 +8,7 @@ namespace ActorBroker.Persistence.Journal;
 /// <remarks>The marks have their own topic, so that the events topic holds only events.</remarks>
 internal sealed class DeletionMarks(TopicSource source)
 {
-    public string Topic => source.Name;
+    public TopicSource Source => source;
 
     /// <returns>0 if the entity has deleted nothing.</returns>
     public async Task<long> ReadAsync(string persistenceId, CancellationToken ct)
@@ -22,9 +22,9 @@ internal sealed class DeletionMarks(TopicSource source)
     {
         var topic = await source.OpenAsync().ConfigureAwait(false);
         Dictionary<string, long> marks = [];
-        await foreach (var record in topic.ScanAsync(new long[topic.Partitions], isLive: false, ct).ConfigureAwait(false))
+        await foreach (var records in topic.ScanAsync(new long[topic.Partitions], isLive: false, ct).ConfigureAwait(false))
         {
-            marks[record.Key ?? ""] = Parse(record.Value);
+            records.ForEach(record => marks[record.Key ?? ""] = Parse(record.Value));
         }
 
         return marks;

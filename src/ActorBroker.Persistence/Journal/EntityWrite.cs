@@ -5,7 +5,7 @@ using Akka.Persistence;
 
 namespace ActorBroker.Persistence.Journal;
 
-/// <summary>Consecutive atomic writes of one entity, stored in as few conditional appends as the topic's batch limit allows.</summary>
+/// <summary>Consecutive atomic writes of one entity, stored in few conditional appends.</summary>
 /// <remarks>Only what is refused before it is sent is a rejection: an event that cannot be serialized, or a write that is too large. A
 /// conflict is a failure, because Akka keeps an entity running after a rejection, and this one's state is stale.</remarks>
 internal sealed class EntityWrite
@@ -54,7 +54,7 @@ internal sealed class EntityWrite
             foreach (var unit in _rejections?[i] is null ? [_records[i]] : _records[i].Chunk(1))
             {
                 var size = IndexedTopic.SizeOf(_key, unit);
-                if (bytes + size > topic.AppendBytesMax && batch.Count > 0)
+                if (bytes + size > topic.SharedAppendBytes && batch.Count > 0)
                 {
                     await AppendAsync(topic, version, batch).ConfigureAwait(false);
                     (version, bytes, batch) = (version + batch.Count, 0, []);
@@ -88,7 +88,8 @@ internal sealed class EntityWrite
         {
             throw new InvalidDataException(
                 $"'{PersistenceId}' is at sequence number {version}, but topic {topic.Name} has only {conflict.CurrentVersion} of its "
-                + "events. The topic was replaced, or is older than the entity's snapshot. Restore the events, or delete the snapshot.",
+                + "events. If its snapshot is from another journal, copy the entity with JournalImport. Otherwise the topic was replaced, "
+                + "or is older than the snapshot: restore the events, or delete the snapshot and lose its state.",
                 conflict);
         }
     }

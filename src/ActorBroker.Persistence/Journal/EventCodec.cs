@@ -1,4 +1,3 @@
-using System.Runtime.Serialization;
 using ActorBroker.Client;
 using ActorBroker.Persistence.Storage;
 using Akka.Event;
@@ -8,7 +7,7 @@ using Akka.Persistence.Journal;
 namespace ActorBroker.Persistence.Journal;
 
 /// <summary>The format of the records in the events topic.</summary>
-internal sealed class EventCodec(PayloadCodec payloads, string topic, ILoggingAdapter log)
+internal sealed class EventCodec(PayloadCodec payloads, string topic, SkippedEvents skipped, ILoggingAdapter log)
 {
     /// <summary>Akka does not reuse the sequence number of a rejected event. This record takes its place, so that a key's version stays
     /// equal to its entity's sequence number.</summary>
@@ -39,8 +38,8 @@ internal sealed class EventCodec(PayloadCodec payloads, string topic, ILoggingAd
         return new KeyValue(value, headers);
     }
 
-    /// <returns>Null for a placeholder, and for a record of another producer, which is logged.</returns>
-    /// <exception cref="SerializationException">The event cannot be deserialized.</exception>
+    /// <returns>Null for a placeholder, and for a skipped event or a record of another producer, which are logged.</returns>
+    /// <exception cref="System.Runtime.Serialization.SerializationException">The event cannot be deserialized.</exception>
     public Persistent? Decode(string persistenceId, KeyRecord record)
     {
         var headers = record.Headers;
@@ -64,11 +63,13 @@ internal sealed class EventCodec(PayloadCodec payloads, string topic, ILoggingAd
                 PayloadCodec.Text(headers, EventHeaders.AdapterManifest) ?? "", writerGuid: PayloadCodec.Text(headers, EventHeaders.Writer),
                 timestamp: record.Timestamp.UtcTicks);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw new SerializationException(
+            skipped.OnUnreadable(
+                persistenceId, record.Version,
                 $"Event {record.Version} of '{persistenceId}', at offset {record.Offset} of {topic}-{record.Partition}, cannot be "
                 + $"deserialized: {e.Message}", e);
+            return null;
         }
     }
 }

@@ -15,13 +15,16 @@ internal sealed class EventLog
 {
     private const int PageRecords = 1000;
 
+    private readonly SkippedEvents _skipped;
+
     public EventLog(ExtendedActorSystem system, Config journal)
     {
         var client = BrokerClient.Get(system);
         Events = new TopicSource(client, journal, "events", isCompacted: false);
         Deletions = new DeletionMarks(new TopicSource(client, journal, "deletions", isCompacted: true));
-        Codec = new EventCodec(
-            new PayloadCodec(system, journal.GetString("serializer", null)), Events.Name, Logging.GetLogger(system, typeof(EventLog)));
+        var log = Logging.GetLogger(system, typeof(EventLog));
+        _skipped = new SkippedEvents(journal, Events.Name, log);
+        Codec = new EventCodec(new PayloadCodec(system, journal.GetString("serializer", null)), Events.Name, _skipped, log);
     }
 
     public TopicSource Events { get; }
@@ -36,6 +39,13 @@ internal sealed class EventLog
         return await topic.Keys.GetVersionAsync(IndexedTopic.KeyOf(persistenceId), ct).ConfigureAwait(false);
     }
 
+    public async Task DeleteAsync(string persistenceId, long toSequenceNr, CancellationToken ct)
+    {
+        // A mark beyond the last event would hide events that are yet to be written.
+        var last = Math.Min(toSequenceNr, await HighestSequenceNrAsync(persistenceId, ct).ConfigureAwait(false));
+        await Deletions.AdvanceAsync(persistenceId, last, ct).ConfigureAwait(false);
+    }
+
     /// <summary>Reads the events that are not deleted, between two inclusive sequence numbers.</summary>
     /// <param name="to">At most the highest sequence number.</param>
     /// <exception cref="InvalidDataException">An event is missing.</exception>
@@ -47,28 +57,30 @@ internal sealed class EventLog
         while (next <= to)
         {
             var page = await topic.Keys.ReadAsync(key, next, (int)Math.Min(PageRecords, to - next + 1), ct).ConfigureAwait(false);
-            if (page.Records.Count == 0)
-            {
-                throw Missing(persistenceId, next);
-            }
-
             foreach (var record in page.Records)
             {
                 if (record.Version != next)
                 {
-                    throw Missing(persistenceId, next);
+                    _skipped.OnMissing(persistenceId, next, Math.Min(to, record.Version - 1));
                 }
 
-                next++;
+                if (record.Version > to)
+                {
+                    yield break;
+                }
+
+                next = record.Version + 1;
                 if (Codec.Decode(persistenceId, record) is { } persistent)
                 {
                     yield return (persistent, record);
                 }
             }
+
+            if (page.Records.Count == 0)
+            {
+                _skipped.OnMissing(persistenceId, next, to);
+                yield break;
+            }
         }
     }
-
-    private InvalidDataException Missing(string persistenceId, long sequenceNr) => new(
-        $"Event {sequenceNr} of '{persistenceId}' is no longer in topic {Events.Name}, but the entity has not deleted it. Retention, "
-        + "compaction or a deletion of records removed it. Restore the topic from a backup.");
 }

@@ -4,6 +4,7 @@ using ActorBroker.Persistence.Journal;
 using ActorBroker.Persistence.Storage;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
@@ -14,6 +15,9 @@ namespace ActorBroker.Persistence.Queries;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class EventQueries
 {
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ILoggingAdapter _warnings;
     private readonly EventLog _log;
     private readonly EventAdapters _adapters;
     private readonly TimeSpan _refreshInterval;
@@ -22,6 +26,7 @@ internal sealed class EventQueries
     {
         var (plugin, persistence) = (config.GetString("write-plugin"), Akka.Persistence.Persistence.Instance.Apply(system));
         var all = system.Settings.Config;
+        _warnings = Logging.GetLogger(system, typeof(EventQueries));
         _adapters = persistence.AdaptersFor(plugin);
         _log = new EventLog(system, all.GetConfig(plugin).WithFallback(all.GetConfig("akka.persistence.journal-plugin-fallback")));
         _refreshInterval = config.GetTimeSpan("refresh-interval", allowInfinite: false);
@@ -31,69 +36,119 @@ internal sealed class EventQueries
         }
     }
 
-    public async IAsyncEnumerable<EventEnvelope> ByPersistenceIdAsync(
-        string persistenceId, long from, long to, bool isLive, [EnumeratorCancellation] CancellationToken ct)
+    public IAsyncEnumerable<EventEnvelope> ByPersistenceIdAsync(string persistenceId, long from, long to, bool isLive, CancellationToken ct)
     {
-        for (var next = Math.Max(from, 1); next <= to;)
+        var next = Math.Max(from, 1);
+        return isLive ? ThroughOutagesAsync(ContinueAsync, ct) : ContinueAsync();
+
+        async IAsyncEnumerable<EventEnvelope> ContinueAsync()
         {
-            var last = Math.Min(to, await _log.HighestSequenceNrAsync(persistenceId, ct).ConfigureAwait(false));
-            if (next <= last)
+            while (next <= to)
             {
-                await foreach (var (persistent, record) in _log.ReadAsync(persistenceId, next, last, ct).ConfigureAwait(false))
+                var last = Math.Min(to, await _log.HighestSequenceNrAsync(persistenceId, ct).ConfigureAwait(false));
+                if (next <= last)
                 {
-                    foreach (var envelope in Adapt(persistent, record, new Sequence(persistent.SequenceNr)))
+                    await foreach (var (persistent, record) in _log.ReadAsync(persistenceId, next, last, ct).ConfigureAwait(false))
                     {
-                        yield return envelope;
+                        next = persistent.SequenceNr + 1;
+                        foreach (var envelope in Adapt(persistent, record, new Sequence(persistent.SequenceNr)))
+                        {
+                            yield return envelope;
+                        }
                     }
+
+                    next = last + 1;
+                }
+                else if (isLive)
+                {
+                    await Task.Delay(_refreshInterval, TimeProvider.System, ct).ConfigureAwait(false);
                 }
 
-                next = last + 1;
-            }
-            else if (isLive)
-            {
-                await Task.Delay(_refreshInterval, TimeProvider.System, ct).ConfigureAwait(false);
-            }
-
-            if (!isLive)
-            {
-                yield break;
+                if (!isLive)
+                {
+                    yield break;
+                }
             }
         }
     }
 
     /// <param name="tag">Null for all events.</param>
-    public async IAsyncEnumerable<EventEnvelope> ByTagAsync(
-        string? tag, Offset? offset, bool isLive, [EnumeratorCancellation] CancellationToken ct)
+    public IAsyncEnumerable<EventEnvelope> ByTagAsync(string? tag, Offset? offset, bool isLive, CancellationToken ct)
     {
-        var topic = await _log.Events.OpenAsync().ConfigureAwait(false);
-        var next = TopicOffset.StartOf(offset, topic.Name, topic.Partitions);
-        var deleted = await _log.Deletions.ReadAllAsync(ct).ConfigureAwait(false);
-        await foreach (var consumed in topic.ScanAsync(next, isLive, ct).ConfigureAwait(false))
+        long[]? next = null;
+        return isLive ? ThroughOutagesAsync(ContinueAsync, ct) : ContinueAsync();
+
+        async IAsyncEnumerable<EventEnvelope> ContinueAsync()
         {
-            next[consumed.Partition] = consumed.Offset.Value + 1;
-            var (persistenceId, record) = (consumed.Key ?? "", RecordOf(consumed));
-            var isDeleted = deleted.TryGetValue(persistenceId, out var mark) && record.Version <= mark;
-            if (!isDeleted && (tag is null || PayloadCodec.Texts(record.Headers, EventHeaders.Tag).Contains(tag))
-                && _log.Codec.Decode(persistenceId, record) is { } persistent)
+            var topic = await _log.Events.OpenAsync().ConfigureAwait(false);
+            next ??= TopicOffset.StartOf(offset, topic.Name, topic.Partitions);
+            var sequences = new SequenceTracker(_log, topic, await _log.Deletions.ReadAllAsync(ct).ConfigureAwait(false));
+            await foreach (var arrived in topic.ScanAsync(next, isLive, ct).ConfigureAwait(false))
             {
-                foreach (var envelope in Adapt(persistent, record, TopicOffset.Of(next)))
+                var records = arrived.ConvertAll(consumed => (consumed.Key ?? "", RecordOf(consumed)));
+                await sequences.PrepareAsync(records, ct).ConfigureAwait(false);
+                foreach (var (persistenceId, record) in records)
                 {
-                    yield return envelope;
+                    var isDeleted = !await sequences.AdvanceAsync(persistenceId, record.Version, ct).ConfigureAwait(false);
+                    next[record.Partition] = record.Offset + 1;
+                    if (!isDeleted && (tag is null || PayloadCodec.Texts(record.Headers, EventHeaders.Tag).Contains(tag))
+                        && _log.Codec.Decode(persistenceId, record) is { } persistent)
+                    {
+                        foreach (var envelope in Adapt(persistent, record, TopicOffset.Of(next)))
+                        {
+                            yield return envelope;
+                        }
+                    }
                 }
             }
         }
     }
 
-    /// <summary>Each entity has one record with the sequence number 1, so the query need not remember the IDs that it has seen.</summary>
-    public async IAsyncEnumerable<string> PersistenceIdsAsync(bool isLive, [EnumeratorCancellation] CancellationToken ct)
+    /// <summary>An entity's first events may have left the topic, so the query remembers a hash of each ID that it has returned.</summary>
+    public IAsyncEnumerable<string> PersistenceIdsAsync(bool isLive, CancellationToken ct)
     {
-        var topic = await _log.Events.OpenAsync().ConfigureAwait(false);
-        await foreach (var consumed in topic.ScanAsync(new long[topic.Partitions], isLive, ct).ConfigureAwait(false))
+        HashSet<UInt128> seen = [];
+        return isLive ? ThroughOutagesAsync(ContinueAsync, ct) : ContinueAsync();
+
+        async IAsyncEnumerable<string> ContinueAsync()
         {
-            if (RecordOf(consumed).Version == 1)
+            var topic = await _log.Events.OpenAsync().ConfigureAwait(false);
+            await foreach (var key in topic.ScanKeysAsync(isLive, ct).ConfigureAwait(false))
             {
-                yield return consumed.Key;
+                if (seen.Add(SequenceTracker.HashOf(key)))
+                {
+                    yield return key;
+                }
             }
+        }
+    }
+
+    /// <param name="query">Continues after the last item that it has returned.</param>
+    private async IAsyncEnumerable<T> ThroughOutagesAsync<T>(Func<IAsyncEnumerable<T>> query, [EnumeratorCancellation] CancellationToken ct)
+    {
+        while (true)
+        {
+            var items = query().GetAsyncEnumerator(ct);
+            await using var closing = items.ConfigureAwait(false);
+            while (true)
+            {
+                try
+                {
+                    if (!await items.MoveNextAsync().ConfigureAwait(false))
+                    {
+                        yield break;
+                    }
+                }
+                catch (BrokerException outage) when (outage.IsRetriable && outage.Error != SessionError.UnknownTopicOrPartition)
+                {
+                    _warnings.Warning("A live query of {0} is waiting for the broker: {1}", _log.Events.Name, outage.Message);
+                    break;
+                }
+
+                yield return items.Current;
+            }
+
+            await Task.Delay(RetryInterval, TimeProvider.System, ct).ConfigureAwait(false);
         }
     }
 

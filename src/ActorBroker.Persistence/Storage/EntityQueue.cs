@@ -4,43 +4,46 @@ namespace ActorBroker.Persistence.Storage;
 
 /// <summary>Runs the operations of one entity in call order, and those of different entities concurrently.</summary>
 /// <remarks>Thread-safe. An idle entity takes no memory.</remarks>
-internal sealed class EntityQueue
+internal sealed class EntityQueue(CallDeadline deadline)
 {
-    private readonly ConcurrentDictionary<string, Task> _last = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Task<bool>> _last = new(StringComparer.Ordinal);
 
-    /// <param name="ct">Ends the caller's wait, and skips an operation that has not begun. The next operation still waits for one that
-    /// has, because a write that Akka has given up on may yet succeed.</param>
-    public Task<T> RunAsync<T>(string persistenceId, Func<Task<T>> operation, CancellationToken ct) =>
-        RunInTurnAsync(persistenceId, operation, ct).WaitAsync(ct);
+    /// <summary>The deadline ends the caller's wait, and skips an operation that has not begun. The next operation still waits for one that
+    /// has, because a write that Akka has given up on may yet succeed.</summary>
+    public Task<T> RunAsync<T>(string persistenceId, Func<Task<T>> operation) =>
+        deadline.WaitAsync(persistenceId, RunInTurnAsync(persistenceId, operation));
 
     /// <inheritdoc cref="RunAsync{T}"/>
-    public Task RunAsync(string persistenceId, Func<Task> operation, CancellationToken ct) => RunAsync(
+    public Task RunAsync(string persistenceId, Func<Task> operation) => RunAsync(
         persistenceId,
         async () =>
         {
             await operation().ConfigureAwait(false);
             return true;
-        },
-        ct);
+        });
 
-    private async Task<T> RunInTurnAsync<T>(string persistenceId, Func<Task<T>> operation, CancellationToken ct)
+    private async Task<T> RunInTurnAsync<T>(string persistenceId, Func<Task<T>> operation)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         var previous = Enqueue(persistenceId, done.Task);
         try
         {
-            await previous.ConfigureAwait(false);
-            ct.ThrowIfCancellationRequested();
+            if (!previous.IsCompleted)
+            {
+                await deadline.WaitAsync(persistenceId, previous).ConfigureAwait(false);
+            }
+
             return await operation().ConfigureAwait(false);
         }
         finally
         {
+            await previous.ConfigureAwait(false);
             _last.TryRemove(KeyValuePair.Create(persistenceId, done.Task));
-            done.SetResult();
+            done.SetResult(true);
         }
     }
 
-    private Task Enqueue(string persistenceId, Task done)
+    private Task<bool> Enqueue(string persistenceId, Task<bool> done)
     {
         while (!_last.TryAdd(persistenceId, done))
         {
@@ -50,6 +53,6 @@ internal sealed class EntityQueue
             }
         }
 
-        return Task.CompletedTask;
+        return Task.FromResult(true);
     }
 }

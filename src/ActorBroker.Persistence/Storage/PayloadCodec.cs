@@ -17,7 +17,18 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? defaultSe
     public static IEnumerable<string> Texts(IReadOnlyList<KeyHeader> headers, string name) =>
         headers.Where(header => header.Name == name).Select(header => Encoding.UTF8.GetString(header.Value.GetValueOrDefault().Span));
 
-    public static string? Text(IReadOnlyList<KeyHeader> headers, string name) => Texts(headers, name).FirstOrDefault();
+    public static string? Text(IReadOnlyList<KeyHeader> headers, string name)
+    {
+        for (var i = 0; i < headers.Count; i++)
+        {
+            if (headers[i].Name == name)
+            {
+                return Encoding.UTF8.GetString(headers[i].Value.GetValueOrDefault().Span);
+            }
+        }
+
+        return null;
+    }
 
     public static long? Number(IReadOnlyList<KeyHeader> headers, string name) =>
         long.TryParse(Text(headers, name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : null;

@@ -10,26 +10,23 @@ internal sealed class TopicSource
 {
     private const string BatchLimit = "max.message.bytes";
 
+    /// <summary>The batch limit of a new topic, which bounds an atomic write and a snapshot.</summary>
+    private const string BatchBytes = "16777216";
+
     private readonly BrokerClient _client;
     private readonly NewTopic _definition;
     private readonly Dictionary<string, string> _required;
     private Task<IndexedTopic>? _opening;
 
     /// <param name="plugin">The plugin's settings.</param>
-    /// <param name="batchBytes">The batch limit of a new topic, or null for the cluster's default.</param>
     /// <exception cref="ConfigurationException">A setting cannot be used.</exception>
-    public TopicSource(BrokerClient client, Config plugin, string suffix, bool isCompacted, int? batchBytes = null)
+    public TopicSource(BrokerClient client, Config plugin, string suffix, bool isCompacted)
     {
         _client = client;
         _required = isCompacted
             ? new() { ["key.index"] = "true", ["cleanup.policy"] = "compact" }
             : new() { ["key.index"] = "true", ["cleanup.policy"] = "delete", ["retention.ms"] = "-1", ["retention.bytes"] = "-1" };
-        var settings = new Dictionary<string, string>(_required) { ["key.partitioner"] = "murmur2" };
-        if (batchBytes is { } bytes)
-        {
-            settings[BatchLimit] = bytes.ToString(CultureInfo.InvariantCulture);
-        }
-
+        var settings = new Dictionary<string, string>(_required) { ["key.partitioner"] = "murmur2", [BatchLimit] = BatchBytes };
         foreach (var setting in plugin.GetStringList("topic-settings", []))
         {
             if (setting.Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value])
@@ -75,6 +72,8 @@ internal sealed class TopicSource
                 + $"run: actorbroker topics alter {Name} {string.Join(' ', wrong.Select(each => $"--config {each.Key}={each.Value}"))}");
         }
 
-        return new IndexedTopic(_client, Name, topic.Partitions.Length, int.Parse(actual[BatchLimit]!, CultureInfo.InvariantCulture));
+        return new IndexedTopic(
+            _client, Name, topic.Partitions.Length, int.Parse(actual[BatchLimit]!, CultureInfo.InvariantCulture),
+            actual.GetValueOrDefault("key.partitioner") ?? "");
     }
 }
