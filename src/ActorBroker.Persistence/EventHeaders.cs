@@ -21,6 +21,9 @@ public static class EventHeaders
     /// <summary>A tag of the event. The header is repeated for each one.</summary>
     public const string Tag = "akka-tag";
 
+    /// <summary>Only in imported records: the timestamp in the source, usually in .NET ticks. The record's own is the import's.</summary>
+    public const string Timestamp = "akka-timestamp";
+
     /// <summary>Marks a record without a value, which stands for the sequence number of a rejected event.</summary>
     public const string Rejected = "akka-rejected";
 }

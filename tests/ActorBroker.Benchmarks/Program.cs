@@ -45,6 +45,7 @@ return args switch
     ["migration"] => await MigrationBenchmark.RunAsync(),
     ["mongodb", var address, .. var rest] => await MongoBenchmark.RunAsync(address, rest),
     [("postgres" or "mysql") and var kind, var address, .. var rest] => await CdcBenchmark.RunAsync(kind, address, rest),
+    ["import", .. var rest] => await ImportBenchmark.RunAsync(rest),
     ["persistence", .. var rest] => await PersistenceBenchmark.RunAsync(rest),
     ["table", .. var rest] => await TableBenchmark.RunAsync(rest),
     ["table-commits", var python] => await TableCommitsBenchmark.RunAsync(python),
@@ -106,6 +107,7 @@ static int Usage()
           floor PORT [0|1|2 [flush-partitions|flush-shared-log]]
           postgres|mysql CONNECTION_STRING
           mongodb URL [--rows N] [--redis HOST:PORT] [--seconds N]
+          import [--events N] [--partitions N]
           persistence [--only writes|recovery] [--seconds N] [--events N]
           migration
         """);

@@ -66,7 +66,7 @@ public sealed class QueryTests(BrokerFixture broker)
 
         Assert.Equal(ids, (await app.AllAsync(app.Queries.CurrentPersistenceIds())).Order(StringComparer.Ordinal));
         Assert.All(ids, id => Assert.Equal([$"{id}-1", $"{id}-2"], all.Where(each => each.PersistenceId == id).Select(each => each.Event)));
-        Assert.All(all.Zip(all.Skip(1)), pair => Assert.True(pair.First.Offset.CompareTo(pair.Second.Offset) < 0));
+        Assert.All(Enumerable.Zip(all, all.Skip(1)), pair => Assert.True(pair.First.Offset.CompareTo(pair.Second.Offset) < 0));
         Assert.Equal(partitions == 1, all[0].Offset is Sequence);
         foreach (var done in new[] { 1, 7, 12 })
         {

@@ -9,34 +9,19 @@ namespace ActorBroker.Persistence.Journal;
 /// <summary>The format of the records in the events topic.</summary>
 internal sealed class EventCodec(PayloadCodec payloads, string topic, SkippedEvents skipped, ILoggingAdapter log)
 {
+    public PayloadCodec Payloads => payloads;
+
     /// <summary>Akka does not reuse the sequence number of a rejected event. This record takes its place, so that a key's version stays
     /// equal to its entity's sequence number.</summary>
     public static KeyValue Placeholder(IPersistentRepresentation rejected) =>
         new(null, [PayloadCodec.Header(EventHeaders.SequenceNr, rejected.SequenceNr), PayloadCodec.Header(EventHeaders.Rejected, "true")]);
 
-    public KeyValue Encode(IPersistentRepresentation persistent)
-    {
-        List<KeyHeader> headers = [PayloadCodec.Header(EventHeaders.SequenceNr, persistent.SequenceNr)];
-        var payload = persistent.Payload;
-        if (payload is Tagged tagged)
-        {
-            payload = tagged.Payload;
-            headers.AddRange(tagged.Tags.Select(tag => PayloadCodec.Header(EventHeaders.Tag, tag)));
-        }
+    public KeyValue Encode(IPersistentRepresentation persistent) => persistent.Payload is Tagged tagged
+        ? Encode(persistent, tagged.Payload, tagged.Tags, [])
+        : Encode(persistent, persistent.Payload, [], []);
 
-        var value = payloads.Serialize(payload, headers);
-        if (persistent.Manifest is { Length: > 0 } manifest)
-        {
-            headers.Add(PayloadCodec.Header(EventHeaders.AdapterManifest, manifest));
-        }
-
-        if (persistent.WriterGuid is { Length: > 0 } writer)
-        {
-            headers.Add(PayloadCodec.Header(EventHeaders.Writer, writer));
-        }
-
-        return new KeyValue(value, headers);
-    }
+    public KeyValue EncodeImported(IPersistentRepresentation persistent, string[] tags, long timestamp) =>
+        Encode(persistent, persistent.Payload, tags, [PayloadCodec.Header(EventHeaders.Timestamp, timestamp)]);
 
     /// <returns>Null for a placeholder, and for a skipped event or a record of another producer, which are logged.</returns>
     /// <exception cref="System.Runtime.Serialization.SerializationException">The event cannot be deserialized.</exception>
@@ -61,7 +46,7 @@ internal sealed class EventCodec(PayloadCodec payloads, string topic, SkippedEve
             return new Persistent(
                 payloads.Deserialize(value, headers), record.Version, persistenceId,
                 PayloadCodec.Text(headers, EventHeaders.AdapterManifest) ?? "", writerGuid: PayloadCodec.Text(headers, EventHeaders.Writer),
-                timestamp: record.Timestamp.UtcTicks);
+                timestamp: PayloadCodec.Number(headers, EventHeaders.Timestamp) ?? record.Timestamp.UtcTicks);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -71,5 +56,27 @@ internal sealed class EventCodec(PayloadCodec payloads, string topic, SkippedEve
                 + $"deserialized: {e.Message}", e);
             return null;
         }
+    }
+
+    private KeyValue Encode(IPersistentRepresentation persistent, object payload, IEnumerable<string> tags, List<KeyHeader> headers)
+    {
+        headers.Add(PayloadCodec.Header(EventHeaders.SequenceNr, persistent.SequenceNr));
+        foreach (var tag in tags)
+        {
+            headers.Add(PayloadCodec.Header(EventHeaders.Tag, tag));
+        }
+
+        var value = payloads.Serialize(payload, headers);
+        if (persistent.Manifest is { Length: > 0 } manifest)
+        {
+            headers.Add(PayloadCodec.Header(EventHeaders.AdapterManifest, manifest));
+        }
+
+        if (persistent.WriterGuid is { Length: > 0 } writer)
+        {
+            headers.Add(PayloadCodec.Header(EventHeaders.Writer, writer));
+        }
+
+        return new KeyValue(value, headers);
     }
 }

@@ -39,6 +39,8 @@ internal sealed class EventLog
         return await topic.Keys.GetVersionAsync(IndexedTopic.KeyOf(persistenceId), ct).ConfigureAwait(false);
     }
 
+    public Task<long> DeletedToAsync(string persistenceId, CancellationToken ct) => Deletions.ReadAsync(persistenceId, ct);
+
     public async Task DeleteAsync(string persistenceId, long toSequenceNr, CancellationToken ct)
     {
         // A mark beyond the last event would hide events that are yet to be written.

@@ -31,6 +31,20 @@ internal sealed class SnapshotLog
 
     public int SnapshotsMax { get; }
 
+    /// <summary>The persistence ID in a key of the topic.</summary>
+    public static string IdOf(string key) => key[(key.IndexOf('/', StringComparison.Ordinal) + 1)..];
+
+    public async Task<List<SnapshotMetadata>> ListAsync(string persistenceId, CancellationToken ct)
+    {
+        var topic = await Source.OpenAsync().ConfigureAwait(false);
+        var list = await topic.Keys.GetAsync(ListKey(persistenceId), ct).ConfigureAwait(false);
+        return SnapshotList.Parse(persistenceId, (list?.Value).GetValueOrDefault().Span);
+    }
+
+    /// <returns>Null or a tombstone if the snapshot is gone.</returns>
+    public async Task<KeyRecord?> ReadAsync(SnapshotMetadata snapshot, CancellationToken ct) =>
+        await (await Source.OpenAsync().ConfigureAwait(false)).Keys.GetAsync(KeyOf(snapshot), ct).ConfigureAwait(false);
+
     public async Task<SelectedSnapshot?> LoadNewestAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken ct)
     {
         var topic = await Source.OpenAsync().ConfigureAwait(false);
@@ -46,7 +60,7 @@ internal sealed class SnapshotLog
             }
 
             var snapshot = matching[^(gone + 1)];
-            if (await topic.Keys.GetAsync(KeyOf(snapshot), ct).ConfigureAwait(false) is { Value: { } bytes } record)
+            if (await ReadAsync(snapshot, ct).ConfigureAwait(false) is { Value: { } bytes } record)
             {
                 return new SelectedSnapshot(snapshot, Payloads.Deserialize(bytes, record.Headers));
             }

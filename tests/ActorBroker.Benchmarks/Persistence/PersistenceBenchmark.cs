@@ -8,7 +8,6 @@ using ActorBroker.Log;
 using ActorBroker.Persistence;
 using Akka.Actor;
 using Akka.Hosting;
-using Akka.Persistence.Sql;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -45,7 +44,9 @@ internal static class PersistenceBenchmark
             await using var postgres = new PostgresServer();
             await postgres.StartAsync();
             var theirs = await InSystemAsync(
-                akka => WithSql(akka, postgres.Address), system => WriteAsync("Akka.Persistence.Sql", system, time, end.Token));
+                akka => akka.WithSql(postgres.Address)
+                    .AddHocon($"akka.persistence.journal.plugin = {SqlPlugins.Journal}", HoconAddMode.Prepend),
+                system => WriteAsync("Akka.Persistence.Sql", system, time, end.Token));
             Console.WriteLine($"ratio: {ours / theirs:0.0}");
         }
 
@@ -59,16 +60,7 @@ internal static class PersistenceBenchmark
         return 0;
     }
 
-    private static void WithSql(AkkaConfigurationBuilder akka, string address) => akka
-        .AddHocon(
-            $$"""
-            akka.persistence.journal.plugin = akka.persistence.journal.sql
-            akka.persistence.journal.sql { connection-string = "{{address}}", provider-name = "PostgreSQL.15", auto-initialize = true }
-            """,
-            HoconAddMode.Prepend)
-        .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append);
-
-    private static async Task<double> InSystemAsync(Action<AkkaConfigurationBuilder> configure, Func<ActorSystem, Task<double>> measure)
+    public static async Task<double> InSystemAsync(Action<AkkaConfigurationBuilder> configure, Func<ActorSystem, Task<double>> measure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka(

@@ -1,5 +1,7 @@
+using System.Data;
 using System.Diagnostics;
 using ActorBroker.MultiNode.Support;
+using Npgsql;
 
 namespace ActorBroker.Benchmarks.Persistence;
 
@@ -17,6 +19,15 @@ internal sealed class PostgresServer : IAsyncDisposable
         await RunAsync(
             "pg_ctl", "start", "--log", Path.Combine(_folder, "log"), "-o",
             $"-p {_port} -h 127.0.0.1 -c unix_socket_directories= -c shared_buffers=1GB -c max_wal_size=8GB");
+    }
+
+    /// <returns>The first column of the result.</returns>
+    public List<string> Run(string sql)
+    {
+        using var database = NpgsqlDataSource.Create($"{Address};Command Timeout=600");
+        using var command = database.CreateCommand(sql);
+        using var rows = command.ExecuteReader();
+        return [.. rows.Cast<IDataRecord>().Select(row => row.GetString(0))];
     }
 
     public async ValueTask DisposeAsync()

@@ -35,7 +35,7 @@ public static class Layers
             ["Codecs", "Columnar", "Text", "Running", "Verification", "Capture", "Files", "Http", "Postgres", "MySql", "Lake", "Mirror",
                 "Search", "Sql", "Stores", "Redis", "MongoDb", "Testing"],
         ["ActorBroker.SchemaRegistry"] = ["Schemas", "Rows", "Codecs", "Validation"],
-        ["ActorBroker.Persistence"] = ["Storage", "Journal", "Snapshots", "Queries"],
+        ["ActorBroker.Persistence"] = ["Storage", "Journal", "Snapshots", "Queries", "Import"],
         ["ActorBroker.Tables"] = ["Catalogs"],
         ["ActorBroker.Streams"] = ["State", "Tasks", "Windows", "Processors", "Queries", "Topologies", "Running", "Testing"],
         ["ActorBroker.WebConsole"] = ["Metrics", "Http", "Records", "Api"],

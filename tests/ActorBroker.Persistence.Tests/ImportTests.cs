@@ -1,0 +1,101 @@
+using ActorBroker.Client;
+using ActorBroker.Hosting;
+using Akka.Configuration;
+using Akka.Persistence;
+using Akka.Persistence.Hosting;
+using Akka.Persistence.Query;
+
+namespace ActorBroker.Persistence.Tests;
+
+/// <summary>Imports from another journal in the broker.</summary>
+[Collection(BrokerFixture.Name)]
+public sealed class ImportTests(BrokerFixture broker)
+{
+    [Fact]
+    public async Task Events_keep_their_manifests_and_are_adapted_once()
+    {
+        await using var old = await broker.StartAsync(journal: Adapt);
+        await old.WriteAsync("a", "x y");
+        await using var adapting = await broker.StartAsync(more: akka => akka.WithAdditionalActorBrokerPersistence("old", old.Name, Adapt));
+        await using var app = await broker.StartAsync(
+            journal: Adapt, more: akka => akka.WithAdditionalActorBrokerPersistence("old", old.Name));
+
+        Assert.Matches("'split'", (await Assert.ThrowsAsync<ConfigurationException>(() => ImportOf(adapting).RunAsync())).Message);
+        await ImportOf(app).RunAsync();
+
+        Assert.Equal(["v2:x", "v2:y"], (await app.RecoverAsync("a")).Replayed);
+        Assert.Equal(["v2:x", "v2:y"], await app.EventsAsync(app.Queries.CurrentEventsByTag("words", Offset.NoOffset())));
+
+        static void Adapt(AkkaPersistenceJournalBuilder journal) => journal.AddEventAdapter<QueryTests.Splitter>("split", [typeof(string)]);
+    }
+
+    [Fact]
+    public async Task One_partition_keeps_the_order_across_entities()
+    {
+        const string OnePartition = "akka.persistence.journal.actorbroker.partitions = 1";
+        await using var old = await broker.StartAsync(settings: OnePartition);
+        var entities = await Task.WhenAll(old.RecoverAsync("a"), old.RecoverAsync("b"), old.RecoverAsync("excluded"));
+        for (var i = 0; i < 9; i++) await entities[i % 3].PersistAsync(i);
+        await entities[1].DeleteAsync(1);
+        await using var app = await StartAsync(old, OnePartition);
+
+        await ImportOf(app).RunAsync();
+
+        Assert.Equal([0, 3, 4, 6, 7], await app.EventsAsync(app.Queries.CurrentAllEvents(Offset.NoOffset())));
+    }
+
+    [Fact]
+    public async Task An_import_after_the_switch_leaves_what_the_application_has_written()
+    {
+        await using var old = await broker.StartAsync();
+        await (await old.WriteAsync("saved", "1")).SaveAsync("old");
+        await old.WriteAsync("written", "1");
+        await using var app = await StartAsync(old);
+        await ImportOf(app).RunAsync();
+        await (await app.RecoverAsync("saved")).SaveAsync("new");
+        await app.WriteAsync("written", "new");
+        await old.WriteAsync("written", "2", "3");
+
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => ImportOf(app).RunAsync());
+
+        Assert.Matches("saved: .*not from an import.*\nwritten: .*not from an import", failure.Message);
+        Assert.Equal("new", Assert.IsType<SnapshotOffer>(Assert.Single((await app.RecoverAsync("saved")).Replayed)).Snapshot);
+        Assert.Equal(["1", "new"], (await app.RecoverAsync("written")).Replayed);
+    }
+
+    [Fact]
+    public async Task An_event_that_is_too_large_stops_only_its_entity_until_the_limit_is_raised()
+    {
+        await using var old = await broker.StartAsync();
+        await old.WriteAsync("large", "1", new string('x', 5000));
+        await (await old.RecoverAsync("small")).PersistAsync([.. Enumerable.Range(0, 100).Cast<object>()]);
+        await using var app = await StartAsync(old, """akka.persistence.journal.actorbroker.topic-settings = ["max.message.bytes=4096"]""");
+
+        Assert.Matches("^large: Event 2.*max.message.bytes", Assert.Single((await ImportOf(app).CopyAsync()).Problems));
+
+        await app.Client.Admin.AlterConfigsAsync(app.Events, new Dictionary<string, string> { ["max.message.bytes"] = "8192" });
+        Assert.Equal(102, (await ImportOf(app).RunAsync()).Events);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("akka.persistence.journal.actorbroker")]
+    [InlineData("akka.persistence.journal.unknown")]
+    public async Task The_source_must_be_another_journal(string journalId)
+    {
+        await using var app = await broker.StartAsync();
+        var import = new JournalImport(app.System, app.Queries, journalId, null) { UnlistedIds = [] };
+
+        Assert.Matches("no journal to import from", (await Assert.ThrowsAsync<ConfigurationException>(() => import.RunAsync())).Message);
+    }
+
+    private static JournalImport ImportOf(Application app) =>
+        new(app.System, app.WithPlugins("old").Queries, "akka.persistence.journal.old", "akka.persistence.snapshot-store.old")
+        {
+            UnlistedIds = [],
+            Filter = id => id != "excluded",
+        };
+
+    private Task<Application> StartAsync(Application old, string settings = "") =>
+        broker.StartAsync(settings: settings, more: akka => akka.WithAdditionalActorBrokerPersistence("old", old.Name));
+}
