@@ -77,6 +77,20 @@ public sealed class ImportTests(BrokerFixture broker)
         Assert.Equal(102, (await ImportOf(app).RunAsync()).Events);
     }
 
+    [Fact]
+    public async Task An_empty_journal_that_does_not_belong_to_the_read_journal_is_no_successful_import()
+    {
+        await using var old = await broker.StartAsync();
+        await old.WriteAsync("a", "1");
+        await using var app = await StartAsync(old);
+        var import = new JournalImport(app.System, app.WithPlugins("old").Queries, "akka.persistence.journal.inmem", null)
+        {
+            UnlistedIds = [],
+        };
+
+        Assert.Matches("a: .*same database", (await Assert.ThrowsAsync<InvalidDataException>(() => import.RunAsync())).Message);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("akka.persistence.journal.actorbroker")]

@@ -19,6 +19,11 @@ internal sealed class SourceEntity(SourceJournal source, string id, SelectedSnap
         // In the other order, a running entity's new snapshot would make its new events look purged.
         var newest = await source.LoadAsync(id, long.MaxValue, ct).ConfigureAwait(false);
         var firstPage = await source.ReplayAsync(id, 1, long.MaxValue, readsAll ? PageEvents : 1, ct).ConfigureAwait(false);
+        if (firstPage.HighestSequenceNr == 0 && await source.QueryAsync(id, 1, long.MaxValue, ct).ConfigureAwait(false) is [_, ..])
+        {
+            throw new InvalidDataException("The source's read journal has its events, but the journal has none. " + SourceEvent.Remedy);
+        }
+
         return new SourceEntity(source, id, newest, firstPage);
     }
 
