@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Benchmarks.Persistence;
 using ActorBroker.Client;
-using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 
@@ -16,12 +15,12 @@ public sealed class SqlImportTests(BrokerFixture broker)
     private const string UnlistedIds = "SELECT persistence_id FROM snapshot UNION SELECT persistence_id FROM journal WHERE deleted";
 
     [SkippableTheory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task Entities_continue_as_in_the_source_after_an_import_and_a_catch_up(int partitions)
+    [InlineData(1, "")]
+    [InlineData(2, SqlPlugins.TagViewSettings)]
+    public async Task Entities_continue_as_in_the_source_after_an_import_and_a_catch_up(int partitions, string settings)
     {
         await using var postgres = await StartPostgresAsync();
-        await using var app = await StartAsync(postgres, partitions);
+        await using var app = await StartAsync(postgres, partitions, settings);
         var sql = app.WithPlugins("sql");
         var plain = await sql.WriteAsync("plain", new Tagged(new Paid(1), ["red", "green"]), "2");
         var trimmed = await sql.RecoverAsync("trimmed");
@@ -35,6 +34,7 @@ public sealed class SqlImportTests(BrokerFixture broker)
         await eventless.SaveAsync("first");
         await sql.WriteAsync("holed", "1", "2", "3");
         postgres.Run("DELETE FROM journal WHERE persistence_id = 'purged' OR (persistence_id = 'holed' AND sequence_number = 2)");
+        postgres.Run(SqlPlugins.TagView);
         await ImportOf(app, postgres).RunAsync();
 
         await plain.SaveAsync("at 2");
@@ -52,8 +52,10 @@ public sealed class SqlImportTests(BrokerFixture broker)
         var originals = (await app.AllAsync(SqlPlugins.QueriesOf(app.System).CurrentAllEvents(Offset.NoOffset()))).Select(TextOf);
         var copies = (await app.AllAsync(app.Queries.CurrentAllEvents(Offset.NoOffset()))).Select(TextOf);
         Assert.Equal(partitions == 1 ? originals : originals.Order(), partitions == 1 ? copies : copies.Order());
+        Assert.Equal(["green", "red"], (await app.AllAsync(app.Queries.CurrentEventsByTag("green", Offset.NoOffset())))[0].Tags.Order());
         var end = await ImportOf(app, postgres).GetEndOffsetAsync();
-        foreach (var (id, next) in new[] { ("plain", 4L), ("trimmed", 2503), ("emptied", 3), ("purged", 4), ("eventless", 1), ("holed", 4) })
+        (string, long)[] expected = [("plain", 4), ("trimmed", 2503), ("emptied", 3), ("purged", 4), ("eventless", 1), ("holed", 4)];
+        foreach (var (id, next) in expected)
         {
             var moved = await app.RecoverAsync(id);
             Assert.Equal((await sql.RecoverAsync(id)).Replayed, moved.Replayed);
@@ -142,11 +144,12 @@ public sealed class SqlImportTests(BrokerFixture broker)
         return postgres;
     }
 
-    private Task<Application> StartAsync(PostgresServer postgres, int partitions = 2) => broker.StartAsync(
+    private Task<Application> StartAsync(PostgresServer postgres, int partitions = 2, string settings = "") => broker.StartAsync(
         settings: $"""
             akka.persistence.journal.actorbroker.partitions = {partitions}
             akka.persistence.query.journal.sql.refresh-interval = 50ms
             akka.persistence.query.journal.sql.journal-sequence-retrieval.query-delay = 100ms
+            {settings}
             """,
         more: akka => akka.WithSql(postgres.Address));
 }

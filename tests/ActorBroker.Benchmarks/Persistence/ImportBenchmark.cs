@@ -27,7 +27,9 @@ internal static class ImportBenchmark
         await postgres.StartAsync();
         await InSystemAsync("warm-up", async system =>
         {
-            await SourceEntity.OpenAsync(SourceOf(system), "none", readsAll: true, end.Token);    // creates the tables
+            // The plugins create their tables. The read journal must not start before its view exists.
+            var plugins = new SourceJournal(system, queries: null!, SqlPlugins.Journal, SqlPlugins.SnapshotStore);
+            await Task.WhenAll(plugins.ReplayAsync("none", 1, 1, 1, end.Token), plugins.LoadAsync("none", 1, end.Token));
             Fill(postgres, entities, system.Serialization.FindSerializerForType(typeof(Counted)).Identifier);
             return (await ImportOf(system).CopyAsync(end.Token)).Events;
         });
@@ -35,7 +37,7 @@ internal static class ImportBenchmark
         return 0;
 
         Task InSystemAsync(string name, Func<ActorSystem, Task<double>> run) => PersistenceBenchmark.InSystemAsync(
-            akka => akka.AddHocon(partitions, HoconAddMode.Prepend).WithSql(postgres.Address)
+            akka => akka.AddHocon($"{partitions}\n{SqlPlugins.TagViewSettings}", HoconAddMode.Prepend).WithSql(postgres.Address)
                 .WithActorBrokerPersistence(name, $"127.0.0.1:{fleet.KafkaPort(1)}"),
             run);
     }
@@ -57,6 +59,7 @@ internal static class ImportBenchmark
         INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot, manifest, serializer_id)
         SELECT persistence_id, sequence_number, created, message, manifest, identifier
         FROM journal WHERE sequence_number = 50 AND persistence_id LIKE '%0';
+        {{SqlPlugins.TagView}}
         ANALYZE;
         """);
 
@@ -69,8 +72,10 @@ internal static class ImportBenchmark
         var read = await RateAsync("reading all that is imported", events, () => ReadAsync(async id =>
         {
             var entity = await SourceEntity.OpenAsync(source, id, readsAll: true, end);
-            _ = await entity.SnapshotsAsync(end).CountAsync(end);
-            return await entity.EventsAfterAsync(0, end).Select(page => page.Count).SumAsync(end);
+            var count = 0;
+            await foreach (var snapshot in entity.SnapshotsAsync(end)) GC.KeepAlive(snapshot);
+            await foreach (var page in entity.EventsAfterAsync(0, end)) count += page.Count;
+            return count;
         }));
         var copied = await RateAsync("copy", events, async () => (await import.CopyAsync(end)).Events);
         Console.WriteLine($"resident after each quarter of the copy: {string.Join(", ", resident)} MiB");
