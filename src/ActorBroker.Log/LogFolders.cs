@@ -12,9 +12,9 @@ public static class LogFolders
         return FailedFlush.IsMarked(files, folder);
     }
 
-    /// <summary>Whether compaction has changed this log, so that its batches may differ from those of other replicas.</summary>
+    /// <summary>Whether compaction or an erasure has changed this log, so that its batches may differ from other replicas'.</summary>
     public static bool WasCompacted(ILogFiles files, string folder) =>
-        files.FileExists(Path.Combine(folder, CleanerCheckpoint.FileName));
+        files.FileExists(Path.Combine(folder, CleanerCheckpoint.FileName)) || files.FileExists(Path.Combine(folder, LogErasures.FileName));
 
     /// <summary>Deletes a closed log. The directory is renamed first, so a crash cannot leave a partial log; <see cref="DeleteLeftovers"/>
     /// removes the renamed remains.</summary>

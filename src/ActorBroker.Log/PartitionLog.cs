@@ -50,6 +50,7 @@ public sealed class PartitionLog : IDisposable
         if (opened.HasDamageFile && _segments.First.Damage.IsKept) Damage.Load();
         if (opened.HasCutTailFile) Damage.LoadCutTail();
         else Damage.CutTail = opened.Facts.CutTail;
+        Erasures = new LogErasures(this, files, _deferred);
         Waiting = WaitingRecords.Open(this, files, clock, opened.Facts.DelayedFrom);
     }
 
@@ -79,6 +80,9 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>What reads and checks have found damaged.</summary>
     public LogDamage Damage { get; }
+
+    /// <summary>The removal of erased keys from the segments.</summary>
+    public LogErasures Erasures { get; }
 
     /// <summary>Whether recovery had to skip damaged batches, so that a producer's retry may not be recognized until their
     /// repair.</summary>
@@ -579,13 +583,7 @@ public sealed class PartitionLog : IDisposable
     public void CompleteStep(LogCleaning cleaning, CleaningStep step)
     {
         EnsureUsable();
-        cleaning.Complete(step, FirstBatch, (covered, sizeInBytes) => ChangeConcurrently(() =>
-        {
-            foreach (var segment in covered) segment.Dispose();    // on Windows, a segment that is still open has to be copied
-            new CleaningFiles(_files, Folder).Swap([.. covered.Select(segment => segment.BaseOffset)], _deferred);
-            _segments.Replace(covered, sizeInBytes, Settings);
-            _reader.Forget();
-        }));
+        cleaning.Complete(step, FirstBatch, SwapInCleaned);
     }
 
     /// <summary>Checkpoints how far the log is compacted. Call after the last step.</summary>
@@ -743,6 +741,15 @@ public sealed class PartitionLog : IDisposable
         }
     }
 
+    /// <summary>Replaces segments with the one in the staging directory.</summary>
+    internal void SwapInCleaned(IReadOnlyList<Segment> covered, int sizeInBytes) => ChangeConcurrently(() =>
+    {
+        foreach (var segment in covered) segment.Dispose();    // on Windows, a segment that is still open has to be copied
+        new CleaningFiles(_files, Folder).Swap([.. covered.Select(segment => segment.BaseOffset)], _deferred);
+        _segments.Replace(covered, sizeInBytes, Settings);
+        _reader.Forget();
+    });
+
     internal void ConsumeLostTailMarker()
     {
         if (_hasLostTailMarker) LostTail.Clear(_files, Folder);
@@ -771,7 +778,12 @@ public sealed class PartitionLog : IDisposable
     private AppendResult StageValidated(ReadOnlyMemory<byte> batch, BatchView view, RetentionTime time)
     {
         Check.That(view.BaseOffset == _stagedEnd);
-        if (view.IsControl) WaitingRecords.BeforeAppend(this, _files, _clock, view);
+        if (view.IsControl)
+        {
+            WaitingRecords.BeforeAppend(this, _files, _clock, view);
+            Erasures.BeforeAppend(view);
+        }
+
         _producers.Apply(view, time, Settings);
         _epochs.Assign(view.Epoch, view.BaseOffset);
         var staged = new StagedBatch(batch, view.BaseOffset, view.LastOffset, view.MaxTimestamp);
@@ -801,6 +813,7 @@ public sealed class PartitionLog : IDisposable
 
     private void OnTruncated()
     {
+        Erasures.OnTruncated();
         _flushes.Forget();
         _reader.Forget();
     }

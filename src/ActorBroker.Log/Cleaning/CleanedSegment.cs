@@ -40,6 +40,13 @@ internal sealed class CleanedSegment : IDisposable
         _writeBuffer.Write(batch);
     }
 
+    /// <summary>Adds a batch as it is, with its producer and its transaction.</summary>
+    public void Copy(ReadOnlySpan<byte> batch)
+    {
+        Keep(batch, keepsProducer: true);
+        FinishLast(isCompacted: false);
+    }
+
     /// <summary>Covers the offsets of a batch that is gone.</summary>
     public void Drop(BatchView batch)
     {
@@ -75,11 +82,11 @@ internal sealed class CleanedSegment : IDisposable
         (_last, _lastFrom) = (next, _writeBuffer.WrittenCount);
     }
 
-    private void FinishLast()
+    private void FinishLast(bool isCompacted = true)
     {
         if (_last is not { } last) return;
         var batch = MemoryMarshal.AsMemory(_writeBuffer.WrittenMemory)[_lastFrom..];
-        BatchView.StampCleaned(batch.Span, (int)(last.End - last.Base), last.KeepsProducer);
+        if (isCompacted) BatchView.StampCleaned(batch.Span, (int)(last.End - last.Base), last.KeepsProducer);
         _batches.Add((_lastFrom, batch.Length, last.Base, last.End, last.MaxTimestamp));
         _last = null;
     }

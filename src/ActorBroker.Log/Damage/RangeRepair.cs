@@ -73,7 +73,7 @@ public sealed class RangeRepair : IDisposable
             var hasRightEpoch = isReplica ? IsPlausible(batch.Epoch) : _log.EpochHistory.Allows(Next, batch.Epoch);
             if (Range.IsUndecodable && !BatchCheck.IsDecodable(batch)) break;
             if (!hasRightEpoch || TrimToRange(batch) is not { } fitted) break;
-            Add(fitted);
+            Add(WithoutErased(BatchView.Trust(fitted)) ?? fitted);
         }
 
         _isLessCompacted |= before < Next && before < _log.CleanedTo && cleanedTo < _log.CleanedTo;
@@ -180,6 +180,13 @@ public sealed class RangeRepair : IDisposable
         return bytes;
     }
 
+    /// <summary>A failover may undo an uncommitted erasure, so then it is left to the pass that follows the repair.</summary>
+    private byte[]? WithoutErased(BatchView batch) =>
+        batch.BaseOffset < _log.Erasures.End && _log.Erasures.End <= _log.Offsets.HighWatermark
+        && _log.Erasures.IsErased is { } isErased && BatchCheck.IsDecodable(batch)
+            ? BatchEraser.Without(batch, isErased)
+            : null;
+
     private void Add(byte[] bytes)
     {
         var batch = BatchView.Trust(bytes);
@@ -190,6 +197,7 @@ public sealed class RangeRepair : IDisposable
 
     private void Overwrite()
     {
+        _log.Erasures.BeforeRepair(Range.From);
         _segment.Log.Write([.. _pending.Select(batch => (ReadOnlyMemory<byte>)batch)], Range.Position);
         _isOverwritten = true;
         _segment.Damage.Remove(Range.From, Range.End);
@@ -202,6 +210,7 @@ public sealed class RangeRepair : IDisposable
 
     private void Swap(SegmentRewrite rewrite)
     {
+        _log.Erasures.BeforeRepair(Range.From);
         _log.ForgetCompaction(_isLessCompacted);
 
         // The rewrite finds other damage again, but decodes no records.

@@ -27,6 +27,10 @@ internal readonly ref struct DelayControlBatch
     /// <summary>The delayed records, as consecutive <see cref="DelayedRecordView"/> values.</summary>
     public ReadOnlySpan<byte> Entries => Value[RecordsHeaderBytes..];
 
+    /// <summary>The <see cref="Entries"/> of a batch; empty unless it holds delayed records.</summary>
+    public static ReadOnlySpan<byte> EntriesOf(BatchView batch) =>
+        TryRead(batch, out var held) && held.Type == ControlType.Held ? held.Entries : default;
+
     /// <param name="batch">Must be complete if it is a control batch.</param>
     public static bool TryRead(BatchView batch, out DelayControlBatch delayBatch)
     {

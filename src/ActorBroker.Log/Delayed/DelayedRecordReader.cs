@@ -6,7 +6,7 @@ internal sealed class DelayedRecordReader(SegmentList segments)
     /// <summary>Reads the stored bytes of one delayed record. This takes one system call, unless compaction has moved the record's
     /// batch.</summary>
     /// <param name="buffer">From <see cref="BufferPool{T}.Shared"/>; replaced if it is too small.</param>
-    /// <returns>The entry's bytes; none if an operator has accepted the loss of its batch.</returns>
+    /// <returns>The entry's bytes; none if its key is erased, or an operator has accepted the loss of its batch.</returns>
     /// <exception cref="LogCorruptException">The entry's checksum does not match.</exception>
     public ReadOnlySpan<byte> Read(scoped in DelayedIndexEntry record, scoped ref byte[] buffer)
     {
@@ -23,7 +23,7 @@ internal sealed class DelayedRecordReader(SegmentList segments)
         var place = segment.Locate(batch);
         if (TryRead(segment, place.Position, record, bytes)) return bytes;
         using var walk = new VerifiedWalk(segment, place, BatchView.HeaderBytes);
-        if (walk.MoveNext() && walk.Current.RecordCount == 0) return [];
+        if (walk.MoveNext() && (walk.Current.RecordCount == 0 || IsErased(walk.ReadFullBatch(), record))) return [];
         throw new LogCorruptException(
             segment.Path, place.Position, $"a delayed record in the batch at offset {batch} has a checksum mismatch");
     }
@@ -34,6 +34,9 @@ internal sealed class DelayedRecordReader(SegmentList segments)
         var segment = segments.ForReading(segments.IndexOf(from));
         return new VerifiedWalk(segment, segment.Find(from), BatchWalk.NearbyChunkBytes);
     }
+
+    private static bool IsErased(BatchView batch, in DelayedIndexEntry record) => !DelayControlBatch.EntriesOf(batch).IsEmpty
+        && record.At + record.Length <= batch.SizeInBytes && new DelayedRecordView(batch.Bytes[record.At..]).IsErased;
 
     private static bool TryRead(Segment segment, int batchPosition, in DelayedIndexEntry record, Span<byte> bytes)
     {

@@ -26,6 +26,28 @@ internal readonly ref struct DelayedRecordView
     /// <summary>The codec that the producer used.</summary>
     public CompressionCodec Codec => (CompressionCodec)Bytes[2];
 
+    /// <summary>Only the record's place is left. Every other entry has a destination, or cancels records.</summary>
+    public bool IsErased => Hold is { Destination: Destination.Nowhere, Cancels: false };
+
+    /// <summary>Overwrites the key, the value and the headers of the record that the bytes start with.</summary>
+    public static void Erase(Span<byte> bytes)
+    {
+        var record = new DelayedRecordView(bytes).At(0);
+        (bytes[0], bytes[1]) = ((byte)Destination.Nowhere, 0);
+        Clear(bytes, record.Key.Span);
+        Clear(bytes, record.Value.Span);
+        foreach (var header in record.Headers)
+        {
+            Clear(bytes, header.KeyUtf8);
+            Clear(bytes, header.Value.Span);
+        }
+
+        static void Clear(Span<byte> all, ReadOnlySpan<byte> part)
+        {
+            if (all.Overlaps(part, out var at)) all.Slice(at, part.Length).Clear();
+        }
+    }
+
     /// <summary>The record, with the offset that it is to have in a batch.</summary>
     public Record At(int offsetDelta) => new(Bytes, _layout, new Offset(offsetDelta), _layout.TimestampDelta);
 }

@@ -132,6 +132,12 @@ public sealed class WaitingRecords : IDisposable
             var entry = new DelayedRecordView(bytes);
             var record = entry.At(batch.Count);
             if (destination == Destination.Partition && _index.Cancelled.Has(record.Key, next)) continue;
+            if (next.Batch < _log.Erasures.End.Value && !record.Key.IsNull
+                && _log.Erasures.IsErased?.Invoke(record.Key.Span, new Offset(next.Batch)) == true)
+            {
+                continue;
+            }
+
             if (batch.Count == 0) batch.Codec = codec ?? entry.Codec;
             if (!isStamped) batch.MaxTimestamp = Math.Max(batch.MaxTimestamp.Value, record.Timestamp);
             batch.Add(record);

@@ -74,7 +74,7 @@ public static class Duplicates
                 for (var rest = waiting.Entries; !rest.IsEmpty;)
                 {
                     var entry = new DelayedRecordView(rest);
-                    Add(entry.At(0));
+                    if (!entry.IsErased) Add(entry.At(0));
                     rest = rest[entry.Bytes.Length..];
                 }
             }

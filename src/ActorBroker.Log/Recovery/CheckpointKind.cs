@@ -39,4 +39,7 @@ internal enum CheckpointKind : byte
 
     /// <summary>See <see cref="LogFacts"/>.</summary>
     Facts = 12,
+
+    /// <summary>Two values: <see cref="LogErasures.AppliedTo"/>, and the end of an erasure. A higher end means a pending pass.</summary>
+    Erased = 13,
 }

@@ -40,6 +40,12 @@ public sealed class BatchCompactor
             if (batch.IsControl)
             {
                 firstTombstone ??= IsMarker(batch) ? batch.BaseOffset : null;
+                if (ErasureBatch.TryRead(batch, out _)) all.Add(ErasedKeys.Fingerprint);
+                for (var rest = DelayControlBatch.EntriesOf(batch); !rest.IsEmpty; rest = rest[new DelayedRecordView(rest).Bytes.Length..])
+                {
+                    all.Add(KeyMap.FingerprintOf(new DelayedRecordView(rest).At(0).Key.Span));
+                }
+
                 continue;
             }
 

@@ -1,0 +1,39 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+
+namespace ActorBroker.Log;
+
+/// <summary>A view of a <see cref="VersionBatch"/> that erases keys. See docs/development/erasure.md.</summary>
+internal readonly ref struct ErasureBatch
+{
+    private const int HeaderBytes = 18, HashBytes = 12, PairBytes = HashBytes + sizeof(long), KeyBytes = 3 * PairBytes;
+
+    private readonly ReadOnlySpan<byte> _keys;
+
+    private ErasureBatch(ReadOnlySpan<byte> keys) => _keys = keys;
+
+    public int Count => _keys.Length / KeyBytes;
+
+    /// <summary>A key, and the offset before which its records are erased.</summary>
+    public (UInt128 Hash, long End) this[int index]
+    {
+        get
+        {
+            var key = _keys[(index * KeyBytes)..];
+            return (new UInt128(BinaryPrimitives.ReadUInt64BigEndian(key), BinaryPrimitives.ReadUInt32BigEndian(key[sizeof(ulong)..])),
+                BinaryPrimitives.ReadInt64BigEndian(key[(PairBytes + HashBytes)..]));
+        }
+    }
+
+    /// <summary>The 96 bits of a key's hash that the log stores.</summary>
+    public static UInt128 HashOf(ReadOnlySpan<byte> key) => XxHash128.HashToUInt128(key) & new UInt128(ulong.MaxValue, uint.MaxValue);
+
+    /// <param name="batch">Whole.</param>
+    public static bool TryRead(BatchView batch, out ErasureBatch erasure)
+    {
+        var isErasure = VersionBatch.TryRead(batch, out var value) && value is [0, 0, ..] && value.Length >= HeaderBytes
+            && BinaryPrimitives.ReadInt64BigEndian(value[sizeof(short)..]) == -1;
+        erasure = isErasure ? new ErasureBatch(value[HeaderBytes..]) : default;
+        return isErasure;
+    }
+}
