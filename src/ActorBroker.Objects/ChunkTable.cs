@@ -106,11 +106,11 @@ internal sealed class ChunkTable(ObjectCacheSettings settings)
         }
     }
 
-    public void Drop(string name)
+    public void Drop(Func<string, bool> hasName)
     {
         lock (_lock)
         {
-            _leastRecentFirst.Where(chunk => chunk.Source.Name == name).ToList().ForEach(Drop);
+            _leastRecentFirst.Where(chunk => hasName(chunk.Source.Name)).ToList().ForEach(Drop);
         }
     }
 

@@ -92,9 +92,12 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
     }
 
     /// <summary>Drops an object's chunks, after it was deleted or failed a checksum.</summary>
-    public void Forget(string name)
+    public void Forget(string name) => Forget(each => each == name);
+
+    /// <summary>Drops the chunks of the objects whose names match.</summary>
+    public void Forget(Func<string, bool> matches)
     {
-        _chunks.Drop(name);
+        _chunks.Drop(matches);
         DeleteEvicted();
     }
 

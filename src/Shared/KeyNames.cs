@@ -22,6 +22,9 @@ internal static class KeyNames
     /// <summary>The limit of keys in one request, which bounds its response.</summary>
     public const int LookupsMax = 64;
 
+    /// <summary>The limit of keys that one request erases, and of those in one call of a client.</summary>
+    public const int ErasedPerRequestMax = 1000, ErasedPerCallMax = 100_000;
+
     /// <summary>The key of a database source's truncate event. It names no row, and is written to every partition.</summary>
     public static ReadOnlySpan<byte> TruncateKey => "{}"u8;
 

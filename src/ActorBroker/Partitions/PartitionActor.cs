@@ -231,6 +231,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         FindScrubTarget find => find.Id,
         DeleteRecords delete => delete.Id,
         ReadKeys read => read.Id,
+        EraseKeys erase => erase.Id,
         _ => null,
     };
 

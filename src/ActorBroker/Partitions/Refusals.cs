@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Keys;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Replication;
 using Akka.Actor;
@@ -28,6 +29,12 @@ internal static class Refusals
                 Refuse(refused.Id);
                 return true;
             case ReadKeys refused:
+                Refuse(refused.Id);
+                return true;
+            case EraseKeys refused:
+                Refuse(refused.Id);
+                return true;
+            case CheckErasure refused:
                 Refuse(refused.Id);
                 return true;
             case FindEpochEnd refused:

@@ -41,6 +41,9 @@ internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
         return (batches.BytesRead, skipped, next);
     }
 
+    /// <summary>Call it when files may have been rewritten.</summary>
+    public void ForgetPositions() => _cursors.Clear();
+
     private ReadOnlyMemory<byte> ReadFile(string path, long offset, Memory<byte> buffer)
     {
         using var file = files.OpenExisting(path);

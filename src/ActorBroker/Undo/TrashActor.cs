@@ -3,6 +3,8 @@ using ActorBroker.Cluster.Trash;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
+using ActorBroker.Partitions.Keys.Index;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
@@ -23,18 +25,24 @@ internal sealed record TrashServed(RequestId Id, TrashData? Data, string? Failur
     public BatchLease? Lease { get; init; }
 }
 
+/// <summary>Request: remove erased keys from this node's trash and cache. Answered by <see cref="ErasureChecked"/>, and repeated until
+/// nothing is pending.</summary>
+/// <param name="Receipts">The erasure's batches, verified.</param>
+internal sealed record EraseCopies(RequestId Id, Guid TopicId, TopicPartition Name, byte[] Receipts);
+
 /// <summary>Event: the metadata's entries have changed.</summary>
 internal sealed record TrashChanged : IDeadLetterSuppression;
 
-/// <summary>Does the disk work of the trash on the I/O dispatcher: reads for restores, and the destruction of purged entries.</summary>
+/// <summary>Does the disk work of the trash on the I/O dispatcher: reads for restores, erasures, and purges.</summary>
 internal sealed class TrashActor : ReceiveActor, IWithTimers
 {
-    private const int ReadersMax = 100;
+    private const int ReadersMax = 100, ErasersMax = 10_000;
 
     private static readonly TimeSpan CollectDelay = TimeSpan.FromSeconds(1), CollectInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<(string Entry, int Partition), TrashedObjects> _objects = [];
+    private readonly Dictionary<(Guid TopicId, int Partition, KeyHash Receipts), TrashEraser> _erasers = [];
     private readonly NodeId _self;
     private readonly NodeStorage _storage;
     private readonly PublishedImage _image;
@@ -44,6 +52,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     {
         (_self, _storage, _image, _reader) = (self, storage, image, new SegmentFileReader(storage.Files, storage.Disposal.Trash));
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
+        Receive<EraseCopies>(request => Sender.Tell(new ErasureChecked(request.Id, Erase(request)), ActorRefs.NoSender));
         Receive<CollectTick>(_ => Collect());
         Receive<TrashChanged>(_ =>
         {
@@ -60,8 +69,34 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(CollectTick), new CollectTick(), CollectInterval);
 
+    private bool Holds(Guid topicId, int number) =>
+        _image.Current.Topic(topicId)?.Partitions.ElementAtOrDefault(number)?.IsWith(_self) == true;
+
+    private string? Erase(EraseCopies request)
+    {
+        var ((_, topicId, name, receipts), keys) = (request, new ErasedKeys());
+        var id = (topicId, name.Partition, KeyHash.Of(receipts));
+        if (_erasers.Count >= ErasersMax) _erasers.Clear();
+        _erasers.TryAdd(id, new TrashEraser(_storage, topicId, name));
+        keys.Map(receipts, Offset.Zero);
+        _reader.ForgetPositions();
+        _storage.Bucket.Cache.Forget(each => RemoteObjects.PartitionOf(each) == (topicId, name.Partition));
+        try
+        {
+            return !Holds(topicId, name.Partition) && _storage.Files.FolderExists(_storage.FolderOf(name))
+                ? "the node is deleting its former replica"
+                : _erasers[id].Advance(keys);
+        }
+        catch (LogIOException cause)
+        {
+            return cause.Message;
+        }
+    }
+
     private void Collect()
     {
+        // Only a replica learns of erasures, so nothing may stay cached without one.
+        _storage.Bucket.Cache.Forget(name => RemoteObjects.PartitionOf(name) is var (topicId, number) && !Holds(topicId, number));
         try
         {
             // Before the node has registered, its image has no entries, which is no decision to purge them.

@@ -40,6 +40,7 @@ internal sealed record ClusterFeature(int Version, string Name)
     public static readonly ClusterFeature ReplicaFacts = Add(12, "the protection of a partition's small files by the journal");
     public static readonly ClusterFeature ReplicatedLosses = Add(12, "accepted losses that all replicas apply");
     public static readonly ClusterFeature ReplicaComparison = Add(12, "the comparison of replicas by a scrub");
+    public static readonly ClusterFeature Erasure = Add(12, "the erasure of keys");
 
     public static IReadOnlyList<ClusterFeature> All => Table;
 

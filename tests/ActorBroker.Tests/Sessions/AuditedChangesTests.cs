@@ -7,6 +7,16 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class AuditedChangesTests : KafkaKit
 {
     [Fact]
+    public void An_erasure_is_audited_without_its_keys_and_its_checks_are_not()
+    {
+        var request = new DeleteRecordsRequest { Topics = [new() { Name = "people", Partitions = [new()] }], CheckErasure = new() };
+        Assert.Null(AuditedChanges.Of(request, Image, autoCreate: false));
+
+        request.Erase = new() { Keys = [new() { Key = "ann"u8.ToArray() }] };
+        Assert.Equal(["people-0: erase 1 key"], AuditedChanges.Of(request, Image, autoCreate: false));
+    }
+
+    [Fact]
     public void Auto_created_topic_is_audited()
     {
         Topic("old");

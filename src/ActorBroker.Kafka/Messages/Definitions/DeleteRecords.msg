@@ -6,6 +6,13 @@ request DeleteRecordsRequest key=21 versions=0-2 flexible=2+
       Offset int64 0+
   TimeoutMs int32 0+
   Repair int8 2+ tag=1000:2+ default=-1
+  Erase EraseCommand 2+ tag=1001:2+
+    ThroughVersion int64 2+
+    Keys []ErasedKey 2+
+      Key bytes 2+
+  CheckErasure ErasureCheck 2+ tag=1002:2+
+    TopicId uuid 2+
+    Receipts bytes 2+
 
 response DeleteRecordsResponse key=21 versions=0-2 flexible=2+
   ThrottleTimeMs int32 0+
@@ -21,3 +28,10 @@ response DeleteRecordsResponse key=21 versions=0-2 flexible=2+
         Result string 2+
         Detail string 2+
   IsRepair bool 2+ tag=1000:2+ default=false
+  Erasure ErasureData 2+ tag=1001:2+
+    Reason string 2+ null=2+ default=null
+    TopicId uuid 2+
+    Receipt bytes 2+
+    Versions []int64 2+
+    OtherCopies []string 2+
+    Nodes []int32 2+

@@ -40,3 +40,4 @@ response ListOffsetsResponse key=2 versions=0-11 flexible=6+
           Headers []KeyHeaderData 6+
             Name bytes 6+
             Value bytes 6+ null=6+
+        ErasedVersion int64 6+ tag=0:6+

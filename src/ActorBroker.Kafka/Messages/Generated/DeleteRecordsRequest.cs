@@ -22,6 +22,10 @@ public sealed class DeleteRecordsRequest : IRequest
 
     public sbyte Repair { get; set; } = -1;
 
+    public EraseCommand? Erase { get; set; }
+
+    public ErasureCheck? CheckErasure { get; set; }
+
     public static DeleteRecordsRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 2)
@@ -63,6 +67,14 @@ public sealed class DeleteRecordsRequest : IRequest
                         message.Repair = reader.ReadInt8();
                         reader.ExpectAt(end);
                         break;
+                    case 1001 when version >= 2:
+                        message.Erase = EraseCommand.Read(ref reader, version);
+                        reader.ExpectAt(end);
+                        break;
+                    case 1002 when version >= 2:
+                        message.CheckErasure = ErasureCheck.Read(ref reader, version);
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -91,12 +103,38 @@ public sealed class DeleteRecordsRequest : IRequest
                 tags++;
             }
 
+            if (version >= 2 && Erase is not null)
+            {
+                tags++;
+            }
+
+            if (version >= 2 && CheckErasure is not null)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (version >= 2 && Repair != -1)
             {
                 writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteInt8(state.Message.Repair);
+                });
+            }
+
+            if (version >= 2 && Erase is not null)
+            {
+                writer.WriteTag(1001, (Message: this, Version: version), static (inner, state) =>
+                {
+                    state.Message.Erase!.Write(inner, state.Version);
+                });
+            }
+
+            if (version >= 2 && CheckErasure is not null)
+            {
+                writer.WriteTag(1002, (Message: this, Version: version), static (inner, state) =>
+                {
+                    state.Message.CheckErasure!.Write(inner, state.Version);
                 });
             }
 
@@ -187,6 +225,157 @@ public sealed class DeleteRecordsRequest : IRequest
             writer.WriteInt32(PartitionIndex);
 
             writer.WriteInt64(Offset);
+
+            if (version >= 2)
+            {
+                writer.WriteUnsignedVarInt(0);
+            }
+
+        }
+    }
+
+    public sealed class EraseCommand
+    {
+        private List<ErasedKey>? _keys;
+
+        public long ThroughVersion { get; set; }
+
+        public List<ErasedKey> Keys { get => _keys ??= []; set => _keys = value; }
+
+        public static EraseCommand Read(ref WireReader reader, short version)
+        {
+            var message = new EraseCommand();
+            if (version >= 2)
+            {
+                message.ThroughVersion = reader.ReadInt64();
+            }
+
+            if (version >= 2)
+            {
+                {
+                    var count = reader.ReadArrayCount(version >= 2, 1);
+                    if (count < 0)
+                    {
+                        reader.NotNull();
+                    }
+                    else if (count > 0)
+                    {
+                        var list = new List<ErasedKey>(Math.Min(count, 1024));
+                        for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                        {
+                            list.Add(ErasedKey.Read(ref reader, version));
+                        }
+
+                        message.Keys = list;
+                    }
+                }
+            }
+
+            if (version >= 2)
+            {
+                reader.SkipTags();
+            }
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            if (version >= 2)
+            {
+                writer.WriteInt64(ThroughVersion);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteArrayCount(_keys?.Count ?? 0, version >= 2);
+                foreach (var element in CollectionsMarshal.AsSpan(_keys))
+                {
+                    element.Write(writer, version);
+                }
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteUnsignedVarInt(0);
+            }
+
+        }
+    }
+
+    public sealed class ErasedKey
+    {
+        public ReadOnlyMemory<byte> Key { get; set; }
+
+        public static ErasedKey Read(ref WireReader reader, short version)
+        {
+            var message = new ErasedKey();
+            if (version >= 2)
+            {
+                message.Key = reader.ReadBytes(version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                reader.SkipTags();
+            }
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            if (version >= 2)
+            {
+                writer.WriteBytes(Key, version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteUnsignedVarInt(0);
+            }
+
+        }
+    }
+
+    public sealed class ErasureCheck
+    {
+        public Guid TopicId { get; set; }
+
+        public ReadOnlyMemory<byte> Receipts { get; set; }
+
+        public static ErasureCheck Read(ref WireReader reader, short version)
+        {
+            var message = new ErasureCheck();
+            if (version >= 2)
+            {
+                message.TopicId = reader.ReadUuid();
+            }
+
+            if (version >= 2)
+            {
+                message.Receipts = reader.ReadBytes(version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                reader.SkipTags();
+            }
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            if (version >= 2)
+            {
+                writer.WriteUuid(TopicId);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteBytes(Receipts, version >= 2);
+            }
 
             if (version >= 2)
             {

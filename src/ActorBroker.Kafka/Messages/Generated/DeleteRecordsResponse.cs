@@ -22,6 +22,8 @@ public sealed class DeleteRecordsResponse : IResponse
 
     public bool IsRepair { get; set; }
 
+    public ErasureData? Erasure { get; set; }
+
     public static DeleteRecordsResponse Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 2)
@@ -63,6 +65,10 @@ public sealed class DeleteRecordsResponse : IResponse
                         message.IsRepair = reader.ReadBool();
                         reader.ExpectAt(end);
                         break;
+                    case 1001 when version >= 2:
+                        message.Erasure = ErasureData.Read(ref reader, version);
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -91,12 +97,25 @@ public sealed class DeleteRecordsResponse : IResponse
                 tags++;
             }
 
+            if (version >= 2 && Erasure is not null)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (version >= 2 && IsRepair)
             {
                 writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteBool(state.Message.IsRepair);
+                });
+            }
+
+            if (version >= 2 && Erasure is not null)
+            {
+                writer.WriteTag(1001, (Message: this, Version: version), static (inner, state) =>
+                {
+                    state.Message.Erasure!.Write(inner, state.Version);
                 });
             }
 
@@ -316,6 +335,174 @@ public sealed class DeleteRecordsResponse : IResponse
             if (version >= 2)
             {
                 writer.WriteString(Detail, version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteUnsignedVarInt(0);
+            }
+
+        }
+    }
+
+    public sealed class ErasureData
+    {
+        private List<long>? _versions;
+
+        private List<string>? _otherCopies;
+
+        private List<int>? _nodes;
+
+        public string? Reason { get; set; }
+
+        public Guid TopicId { get; set; }
+
+        public ReadOnlyMemory<byte> Receipt { get; set; }
+
+        public List<long> Versions { get => _versions ??= []; set => _versions = value; }
+
+        public List<string> OtherCopies { get => _otherCopies ??= []; set => _otherCopies = value; }
+
+        public List<int> Nodes { get => _nodes ??= []; set => _nodes = value; }
+
+        public static ErasureData Read(ref WireReader reader, short version)
+        {
+            var message = new ErasureData();
+            if (version >= 2)
+            {
+                message.Reason = version >= 2 ? reader.ReadNullableString(version >= 2) : reader.ReadString(version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                message.TopicId = reader.ReadUuid();
+            }
+
+            if (version >= 2)
+            {
+                message.Receipt = reader.ReadBytes(version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                {
+                    var count = reader.ReadArrayCount(version >= 2, 8);
+                    if (count < 0)
+                    {
+                        reader.NotNull();
+                    }
+                    else if (count > 0)
+                    {
+                        var list = new List<long>(Math.Min(count, 1024));
+                        for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                        {
+                            list.Add(reader.ReadInt64());
+                        }
+
+                        message.Versions = list;
+                    }
+                }
+            }
+
+            if (version >= 2)
+            {
+                {
+                    var count = reader.ReadArrayCount(version >= 2, 1);
+                    if (count < 0)
+                    {
+                        reader.NotNull();
+                    }
+                    else if (count > 0)
+                    {
+                        var list = new List<string>(Math.Min(count, 1024));
+                        for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                        {
+                            list.Add(reader.ReadString(version >= 2));
+                        }
+
+                        message.OtherCopies = list;
+                    }
+                }
+            }
+
+            if (version >= 2)
+            {
+                {
+                    var count = reader.ReadArrayCount(version >= 2, 4);
+                    if (count < 0)
+                    {
+                        reader.NotNull();
+                    }
+                    else if (count > 0)
+                    {
+                        var list = new List<int>(Math.Min(count, 1024));
+                        for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                        {
+                            list.Add(reader.ReadInt32());
+                        }
+
+                        message.Nodes = list;
+                    }
+                }
+            }
+
+            if (version >= 2)
+            {
+                reader.SkipTags();
+            }
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            if (version >= 2)
+            {
+                if (version >= 2)
+                {
+                    writer.WriteNullableString(Reason, version >= 2);
+                }
+                else
+                {
+                    writer.WriteString(Reason ?? "", version >= 2);
+                }
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteUuid(TopicId);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteBytes(Receipt, version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteArrayCount(_versions?.Count ?? 0, version >= 2);
+                foreach (var element in CollectionsMarshal.AsSpan(_versions))
+                {
+                    writer.WriteInt64(element);
+                }
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteArrayCount(_otherCopies?.Count ?? 0, version >= 2);
+                foreach (var element in CollectionsMarshal.AsSpan(_otherCopies))
+                {
+                    writer.WriteString(element, version >= 2);
+                }
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteArrayCount(_nodes?.Count ?? 0, version >= 2);
+                foreach (var element in CollectionsMarshal.AsSpan(_nodes))
+                {
+                    writer.WriteInt32(element);
+                }
             }
 
             if (version >= 2)

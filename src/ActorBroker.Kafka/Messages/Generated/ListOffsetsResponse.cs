@@ -288,6 +288,8 @@ public sealed class ListOffsetsResponse : IResponse
 
         public List<KeyRecordData> Records { get => _records ??= []; set => _records = value; }
 
+        public long ErasedVersion { get; set; }
+
         public static KeyResultData Read(ref WireReader reader, short version)
         {
             var message = new KeyResultData();
@@ -339,7 +341,22 @@ public sealed class ListOffsetsResponse : IResponse
 
             if (version >= 6)
             {
-                reader.SkipTags();
+                var tags = reader.ReadTagCount();
+                var tag = -1;
+                for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+                {
+                    tag = reader.ReadTag(tag, out var end);
+                    switch (tag)
+                    {
+                        case 0 when version >= 6:
+                            message.ErasedVersion = reader.ReadInt64();
+                            reader.ExpectAt(end);
+                            break;
+                        default:
+                            reader.SkipTo(end);
+                            break;
+                    }
+                }
             }
 
             return message;
@@ -390,7 +407,21 @@ public sealed class ListOffsetsResponse : IResponse
 
             if (version >= 6)
             {
-                writer.WriteUnsignedVarInt(0);
+                var tags = 0u;
+                if (version >= 6 && ErasedVersion != 0)
+                {
+                    tags++;
+                }
+
+                writer.WriteUnsignedVarInt(tags);
+                if (version >= 6 && ErasedVersion != 0)
+                {
+                    writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
+                    {
+                        inner.WriteInt64(state.Message.ErasedVersion);
+                    });
+                }
+
             }
 
         }

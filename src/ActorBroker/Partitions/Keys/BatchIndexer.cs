@@ -83,6 +83,7 @@ internal static class BatchIndexer
                 index.Add(new KeyEntry(carried[i].Key, offset, carried[i].Version, KeyEntryKind.Carried));
             }
 
+            state.ErasuresEnd = carried.Range == CarriedRange.OfErasure ? offset + 1 : state.ErasuresEnd;
             if (carried.Range is var (start, finalEnd) && finalEnd > 0)
             {
                 state.Carried = new(Math.Max(state.Carried.Start, start), Math.Max(state.Carried.FinalEnd, finalEnd));

@@ -121,6 +121,27 @@ internal sealed class KeyLeader(IPartitionView actor, LeaderState leader, KeyedL
         }
     }
 
+    public void OnErase(EraseKeys command, IActorRef client)
+    {
+        leader.WriteStagedBatches();
+        if (IsOverloaded || !leader.CanCarryVersions)
+        {
+            Refuse(client, command.Id, IsOverloaded ? FetchError.Overloaded : FetchError.NotLeader);
+            return;
+        }
+
+        try
+        {
+            keys.CatchUp(leader);
+            ReplyWhenConfirmed(client, new KeyEraser(actor, leader, keys, command).Run());
+        }
+        catch (RunDamagedException damage)
+        {
+            keys.Rebuild(damage);
+            Refuse(client, command.Id, FetchError.Overloaded);
+        }
+    }
+
     /// <inheritdoc cref="VersionCarrier.TryHold"/>
     public bool TryHold(DeleteRecords command, IActorRef client) => _carrier.TryHold(command, client);
 
@@ -177,13 +198,13 @@ internal sealed class KeyLeader(IPartitionView actor, LeaderState leader, KeyedL
         _carrier.RefuseAll(fetch);
         while (_unconfirmed.TryDequeue(out var next))
         {
-            if (next.Reply is KeyRead read)
+            if (next.Reply is ConditionRefused refused)
             {
-                Refuse(next.Client, read.Id, fetch);
+                next.Client.Tell(new AppendRefused(refused.Id, append, Offset.None), _self);
             }
             else
             {
-                next.Client.Tell(new AppendRefused(((IReply)next.Reply).Id, append, Offset.None), _self);
+                Refuse(next.Client, (next.Reply as KeyRead)?.Id ?? ((IReply)next.Reply).Id, fetch);
             }
         }
     }

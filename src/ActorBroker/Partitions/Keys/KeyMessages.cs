@@ -21,6 +21,18 @@ internal sealed record KeysRead(RequestId Id, IReadOnlyList<ListOffsetsResponse.
     public bool IsDamaged { get; init; }
 }
 
+/// <summary>Command: erase keys. Answered by <see cref="KeysErased"/>, <see cref="ErasureRefused"/> or
+/// <see cref="FetchRefused"/>.</summary>
+/// <param name="ThroughVersion"><see cref="long.MaxValue"/> also erases the delayed records, which have no version yet.</param>
+internal sealed record EraseKeys(RequestId Id, IReadOnlyList<KeyHash> Keys, long ThroughVersion) : IPartitionMessage;
+
+/// <summary>Reply: the erasure is committed.</summary>
+/// <param name="Receipt">Its batch, as the log has it.</param>
+/// <param name="Versions">The highest erased version of each key.</param>
+internal sealed record KeysErased(RequestId Id, byte[] Receipt, IReadOnlyList<long> Versions) : IPartitionMessage, IReply;
+
+internal sealed record ErasureRefused(RequestId Id, string Reason, bool IsTransient) : IPartitionMessage, IReply;
+
 /// <summary>Reply to an <see cref="Append"/>: nothing was written, because a condition has failed or cannot be checked yet.</summary>
 /// <param name="Conflicts">Empty if the append may be retried.</param>
 internal sealed record ConditionRefused(RequestId Id, string Message, IReadOnlyList<VersionConflict> Conflicts) : IPartitionMessage, IReply;

@@ -43,13 +43,15 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
                 && (lookup.Result.Reason = VersionStamper.WhyProvisional(keys, last)) is null)
             {
                 (lookup.Result.Version, lookup.LastOffset) = (last.Version, last.Offset);
+                var erased = KeyHistory.Erased(Index, lookup.Hash);
+                lookup.Result.ErasedVersion = Math.Min(erased.Version, last.Version);
                 if (asked is { RecordsMax: > 0, FromVersion: 0 })
                 {
-                    PlanLatest(lookup, last);
+                    PlanLatest(lookup, last, erased.End);
                 }
                 else if (asked.RecordsMax > 0)
                 {
-                    PlanHistory(lookup, Math.Min(asked.RecordsMax, Math.Max(1, RecordsMax / command.Lookups.Count)));
+                    PlanHistory(lookup, erased.End, Math.Min(asked.RecordsMax, Math.Max(1, RecordsMax / command.Lookups.Count)));
                 }
             }
         }
@@ -157,12 +159,12 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
     private bool IsSuperseded(Lookup lookup) =>
         !Index.TryFindLast(lookup.Hash, EntryFilter.Committed, out var last) || last.Offset != lookup.LastOffset;
 
-    private void PlanLatest(Lookup lookup, KeyEntry last)
+    private void PlanLatest(Lookup lookup, KeyEntry last, long erasedEnd)
     {
         // A carried version above its record's own is that of a later record, which is gone.
         var record = last;
         if (!last.Is(KeyEntryKind.Carried)
-            || (Index.TryFindLast(lookup.Hash, EntryFilter.Committed with { OnlyRecords = true }, out record)
+            || (Index.TryFindLast(lookup.Hash, EntryFilter.Committed with { OnlyRecords = true }, out record) && record.Offset >= erasedEnd
                 && (record.Is(KeyEntryKind.Counted) || record.Version >= last.Version)))
         {
             lookup.Wanted.Add((record.Offset, last.Version));
@@ -170,45 +172,18 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
         }
     }
 
-    private void PlanHistory(Lookup lookup, int recordsMax)
+    private void PlanHistory(Lookup lookup, long erasedEnd, int recordsMax)
     {
-        var (from, shift, skipped) = (lookup.Asked.FromVersion, 0L, 0);
-        var (rank, exactEarly) = (from, -1L);
-
-        // Where compaction has been, a record may outlive its successors in the other tier, and counting back would misnumber it. It is
-        // superseded, so it is left out as if it had been removed.
-        var exactFrom = keys.MayBeCompacted ? Math.Max(keys.CleanedTo, replica.Tier.LocalStart.Value) : 0;
-        if (Index.TryFindLast(lookup.Hash, EntryFilter.Committed with { RankEnd = 0 }, out var early))
+        var skipped = 0;
+        foreach (var (entry, version, isGone) in KeyHistory.Read(keys, replica.Tier, lookup.Hash, lookup.Asked.FromVersion))
         {
-            // This replica has counted the early records that it has. The first version that was written down tells how many there were.
-            exactEarly = early.Offset;
-            foreach (var later in Index.Read(lookup.Hash, 0).Take(1))
-            {
-                exactEarly = later.Is(KeyEntryKind.Carried) ? early.Offset : -1;
-                shift = later.Version - (later.Is(KeyEntryKind.Carried) ? 0 : 1) - early.Version;
-            }
-
-            rank = from <= early.Version + shift ? KeyEntry.EarlyRank(Math.Max(0, from - shift)) : from;
-        }
-
-        var counted = keys.MayBeCompacted ? new CountedVersions(Index, lookup.Hash) : null;
-        foreach (var entry in Index.Read(lookup.Hash, counted?.FirstRank(rank) ?? rank))
-        {
-            var version = entry.Is(KeyEntryKind.Early) ? entry.Version + shift : counted?.VersionOf(entry) ?? entry.Version;
-            if (version < from || entry.Is(KeyEntryKind.Carried))
-            {
-                continue;
-            }
-
             if (lookup.Wanted.Count == recordsMax || skipped == SkippedMax)
             {
                 lookup.Result.NextVersion = version;
                 return;
             }
 
-            from = version + 1;
-            if (entry.Offset < replica.Tier.Start.Value
-                || (entry.Is(KeyEntryKind.Early) && entry.Offset < exactFrom && entry.Offset != exactEarly))
+            if (isGone || entry.Offset < erasedEnd)
             {
                 skipped++;
             }

@@ -51,6 +51,7 @@ internal sealed class KeyedLog
         }
 
         Context.KeyMemory.GrantShrank += OnGrantShrank;
+        Log.Erasures.IsErased = IsErased;
         Wake();
     }
 
@@ -162,6 +163,7 @@ internal sealed class KeyedLog
             Handle(message);
             CatchUp(leader);
             _committed = Log.Offsets.HighWatermark.Value;
+            Log.Erasures.Expect(new Offset(State.ErasuresEnd));
             UpdateCarried(leader);
             if (leader is not null)
             {
@@ -240,6 +242,7 @@ internal sealed class KeyedLog
         Leader?.RefuseAll(AppendError.NotLeader, FetchError.NotLeader);
         Leader = null;
         Context.KeyMemory.GrantShrank -= OnGrantShrank;
+        Log.Erasures.IsErased = null;
         Context.Metrics.KeyIndexLag = 0;
         _pause?.Cancel();
         if (_worker is not null)
@@ -252,6 +255,19 @@ internal sealed class KeyedLog
 
     /// <summary>Runs on another partition's thread. The message makes an idle index shrink its cache.</summary>
     private void OnGrantShrank() => _self.Tell(new KeyTick(EndsPause: false), _self);
+
+    private bool IsErased(ReadOnlySpan<byte> key, Offset offset)
+    {
+        try
+        {
+            return offset.Value < KeyHistory.Erased(Index, KeyHash.Of(key)).End;
+        }
+        catch (RunDamagedException damage)
+        {
+            Rebuild(damage);
+            throw;    // the caller cannot wait for the answer, so the log is reopened
+        }
+    }
 
     private void DeleteFiles()
     {

@@ -16,6 +16,7 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
     private readonly IActorRef _self = context.Self;
     private ICancelable? _recheck;
     private LogCleaning? _cleaning;
+    private bool _isErasing;
     private Offset _activeSegmentAtLastCheck = Offset.None;
 
     /// <summary>Whether the log is queued for compaction or is being compacted.</summary>
@@ -54,11 +55,22 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
         ScheduleRecheck(topic);
     }
 
+    /// <summary>An erasure takes the cleaner for one segment at a time, so that a large log holds up no other.</summary>
+    public void QueueErasureStep()
+    {
+        if (!IsActive)
+        {
+            (IsActive, _isErasing) = (true, true);
+            partition.Cleaner.Tell(AwaitCleaning.Instance, _self);
+        }
+    }
+
     public void CancelRecheck() => _recheck?.Cancel();
 
     public void OnBegin(BeginCleaning command, TopicSettings topic, Offset tombstonesMax, bool isAllowed)
     {
-        _cleaning = topic.IsCompacted && isAllowed ? log.BeginCleaning(RulesOf(topic, tombstonesMax), command.KeysMax) : null;
+        var compacts = topic.IsCompacted && isAllowed && !_isErasing;
+        _cleaning = compacts ? log.BeginCleaning(RulesOf(topic, tombstonesMax), command.KeysMax) : null;
         RunNextStep();
     }
 
@@ -66,7 +78,7 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
     {
         if (_cleaning is null)
         {
-            step.Dispose();    // it began before the log was reopened
+            log.Erasures.CompleteStep(step);    // which ignores one that began before the log was reopened
             End();
             return;
         }
@@ -77,7 +89,7 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
 
     public void OnFailed(CleaningFailed failed)
     {
-        logger.Warning("{0}: compaction failed, will retry: {1}", partition.Name, failed.Cause.Message);
+        logger.Warning("{0}: {1} failed, will retry: {2}", partition.Name, _isErasing ? "an erasure" : "compaction", failed.Cause.Message);
         failed.Step.Dispose();
         if (failed.Cause is LogCorruptException damage)
         {
@@ -110,7 +122,7 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
 
     private void RunNextStep()
     {
-        if (_cleaning?.Next() is { } step)
+        if ((_isErasing ? log.Erasures.NextStep() : _cleaning?.Next()) is { } step)
         {
             partition.Cleaner.Tell(new RunCleaning(step), _self);
             return;
@@ -127,7 +139,7 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
 
     private void End()
     {
-        (_cleaning, IsActive, _activeSegmentAtLastCheck) = (null, false, Offset.None);
+        (_cleaning, IsActive, _isErasing, _activeSegmentAtLastCheck) = (null, false, false, Offset.None);
         partition.Cleaner.Tell(EndCleaning.Instance, _self);
     }
 }

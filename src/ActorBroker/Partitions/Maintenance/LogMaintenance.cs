@@ -5,27 +5,36 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Maintenance;
 
-/// <summary>The background work on an open log in any role: compaction, delayed delivery and metrics.</summary>
+/// <summary>The background work on an open log in any role: compaction, erasure, delayed delivery and metrics.</summary>
 /// <remarks>Each part is created on first use, because most partitions never need it.</remarks>
 internal sealed class LogMaintenance(
     PartitionActor actor, ReplicatedLog raft, PartitionLog log, TieredLog tier, FlushSchedule flushes, Replica replica)
 {
     private CompactionScheduler? _cleaning;
     private DelayScheduler? _delivery;
+    private ErasureScheduler? _erasure;
     private bool _awaitsRollFlush;
 
     /// <summary>The last <see cref="TombstonesMax"/> that this leader has sent to its followers.</summary>
     private Offset _announced;
 
-    /// <summary>The log has to stay open to be compacted.</summary>
-    public bool IsCompactionPending =>
-        actor.Topic.IsCompacted && (IsCompacting || UncompactedTail.HasClosedSegments(log) || RemoteTombstonesAwaitFollowers);
+    /// <summary>The log has to stay open to be compacted, or to have erased keys removed.</summary>
+    public bool IsCompactionPending => IsErasurePending
+        || (actor.Topic.IsCompacted && (IsCompacting || UncompactedTail.HasClosedSegments(log) || RemoteTombstonesAwaitFollowers));
+
+    /// <summary>A link or a restore can bring an erasure into a cluster that may still be rolled back.</summary>
+    public bool IsErasurePending => log.Erasures.IsPending && actor.PartitionContext.Peers.Supports(ClusterFeature.Erasure);
 
     public bool IsCompacting => _cleaning is { IsActive: true };
+
+    private CompactionScheduler Cleaning => _cleaning ??= new(log, actor.PartitionContext, actor.Logger, actor.ActorContext);
+
+    private ErasureScheduler Erasure => _erasure ??= new(actor, replica, Cleaning);
 
     private ReplicaCompactionOffsets Cleaned => field ??= new ReplicaCompactionOffsets();
 
@@ -44,7 +53,7 @@ internal sealed class LogMaintenance(
     private bool RemoteTombstonesAwaitFollowers => raft.IsLeader && tier.Active?.Summary.TombstonesNext is { } next
         && next <= log.CleanedTo.Value && next > LocalCleanEnd.Value;
 
-    /// <summary>Handles the messages of the node's <see cref="CleanerActor"/>.</summary>
+    /// <summary>Handles the messages of the node's <see cref="CleanerActor"/>, and the checks of erasures.</summary>
     public bool Handle(object message)
     {
         switch (message)
@@ -57,6 +66,9 @@ internal sealed class LogMaintenance(
                 return true;
             case CleaningFailed failed when _cleaning is not null:
                 _cleaning.OnFailed(failed);
+                return true;
+            case CheckErasure check:
+                actor.ActorContext.Sender.Tell(Erasure.Check(check), actor.ActorContext.Self);
                 return true;
             default:
                 return false;
@@ -71,6 +83,8 @@ internal sealed class LogMaintenance(
         {
             AdvanceCompaction(message, leader);
         }
+
+        (log.Erasures.IsPending ? Erasure : _erasure)?.AfterMessage(message);
 
         // The log's Waiting tracks its delayed records; it is null if there are none.
         if (_delivery?.Waiting != log.Waiting)
@@ -114,7 +128,8 @@ internal sealed class LogMaintenance(
     {
         _cleaning?.CancelRecheck();
         _delivery?.End();
-        (_cleaning, _delivery) = (null, null);
+        _erasure?.Stop();
+        (_cleaning, _delivery, _erasure) = (null, null, null);
     }
 
     private void AdvanceCompaction(object message, LeaderState? leader)
@@ -129,8 +144,7 @@ internal sealed class LogMaintenance(
                 RollIfDue();
             }
 
-            _cleaning ??= new CompactionScheduler(log, actor.PartitionContext, actor.Logger, actor.ActorContext);
-            _cleaning.QueueIfDue(actor.Topic, RemovableTombstonesMax, isTime || _awaitsRollFlush);
+            Cleaning.QueueIfDue(actor.Topic, RemovableTombstonesMax, isTime || _awaitsRollFlush);
             _awaitsRollFlush &= raft.IsFlushing;
         }
 

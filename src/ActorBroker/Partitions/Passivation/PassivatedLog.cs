@@ -72,7 +72,7 @@ internal sealed record PassivatedLog(
         { } any when any.HasGarbage || any.Sweep.IsDue(nowMs) => true,
         { IsDisabled: false } root => (topic.Tiering.Uploads && root.End < End) || topic.Tiering.DeletesAll
             || root.IsExpiryDue(topic, root.End < End ? Bytes : 0, End.Value, nowMs)
-            || root.Summary.IsCompactionDue(topic, End.Value, nowMs),
+            || root.Summary.IsCompactionDue(topic, End.Value, nowMs) || RemoteErasure.MayHold(root, topic, new(root.Erasure.Wanted)),
         _ => topic.Tiering.Uploads && End > Offset.Zero,
     };
 

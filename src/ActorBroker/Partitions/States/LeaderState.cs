@@ -66,7 +66,8 @@ internal sealed class LeaderState : IActiveState
     public bool CanPropose => !_isStopped && Raft.CanPropose && !Raft.IsBusy;
 
     /// <summary>Whether due delayed records can be written now.</summary>
-    public bool CanReleaseDelayed => CanPropose && !Topic.Link.IsLinked && _tiering?.ServesClients != false && !IsDiskCritical;
+    public bool CanReleaseDelayed => CanPropose && !Topic.Link.IsLinked && _tiering?.ServesClients != false && !IsDiskCritical
+        && !(Replica.Maintenance.IsErasurePending && Replica.Keys is not { IsComplete: true });    // only the index knows the erased ones
 
     /// <summary>Unlike delayed records, they are written to a nearly full disk too, because retention waits for them.</summary>
     public bool CanCarryVersions => CanPropose && !Topic.Link.IsLinked && _tiering?.ServesClients != false;
@@ -261,6 +262,9 @@ internal sealed class LeaderState : IActiveState
                 return true;
             case ReadKeys read when Keys is { } keys:
                 keys.OnRead(read, sender);
+                return true;
+            case EraseKeys erase when Keys is { } keys:
+                keys.OnErase(erase, sender);
                 return true;
             case ApplyRetention:
                 OnApplyRetention();
@@ -551,8 +555,8 @@ internal sealed class LeaderState : IActiveState
         switch (message)
         {
             case ClosePartition:
-                // With a summary, the next start would leave the log closed, and its damage would not be reported.
-                _actor.TryClose(Replica.IsRepairing ? () => Close() : CloseForResume);
+                // With a summary, the next start would leave the log closed, with its damage unreported or its keys unerased.
+                _actor.TryClose(Replica.IsRepairing || Replica.Maintenance.IsErasurePending ? () => Close() : CloseForResume);
                 _actor.Stop();
                 return true;
 

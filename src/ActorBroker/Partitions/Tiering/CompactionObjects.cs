@@ -1,3 +1,4 @@
+using System.Buffers;
 using ActorBroker.Log;
 using ActorBroker.Objects;
 
@@ -11,6 +12,9 @@ internal sealed class CompactionObjects(RemoteObjects objects, CleanerSettings s
     /// <summary>A step has at most this many segments, however small they are.</summary>
     public const int StepSegments = 1024;
 
+    /// <summary>The key lists that are downloaded in parallel.</summary>
+    public const int ListsAtOnce = 8;
+
     private const int StepSeconds = 4;
 
     private long _downloaded;
@@ -21,11 +25,14 @@ internal sealed class CompactionObjects(RemoteObjects objects, CleanerSettings s
     /// <summary>The name of a key list or a key map.</summary>
     public static string KeysName(RemoteObjects objects, ObjectId id) => $"{objects.Folder}/keys/{id}";
 
-    /// <param name="into">As long as the segment's batches.</param>
-    public async Task<AbortedTransaction[]> DownloadAsync(RemoteExtent segment, Memory<byte> into)
+    /// <param name="buffer">Its content is replaced with the segment's batches.</param>
+    public async Task<AbortedTransaction[]> DownloadAsync(RemoteExtent segment, ArrayBufferWriter<byte> buffer)
     {
+        buffer.ResetWrittenCount();
+        var into = buffer.GetMemory((int)segment.Bytes)[..(int)segment.Bytes];
         var index = await objects.IndexAsync(segment, cancel);
         await Task.WhenAll(ChargeAsync(into.Length), objects.ReadAsync(segment, index.Blocks, into, ahead: null, cancel));
+        buffer.Advance(into.Length);
         return index.Aborted;
     }
 

@@ -124,6 +124,15 @@ internal sealed class ManifestEditor(
         }
     }
 
+    /// <summary>Uploads other batches for a segment's offsets. <see cref="ReplaceAsync"/> lists the result.</summary>
+    public async Task<RemoteExtent> PutInsteadAsync(RemoteExtent segment, ReadOnlyMemory<byte> batches, AbortedTransaction[] aborted)
+    {
+        byte[] content = [.. SegmentIndex.Of(batches.Span, segment.Base, aborted).Encode(), .. batches.Span];
+        var added = segment with { Id = nextId(), Length = content.Length, Bytes = batches.Length };
+        await objects.Store.PutAsync(objects.SegmentName(added.Id), content, cancel);
+        return added;
+    }
+
     public void DiscardKeys(ObjectId id) => _garbage.Add(CompactionObjects.KeysName(objects, id));
 
     /// <summary>Drops the segments before the log start, and those that retention no longer keeps.</summary>
@@ -221,7 +230,8 @@ internal sealed class ManifestEditor(
 
     /// <summary>Whether compaction may have stored a list of the segment's keys. The check avoids a delete request for each segment of a
     /// topic that is not compacted. Lists that a failed compaction step left behind are found by a sweep.</summary>
-    private bool MayHaveKeys(RemoteExtent segment) => segment.Base < Math.Max(Summary.DeletedTo, Summary.Progress.Pass?.RewrittenTo ?? 0);
+    private bool MayHaveKeys(RemoteExtent segment) =>
+        segment.Base < Math.Max(Summary.DeletedTo, Summary.Progress.Pass?.RewrittenTo ?? 0) || segment.Base < root.Erasure.AppliedTo;
 
     /// <summary>A wait that begins in the future would never end.</summary>
     private long ClampToNow(long sinceMs) => Time.IsFuture(sinceMs) ? nowMs : sinceMs;
@@ -236,4 +246,7 @@ internal sealed record ManifestWritten(ManifestRef Name, RemoteSummary Summary, 
 {
     /// <summary>The schedule of later sweeps, after the one that <c>NeedsSweep</c> asks for.</summary>
     public SweepPlan Sweep { get; init; }
+
+    /// <summary>The pass after this job, if the job was one of its steps.</summary>
+    public ErasurePass? Erasure { get; init; }
 }

@@ -6,17 +6,20 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Tiering;
 
-/// <summary>Runs the work that writes a new manifest, one job at a time: uploads, retention, accepted losses and compaction.</summary>
+/// <summary>Runs the jobs that write a manifest, one at a time: uploads, retention, accepted losses, erasures and compaction.</summary>
 /// <remarks>The kinds take turns, so that a backlog or a failure of one does not stop the others. A compaction step runs beside
 /// uploads, and takes a turn only to add its result to the manifest; retention runs between steps. Owner:
 /// <see cref="TieringLeader"/>.</remarks>
 internal sealed class ManifestJobs(IPartitionView actor, Replica replica, UploadSchedule schedule, CancellationToken cancel)
 {
-    private const int Upload = 0, Expiry = 1, Repair = 2, Compaction = 3;
+    private const int Upload = 0, Expiry = 1, Repair = 2, Erasure = 3, Compaction = 4;
     private const int SlicesMax = 32;
 
     private readonly BackgroundTask<ManifestWritten>[] _tasks =
-        [new("an upload to", actor), new("retention in", actor), new("a repair in", actor), new("compaction in", actor)];
+    [
+        new("an upload to", actor), new("retention in", actor), new("a repair in", actor), new("an erasure in", actor),
+        new("compaction in", actor),
+    ];
 
     private readonly BackgroundTask<CompactionStep> _pass = new("compaction in", actor);
     private readonly int _epoch = replica.Raft.Epoch;
@@ -39,6 +42,8 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
         && (root.HasGarbage || (replica.Assignment.IsLeftAlone && root.Manifest.Length > 0 && root.Epoch != replica.Raft.Epoch));
 
     public AcceptedLoss? Loss { get; set; }
+
+    public RemoteErasureSchedule Erasures { get; } = new(actor, replica.Log);
 
     public bool IsRunning => _tasks[_last].IsRunning || IsCompacting;
 
@@ -107,7 +112,8 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
             _pass.Reset();
         }
         else if (!IsRunning && _pass.MayStart && (_last == Expiry || !IsDue(Expiry, committed))
-            && (_last == Repair || Loss is null) && _resources.Compactions.CurrentCount > 0)
+            && (_last == Repair || Loss is null) && (_last == Erasure || !IsDue(Erasure, committed))
+            && _resources.Compactions.CurrentCount > 0)
         {
             var isResumable = actor.PartitionContext.Peers.Supports(ClusterFeature.ResumableCompaction);
             var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock, isResumable);
@@ -136,6 +142,7 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
         Expiry => !IsCompacting && (IsSweepDue(root) || root.Summary.MayStartTombstoneRetention(LocalCleanEnd)
             || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, DeletionMs)),
         Repair => !IsCompacting && Loss is { IsWritten: false },
+        Erasure => !IsCompacting && Erasures.NextPass(root) is not null,
         _ => _compacted is not null,
     };
 
@@ -156,6 +163,7 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
             Upload => TryUpload(root),
             Expiry => EditAsync(root, ExpireAsync),
             Repair => EditAsync(root, editor => UndecodableObjects.GiveUpAsync(editor, loss!.Ranges)),
+            Erasure => EraseAsync(root, Erasures.NextPass(root)!),
             _ => EditAsync(root, _compacted!.ApplyAsync),
         };
 
@@ -168,6 +176,15 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
 
             return editor.ExpireAsync(topic, pendingBytes, keptFrom);
         }
+    }
+
+    /// <summary>A pass ends with a sweep, because an orphan may have the keys too.</summary>
+    private async Task<ManifestWritten> EraseAsync(RemoteRoot root, ErasurePass pass)
+    {
+        var objects = new CompactionObjects(replica.Tier.Objects, _resources.Cleaning, _clock, cancel);
+        var undecodable = replica.Tier.Undecodable;
+        var written = await EditAsync(root, async editor => pass = await new RemoteErasure(editor, objects, undecodable).RunAsync(pass));
+        return written with { Erasure = pass, NeedsSweep = written.NeedsSweep || pass.IsDone };
     }
 
     /// <summary>Only flushed records are uploaded, so that a power failure cannot give their offsets to others.</summary>

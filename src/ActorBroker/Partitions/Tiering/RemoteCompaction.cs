@@ -13,7 +13,7 @@ internal sealed class RemoteCompaction(
 {
     /// <summary>Limits the offset map, because it must fit into one array when it is saved.</summary>
     private const int KeysMax = 1 << 26;
-    private const int ListsAtOnce = 8;
+    private const int ListsAtOnce = CompactionObjects.ListsAtOnce;
 
     private readonly CompactionObjects _objects = new(editor.Objects, resources.Cleaning, clock, editor.Cancel);
     private readonly ArrayBufferWriter<byte> _read = new();
@@ -172,14 +172,7 @@ internal sealed class RemoteCompaction(
         return found.Length > countMax ? (found[..countMax], true) : (found, false);
     }
 
-    private async Task<AbortedTransaction[]> DownloadAsync(RemoteExtent segment)
-    {
-        var length = (int)segment.Bytes;
-        _read.ResetWrittenCount();
-        var aborted = await _objects.DownloadAsync(segment, _read.GetMemory(length)[..length]);
-        _read.Advance(length);
-        return aborted;
-    }
+    private Task<AbortedTransaction[]> DownloadAsync(RemoteExtent segment) => _objects.DownloadAsync(segment, _read);
 }
 
 /// <summary>What a step has written. Uploads may have added other segments meanwhile.</summary>

@@ -40,6 +40,12 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
         return (new ManifestRef(ObjectId.Parse(name)!.Value, bytes.Length), manifest);
     }
 
+    /// <summary>The partition that an object belongs to; null for any other object.</summary>
+    public static (Guid TopicId, int Number)? PartitionOf(string name) =>
+        name.Split('/') is ["topics", var id, var digits, ..] && Guid.TryParse(id, out var topic) && int.TryParse(digits, out var number)
+            ? (topic, number)
+            : null;
+
     public static bool IsLoss(Exception cause) =>
         cause is ObjectStoreException { Error: ObjectStoreError.NotFound or ObjectStoreError.Damaged };
 

@@ -21,6 +21,9 @@ internal sealed record RemoteRoot(
     /// encoding.</summary>
     public SweepPlan Sweep { get; init; }
 
+    /// <summary>Optional too, and follows those.</summary>
+    public ErasureProgress Erasure { get; init; }
+
     /// <summary>Where the next upload begins.</summary>
     public Offset End => new(Math.Max(Start, Summary.End));
 
@@ -40,6 +43,7 @@ internal sealed record RemoteRoot(
         {
             Sweep = HasMore() ? new(r.Long(), r.Int()) : default,
             Summary = HasMore() ? root.Summary with { Progress = CompactionProgress.Read(r) } : root.Summary,
+            Erasure = HasMore() ? new(r.Long(), r.Long(), r.Long()) : default,
         };
 
         bool HasMore() => r.BaseStream.Position < r.BaseStream.Length;
@@ -51,14 +55,19 @@ internal sealed record RemoteRoot(
         Manifest.Id.Write(writer);
         writer.Numbers(Manifest.Length);
         Summary.Write(writer);
-        if (Sweep != default || Summary.Progress != default)
+        if (Sweep != default || Summary.Progress != default || Erasure != default)
         {
             writer.Numbers(Sweep.AtMs, Sweep.Step);
         }
 
-        if (Summary.Progress != default)
+        if (Summary.Progress != default || Erasure != default)
         {
             Summary.Progress.Write(writer);
+        }
+
+        if (Erasure != default)
+        {
+            writer.Numbers(Erasure.Wanted, Erasure.AppliedTo, Erasure.DeletedTo);
         }
     });
 

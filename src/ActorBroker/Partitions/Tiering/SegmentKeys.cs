@@ -10,7 +10,16 @@ namespace ActorBroker.Partitions.Tiering;
 /// <param name="Fingerprints">Sorted. See <see cref="BatchCompactor.Fingerprints"/>.</param>
 internal sealed record SegmentKeys(ObjectId Segment, long FirstTombstone, long[] Fingerprints)
 {
+    /// <summary>A <see cref="FirstTombstone"/> that has expired for every compaction pass, so that none skips the segment.</summary>
+    private const long Uncompacted = -1;
+
     public bool HasTombstones => FirstTombstone < long.MaxValue;
+
+    /// <summary>The lists of version 1.3 lack the keys of delayed records, whose batches count as markers.</summary>
+    public bool HasAllKeys => FirstTombstone is Uncompacted or long.MaxValue;
+
+    public static SegmentKeys OfUncompacted(ObjectId segment, ReadOnlySpan<byte> batches) =>
+        Of(segment, batches) with { FirstTombstone = Uncompacted };
 
     public static SegmentKeys Of(ObjectId segment, ReadOnlySpan<byte> batches)
     {

@@ -77,6 +77,7 @@ internal sealed class TieredLog
     {
         var encoded = root.Encode();
         _context.Storage.Files.Replace(FilePath, RootFile.Encode(encoded));
+        if (root.Erasure.DeletedTo != (_root?.Erasure.DeletedTo ?? 0)) ForgetCached();
         (_root, Encoded) = (root, encoded);
         _context.Metrics.RemoteBytes = root.Summary.Bytes;
     }
@@ -106,6 +107,13 @@ internal sealed class TieredLog
 
     /// <summary>Limits a deletion that follows a peer's local log start, so that it keeps the records that are not uploaded yet.</summary>
     public Offset LimitDeletion(Offset before) => Active is { Manifest.Length: > 0 } root ? Offset.Min(before, root.End) : before;
+
+    /// <summary>Drops the partition's objects from the node's cache, which may have records that the object store no longer has.</summary>
+    public void ForgetCached()
+    {
+        var own = (_context.TopicId, _context.Name.Partition);
+        _context.Storage.Bucket.Cache.Forget(name => RemoteObjects.PartitionOf(name) == own);
+    }
 
     public void Stop() => _requests?.Dispose();
 }

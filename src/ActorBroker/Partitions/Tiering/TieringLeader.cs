@@ -52,7 +52,12 @@ internal sealed class TieringLeader : IDisposable
     public bool IsIdle => _proposal is null && !_jobs.IsRunning && _collector.IsIdle && _deletions.Count == 0 && ServesClients
         && Tier.Lost.IsEmpty && Tier.Undecodable.Ranges.IsEmpty && _jobs.Loss is null
         && (Tier.Active is not { } root ? !Settings.IsEnabled && Tier.Root?.Sweep.IsDue(NowMs) != true
-            : _wantedStart.Value <= root.Start && !(Settings.Uploads && root.End < Log.LastStable) && !_jobs.IsAnyDue(root));
+            : _wantedStart.Value <= root.Start && !(Settings.Uploads && root.End < Log.LastStable) && !_jobs.IsAnyDue(root)
+                && !_jobs.Erasures.IsPending(root));
+
+    /// <summary>Why work on the object store makes no progress; null if it does.</summary>
+    public string? Error => (Tier.Active is null ? null : _jobs.Error) ?? _collector.Error ?? _restore.Error
+        ?? (Tier.Active is { } root && _jobs.Erasures.IsPending(root) ? RemoteErasure.WhyImpossible(root, _actor.Topic) : null);
 
     private PartitionLog Log => _replica.Log;
 
@@ -90,6 +95,9 @@ internal sealed class TieringLeader : IDisposable
         return ReferenceEquals(_jobs.Loss ??= loss, loss);
     }
 
+    /// <inheritdoc cref="Maintenance.ErasurePace.Hurry"/>
+    public void HurryErasure(Offset end) => _jobs.Erasures.Pace.Hurry(end);
+
     public void AfterMessage(object message)
     {
         if (message is not (TierTick or Flushed or DeleteRecords or ApplyRetention or Reconfigure or Passivate) && !IsProposalCommitted())
@@ -98,7 +106,7 @@ internal sealed class TieringLeader : IDisposable
         }
 
         _leader.WriteStagedBatches();
-        _schedule.IsUrgent |= message is Passivate;
+        _schedule.IsUrgent |= message is Passivate || (Tier.Active is { } root && _jobs.Erasures.AwaitsUpload(root));
         _schedule.Update(Uploaded, Settings);
         Report();
         _tick?.Cancel();
@@ -135,11 +143,10 @@ internal sealed class TieringLeader : IDisposable
 
         Tier.Undecodable.Remove(Offset.Zero, Tier.Start);
         Tier.Lost.Recheck();
-        var error = (Tier.Active is null ? null : _jobs.Error) ?? _collector.Error ?? _restore.Error;
         _actor.PartitionContext.Storage.Bucket.Uploads.Report(
             new(_actor.PartitionContext.Name, Settings.Uploads
                 ? _jobs.BytesAfter(Uploaded)
-                : 0, _schedule.Overdue, error, [.. Tier.Undecodable.Describe(_actor.PartitionContext.Name), .. Tier.Lost.Descriptions]));
+                : 0, _schedule.Overdue, Error, [.. Tier.Undecodable.Describe(_actor.PartitionContext.Name), .. Tier.Lost.Descriptions]));
     }
 
     /// <summary>Also requires that the records before the proposal's no-op are flushed, because a power failure would drop the no-op
@@ -269,6 +276,9 @@ internal sealed class TieringLeader : IDisposable
         {
             Start = Offset.Max(Tier.Start, _wantedStart).Value,
             HasGarbage = root.HasGarbage && (!_collector.IsIdle || _jobs.NeedsOwnManifest),
+
+            // A deposed leader's upload can arrive until the first of the repeated sweeps.
+            Erasure = _jobs.Erasures.Advance(root, isCollected: root is { HasGarbage: false, Sweep: not { AtMs: > 0, Step: 0 } }),
         };
         if (_jobs.Finish(root) is { } written)
         {
@@ -280,6 +290,7 @@ internal sealed class TieringLeader : IDisposable
                 Manifest = written.Name,
                 Summary = written.Summary,
                 Sweep = written.Sweep,
+                Erasure = _jobs.Erasures.AfterJob(next.Erasure, written.Erasure),
                 HasGarbage = next.HasGarbage || written.NeedsSweep || written.Garbage.Count > 0,
             };
         }
@@ -289,6 +300,7 @@ internal sealed class TieringLeader : IDisposable
         if (Settings.DeletesAll && next == root && !_jobs.IsRunning && keepsKeyVersions)
         {
             _collector.Add([], withSweep: true);
+            _jobs.Erasures.Reset();
             var off = RemoteRoot.New(root.FirstEpoch, Log.Offsets.Start.Value);
             return off with { IsDisabled = true, HasGarbage = true, Sweep = SweepPlan.First(NowMs) };
         }

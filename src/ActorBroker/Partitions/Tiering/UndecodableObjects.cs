@@ -43,10 +43,7 @@ internal sealed class UndecodableObjects
         {
             using var batches = await objects.DownloadAsync(segment, cancel);
             var aborted = (await objects.IndexAsync(segment, cancel)).Aborted;
-            var kept = Without(batches.Bytes.Span, ranges);
-            byte[] content = [.. SegmentIndex.Of(kept, segment.Base, aborted).Encode(), .. kept];
-            added.Add(segment with { Id = editor.NextId(), Length = content.Length, Bytes = kept.Length });
-            await objects.Store.PutAsync(objects.SegmentName(added[^1].Id), content, cancel);
+            added.Add(await editor.PutInsteadAsync(segment, Without(batches.Bytes.Span, ranges), aborted));
         }
 
         await editor.ReplaceAsync(replaced, added);
@@ -89,7 +86,7 @@ internal sealed class UndecodableObjects
         return [.. joined.Take(RangesMax)];
     }
 
-    private static ReadOnlySpan<byte> Without(ReadOnlySpan<byte> batches, ImmutableArray<(Offset From, Offset End)> ranges)
+    private static ReadOnlyMemory<byte> Without(ReadOnlySpan<byte> batches, ImmutableArray<(Offset From, Offset End)> ranges)
     {
         var kept = new ArrayBufferWriter<byte>(batches.Length);
         for (var at = 0; at < batches.Length;)
@@ -102,6 +99,6 @@ internal sealed class UndecodableObjects
             at += batch.SizeInBytes;
         }
 
-        return kept.WrittenSpan;
+        return kept.WrittenMemory;
     }
 }

@@ -34,7 +34,9 @@ internal static class AuditedChanges
         DeleteRecordsRequest { Repair: >= 0 } body => body.Topics.SelectMany(
             topic => topic.Partitions,
             (topic, each) => $"{Truncate(topic.Name)}-{each.PartitionIndex}: {(body.Repair > 0 ? "accept the loss of" : "repair")} damage"),
-        DeleteRecordsRequest body => body.Topics.SelectMany(
+        DeleteRecordsRequest { Erase: { } erase } body => body.Topics.SelectMany(topic => topic.Partitions, (topic, each) =>
+            $"{Truncate(topic.Name)}-{each.PartitionIndex}: erase {MessageFormat.Count(erase.Keys.Count, "key")}"),
+        DeleteRecordsRequest { CheckErasure: null } body => body.Topics.SelectMany(
             topic => topic.Partitions, (topic, each) => $"{Truncate(topic.Name)}-{each.PartitionIndex}: before offset {each.Offset}"),
         AlterConfigsRequest body => body.Resources.SelectMany(Replaced),
         IncrementalAlterConfigsRequest body => body.Resources.SelectMany(resource => resource.Configs, (resource, config) =>

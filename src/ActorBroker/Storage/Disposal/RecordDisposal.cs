@@ -14,6 +14,9 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 {
     public const string FolderName = "trash";
 
+    /// <summary>Of the bytes that recovery has cut off a log.</summary>
+    public const string CutSuffix = ".log.cut";
+
     /// <summary>Null for storage without a node, where every removal counts as decided.</summary>
     private IDeletionDecisions? _decisions;
     private ILoggingAdapter _log = NoLogger.Instance;
@@ -111,7 +114,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         if (log.Recovery.SetAside.Count == 0 || TailRetention == TimeSpan.Zero || space.Shortage is not null) return;
         var what = $"the bytes of {Path.GetFileName(log.Folder)} that followed damage at offset {log.Recovery.End}";
         var target = Path.GetDirectoryName(Begin(SetAsideKind.Tail, log.Folder, what))!;
-        foreach (var name in files.ListFiles(log.Folder).Where(name => name.EndsWith(".log.cut", StringComparison.Ordinal)))
+        foreach (var name in files.ListFiles(log.Folder).Where(name => name.EndsWith(CutSuffix, StringComparison.Ordinal)))
         {
             Move(Path.Combine(log.Folder, name), Path.Combine(target, name));
         }

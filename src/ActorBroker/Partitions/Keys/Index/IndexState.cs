@@ -31,6 +31,9 @@ internal sealed class IndexState
 
     public CarriedRange Carried { get; set; }
 
+    /// <summary>The end of the last batch that erases keys.</summary>
+    public long ErasuresEnd { get; set; }
+
     public KeyPlacement Placement { get; private set; } = new();
 
     public IEnumerable<long> OpenProducers => _open.Keys;
@@ -60,6 +63,9 @@ internal sealed class IndexState
 
         state._openStarts.UnionWith(state._open.Values);
         state.Placement = KeyPlacement.Read(reader);
+
+        // Earlier releases wrote nothing here, and the rest of a page is zeros.
+        state.ErasuresEnd = reader.BaseStream.Length - reader.BaseStream.Position >= sizeof(long) ? reader.ReadInt64() : 0;
         return state;
     }
 
@@ -83,6 +89,7 @@ internal sealed class IndexState
         }
 
         Placement.Write(writer);
+        if (ErasuresEnd > 0) writer.Write(ErasuresEnd);
     }
 
     public IndexState Copy()
@@ -136,4 +143,8 @@ internal sealed class IndexState
 /// <summary>What may be deleted from a log without losing a version, because later batches carry those versions.</summary>
 /// <param name="Start">All records before it.</param>
 /// <param name="FinalEnd">The tombstones before it, and the predecessors of the counted records before it.</param>
-internal readonly record struct CarriedRange(long Start, long FinalEnd);
+internal readonly record struct CarriedRange(long Start, long FinalEnd)
+{
+    /// <summary>Marks a batch that erases keys.</summary>
+    public static readonly CarriedRange OfErasure = new(-1, 0);
+}

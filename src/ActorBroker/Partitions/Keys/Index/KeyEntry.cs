@@ -9,6 +9,13 @@ internal readonly record struct KeyHash(ulong High, uint Low)
 {
     public const int Bytes = 12;
 
+    /// <summary>A pseudo key whose "version" is the offset before which this key's records are erased. It is carried like any version, and
+    /// lies next to the key in a run.</summary>
+    public KeyHash ErasedEnd() => this with { Low = Low ^ 1 };
+
+    /// <summary>Likewise, a pseudo key with this key's highest erased version.</summary>
+    public KeyHash ErasedVersion() => this with { Low = Low ^ 2 };
+
     public static KeyHash Of(ReadOnlySpan<byte> key)
     {
         var hash = XxHash128.HashToUInt128(key);

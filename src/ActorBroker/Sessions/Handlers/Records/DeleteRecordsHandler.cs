@@ -19,6 +19,10 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
         {
             new RepairOperation(request).Start(body);
         }
+        else if (body.Erase is not null || body.CheckErasure is not null)
+        {
+            new ErasureOperation(request).Start(body);
+        }
         else
         {
             new Operation(request).Start(body);

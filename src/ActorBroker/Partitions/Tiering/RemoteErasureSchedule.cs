@@ -1,0 +1,55 @@
+using ActorBroker.Log;
+using ActorBroker.Partitions.Maintenance;
+using ActorBroker.Versions;
+
+namespace ActorBroker.Partitions.Tiering;
+
+/// <summary>Decides when the steps of <see cref="RemoteErasure"/> run, and keeps the root's <see cref="ErasureProgress"/>.</summary>
+/// <remarks>Owner: <see cref="TieringLeader"/>.</remarks>
+internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog log)
+{
+    private ErasurePass? _pass;
+
+    /// <summary>The end of the erasures that are due. Later ones must not postpone the pass by their need for an upload.</summary>
+    private long _target;
+
+    public ErasurePace Pace { get; } = new(actor.PartitionContext.Storage.Clock);
+
+    public bool IsPending(RemoteRoot root) => RemoteErasure.MayHold(root, actor.Topic, new Offset(WantedIn(root)));
+
+    public bool AwaitsUpload(RemoteRoot root) => _target > root.End.Value;
+
+    /// <returns>The pass whose next step is due, or null.</returns>
+    public ErasurePass? NextPass(RemoteRoot root) => _pass ??=
+        _target > root.Erasure.AppliedTo && !AwaitsUpload(root) ? new(new ErasedKeys(), root.Erasure.AppliedTo, root.End.Value) : null;
+
+    /// <param name="isCollected">No object is left that the committed manifest does not list.</param>
+    public ErasureProgress Advance(RemoteRoot committed, bool isCollected)
+    {
+        var (wanted, appliedTo) = (WantedIn(committed), committed.Erasure.AppliedTo);
+        if (wanted > appliedTo && _target <= appliedTo && Pace.TimeLeft(new Offset(appliedTo)) <= TimeSpan.Zero)
+        {
+            _target = wanted;
+        }
+
+        return new(wanted, appliedTo, isCollected ? appliedTo : committed.Erasure.DeletedTo);
+    }
+
+    /// <param name="pass">As a new manifest leaves it; null if another job has written that.</param>
+    public ErasureProgress AfterJob(ErasureProgress progress, ErasurePass? pass)
+    {
+        _pass = pass ?? _pass;
+        if (pass is not { IsDone: true }) return progress;
+
+        _pass = null;
+        Pace.OnPassEnded();
+        return progress with { AppliedTo = pass.End };
+    }
+
+    /// <summary>Tiering was turned off.</summary>
+    public void Reset() => (_pass, _target) = (null, 0);
+
+    /// <summary>A failover may have dropped the erasure that an inherited root names.</summary>
+    private long WantedIn(RemoteRoot root) => !actor.PartitionContext.Peers.Supports(ClusterFeature.Erasure) ? 0
+        : Math.Clamp(root.Erasure.Wanted, log.Erasures.End.Value, log.Offsets.End.Value);
+}

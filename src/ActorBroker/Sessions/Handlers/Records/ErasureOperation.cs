@@ -1,0 +1,170 @@
+using ActorBroker.Cluster;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Partitions.Keys;
+using ActorBroker.Partitions.Keys.Index;
+using ActorBroker.Partitions.Maintenance;
+using ActorBroker.Storage.Disposal;
+using ActorBroker.Topics;
+using ActorBroker.Undo;
+using ActorBroker.Versions;
+
+namespace ActorBroker.Sessions.Handlers.Records;
+
+/// <summary>Erases keys of one partition on its leader, or tells on any node whether their bytes are gone there.</summary>
+/// <remarks>It is a DeleteRecords request with a tagged field, because it needs the same permission. Its offset is 0, so a node that does
+/// not know the tag deletes nothing.</remarks>
+internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOperation(request)
+{
+    private const int OfReplica = 0, OfCopies = 1, ReceiptBytesMax = 8 * ByteSizes.MiB;
+
+    private readonly DeleteRecordsResponse _response = new() { Erasure = new() };
+    private EraseCopies? _copies;
+
+    protected override IResponse Response => _response;
+
+    private DeleteRecordsResponse.ErasureData Result => _response.Erasure!;
+
+    public void Start(DeleteRecordsRequest body)
+    {
+        var image = Request.Node.Metadata.Current;
+        _response.Topics = body.Topics.ConvertAll(topic => new DeleteRecordsResponse.DeleteRecordsTopicResult
+        {
+            Name = topic.Name,
+            Partitions = topic.Partitions.ConvertAll(
+                each => new DeleteRecordsResponse.DeleteRecordsPartitionResult { PartitionIndex = each.PartitionIndex, LowWatermark = -1 }),
+        });
+        if (body.Topics is not [{ Name: var name, Partitions: [{ PartitionIndex: var number }] }])
+        {
+            Refuse(ErrorCode.InvalidRequest, "an erasure concerns one partition");
+        }
+        else if (body.Erase is { } command)
+        {
+            Erase(image, new TopicPartition(name, number), command);
+        }
+        else
+        {
+            Check(image, new TopicPartition(name, number), body.CheckErasure!);
+        }
+
+        RespondWhenAllReplied();
+    }
+
+    protected override void ApplyReply(int subRequest, IReply reply)
+    {
+        switch (reply)
+        {
+            case KeysErased erased:
+                (Result.Receipt, Result.Versions) = (erased.Receipt, [.. erased.Versions]);
+                break;
+            case ErasureChecked { Pending: null } when subRequest == OfReplica:
+                // Not earlier, because retention may move a segment to the trash before the pass reaches it.
+                SendSubRequest(OfCopies, Request.Node.Trash, _copies!);
+                break;
+            case ErasureChecked progress:
+                Result.Reason = progress.Pending;
+                break;
+            case ErasureRefused refused:
+                Refuse(refused.IsTransient ? ErrorCode.OffsetNotAvailable : ErrorCode.InvalidRequest, refused.Reason);
+                break;
+            default:
+                Refuse(((FetchRefused)reply).Error.ToErrorCode(), "the replica is not available");
+                break;
+        }
+    }
+
+    protected override void ApplyTimeout(int subRequest) => Refuse(ErrorCode.RequestTimedOut, "the node is still at work");
+
+    private static IEnumerable<string> OtherCopiesOf(ClusterImage image, TopicImage topic, TopicSettings settings)
+    {
+        yield return "backups, volume snapshots, and the disks of decommissioned nodes";
+        yield return "other clusters that link to the topic or mirror it";
+        yield return "sinks, other topics, dead letters, and whatever else its consumers have stored";
+        if (settings.Table.IsEnabled || settings.Table.Offsets.Length > 0) yield return $"the table {topic.Name}";
+        if (settings.Tiering.IsEnabled) yield return "earlier versions and replicas of objects, if the bucket keeps any";
+        foreach (var entry in image.Trash.Values.Where(each => each.Name == topic.Name && each.TopicId != topic.Id))
+        {
+            yield return $"a deleted topic of the same name, in the trash as {entry.Id}";
+        }
+    }
+
+    private void Erase(ClusterImage image, TopicPartition name, DeleteRecordsRequest.EraseCommand command)
+    {
+        if (Request.Node.Partitions.FindLeader(name) is not { Fenced: null } route || image.Topic(route.TopicId) is not { } topic)
+        {
+            Refuse(MissingRoute.ErrorFor(Request.Node, name), null);
+            return;
+        }
+
+        var (keys, partitioner) = (route.Settings.Keys, KeySettings.PartitionerIn(topic.Configs) ?? KeyNames.Murmur2Partitioner);
+        var (error, reason) = command is not { Keys.Count: > 0 and <= KeyNames.ErasedPerRequestMax, ThroughVersion: > 0 }
+                ? (ErrorCode.InvalidRequest, $"a request erases 1 to {KeyNames.ErasedPerRequestMax} keys, through version 1 or higher")
+            : !image.Supports(ClusterFeature.Erasure) ? (ErrorCode.InvalidRequest, ClusterFeature.Erasure.Refusal)
+            : TopicNames.IsInternal(name.Topic) ? (ErrorCode.InvalidTopicException, $"{name.Topic} is an internal topic")
+            : route.Settings.Link.WhyReadOnly(name.Topic) is { } readOnly ? (ErrorCode.InvalidRequest, readOnly)
+            : !KeySettings.IsIndexedIn(topic.Configs)
+                ? (ErrorCode.InvalidConfig, $"topic {name.Topic} has no key index: set {KeyNames.Index}=true")
+            : keys.IsMisplaced ? (ErrorCode.InvalidConfig, KeySettings.ProblemIn(name.Topic, keys.Status))
+            : keys.IsChecking || !keys.IsIndexed ? (ErrorCode.OffsetNotAvailable, KeySettings.WhyChecking)
+            : command.Keys.Exists(each => KeyPartitioner.PartitionOf(partitioner, each.Key.Span, topic.Partitions.Length) != name.Partition)
+                ? (ErrorCode.InvalidRecord, $"{partitioner} puts a key in another partition")
+            : (ErrorCode.None, null);
+        if (error != ErrorCode.None)
+        {
+            Refuse(error, reason);
+            return;
+        }
+
+        (Result.TopicId, Result.OtherCopies) = (topic.Id, [.. OtherCopiesOf(image, topic, route.Settings)]);
+        var hashes = command.Keys.ConvertAll(each => KeyHash.Of(each.Key.Span));
+        SendSubRequest(OfReplica, route.Actor, new EraseKeys(Request.SubRequestId(OfReplica), hashes, command.ThroughVersion));
+    }
+
+    private void Check(ClusterImage image, TopicPartition name, DeleteRecordsRequest.ErasureCheck check)
+    {
+        List<(Offset, LeaderEpoch)> batches = [];
+        var receipts = new BatchSequence(check.Receipts.Length <= ReceiptBytesMax ? check.Receipts.Span : default, int.MaxValue);
+        while (receipts.MoveNext() && receipts.Current is { BaseOffset.Value: >= 0 and < long.MaxValue } batch
+            && VersionBatch.TryRead(batch, out _))
+        {
+            batches.Add((batch.BaseOffset, batch.Epoch));
+        }
+
+        _copies = new EraseCopies(Request.SubRequestId(OfCopies), check.TopicId, name, check.Receipts.ToArray());
+        Result.Nodes = [.. image.Nodes.Keys.Select(node => node.Value).Order()];
+        if (image.FateOf(check.TopicId) is TopicFate.Trashed or TopicFate.Deleted)
+        {
+            Refuse(ErrorCode.InvalidRequest, $"the topic was deleted: run `actorbroker trash purge {name.Topic}` if the trash has it");
+        }
+        else if (image.Topic(check.TopicId) is not { } topic)
+        {
+            Result.Reason = "the node does not know the topic yet";
+        }
+        else if (batches.Count == 0 || receipts.BytesRead != check.Receipts.Length || topic.Name != name.Topic
+            || image.Partition(name) is not { } partition || !image.Supports(ClusterFeature.Erasure))
+        {
+            Refuse(ErrorCode.InvalidRequest, $"this is no erasure of {name}");
+        }
+        else if (!partition.IsWith(Request.Node.Node))
+        {
+            SendSubRequest(OfCopies, Request.Node.Trash, _copies);
+        }
+        else if (Request.Node.Partitions.Find(name) is { Fenced: null } route && route.TopicId == topic.Id)
+        {
+            SendSubRequest(OfReplica, route.Actor, new CheckErasure(Request.SubRequestId(OfReplica), batches));
+        }
+        else
+        {
+            Result.Reason = "the replica is offline";
+        }
+    }
+
+    private void Refuse(ErrorCode error, string? reason)
+    {
+        _response.Topics.ForEach(topic => topic.Partitions.ForEach(each => each.ErrorCode = (short)error));
+        Result.Reason = reason;
+    }
+}
