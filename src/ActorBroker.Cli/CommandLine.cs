@@ -93,6 +93,7 @@ internal static class CommandLine
             ProduceCommand.Create(io),
             ConsumeCommand.Create(io),
             GetCommand.Create(io),
+            EraseCommand.Create(io),
             QueryCommand.Create(io),
             ConnectCommand.Create(io),
             BackupCommand.Create(io),

@@ -128,7 +128,10 @@ internal sealed class KeyReader(BrokerAdmin admin, TopicPartition partition)
             record.Version, partition.Partition, record.Offset,
             DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(record.Timestamp, -1, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),
             record.Value, record.Headers.ConvertAll(header => new KeyHeader(Encoding.UTF8.GetString(header.Name.Span), header.Value))));
-        var page = new KeyPage(result.Version, records, result.NextVersion > 0 ? result.NextVersion : null);
+        var page = new KeyPage(result.Version, records, result.NextVersion > 0 ? result.NextVersion : null)
+        {
+            ErasedVersion = result.ErasedVersion,
+        };
         return new KeyResponse(page, result.Partitioner, result.PartitionCount);
     }
 

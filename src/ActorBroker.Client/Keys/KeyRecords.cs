@@ -17,7 +17,11 @@ public sealed record KeyRecord(
 /// <summary>A part of a key's history, oldest record first. Compaction and retention leave gaps in it.</summary>
 /// <param name="Version">The key's current version; 0 if it was never written.</param>
 /// <param name="NextVersion">Where the next page begins; null after the last page.</param>
-public sealed record KeyPage(long Version, IReadOnlyList<KeyRecord> Records, long? NextVersion);
+public sealed record KeyPage(long Version, IReadOnlyList<KeyRecord> Records, long? NextVersion)
+{
+    /// <summary>The key's records up to this version were erased on purpose; 0 if none was.</summary>
+    public long ErasedVersion { get; init; }
+}
 
 /// <summary>The result of an append to a key.</summary>
 /// <param name="Version">The version of the last appended record; −1 after an unconditional append.</param>

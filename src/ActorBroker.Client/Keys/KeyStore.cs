@@ -15,8 +15,11 @@ public sealed class KeyStore
     public const string VersionHeader = KeyNames.Version;
 
     private readonly KeyRouter _router;
+    private readonly KeyEraser _eraser;
+    private readonly BrokerAdmin _admin;
 
-    internal KeyStore(BrokerAdmin admin, string topic) => (Topic, _router) = (topic, new KeyRouter(admin, topic));
+    internal KeyStore(BrokerAdmin admin, string topic) =>
+        (Topic, _admin, _router, _eraser) = (topic, admin, new KeyRouter(admin, topic), new KeyEraser(admin, topic));
 
     public string Topic { get; }
 
@@ -88,5 +91,31 @@ public sealed class KeyStore
 
         ct.ThrowIfCancellationRequested();
         return _router.AppendAsync(new KeyAppend(key, expectedVersion, records)).WaitAsync(ct);
+    }
+
+    /// <summary>Erases a key's records for good, and completes when reads by key no longer return them. Offsets and the key's version
+    /// stay. It needs Delete on the topic, and can be repeated after a failure.</summary>
+    /// <param name="throughVersion">The last version to erase, from 1. By default all are, with the key's delayed records.</param>
+    public Task<KeyErasure> EraseAsync(ReadOnlyMemory<byte> key, long throughVersion = long.MaxValue, CancellationToken ct = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(throughVersion);
+        return _eraser.EraseAsync([key], throughVersion, ct);
+    }
+
+    /// <summary>Like <see cref="EraseAsync"/>, for all records of 1 to 100,000 keys. After a failure, some may be erased.</summary>
+    public Task<KeyErasure> EraseManyAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        ArgumentOutOfRangeException.ThrowIfZero(keys.Count);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(keys.Count, KeyNames.ErasedPerCallMax);
+        return _eraser.EraseAsync(keys, long.MaxValue, ct);
+    }
+
+    /// <summary>The erasure of this topic with a <see cref="KeyErasure.Id"/>, to wait for. Its versions and copies are empty.</summary>
+    /// <exception cref="FormatException">The text is no such ID.</exception>
+    public KeyErasure GetErasure(string id)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        return new KeyErasure(_admin, Topic, [.. id.Split('~').Select(ErasureReceipt.Parse)], [], []);
     }
 }

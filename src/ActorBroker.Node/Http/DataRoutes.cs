@@ -23,8 +23,8 @@ internal sealed class DataRoutes(BrokerNode node, InternalClient client, Request
 
     public static Task RefuseOtherTopicRouteAsync(HttpContext context, HttpCaller caller, CancellationToken ct) =>
         throw HttpRefusal.NotFound(
-            "Below /topics there are POST /topics/NAME; GET, PUT and DELETE /topics/NAME/keys/KEY; and GET /topics/NAME/keys/KEY/history. "
-            + "Write a slash in a key as %2F.");
+            "Below /topics there are POST /topics/NAME; GET, PUT and DELETE /topics/NAME/keys/KEY; GET /topics/NAME/keys/KEY/history; "
+            + "POST /topics/NAME/keys/KEY/erase; and GET /topics/NAME/erasures/ID. Write a slash in a key as %2F.");
 
     public async Task ProduceAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
     {

@@ -101,6 +101,36 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
             : throw HttpRefusal.BadRequest("If-Match and If-None-Match need one record with a key, without batch and partition.");
     }
 
+    public async Task EraseAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
+    {
+        var (keys, key, response) = (Erasable(context, caller), KeyOf(context, fromEnd: 2), context.Response);
+        if (context.Request.Query.Keys.Any(name => name != Hex) || IsConditional(context.Request))
+        {
+            throw HttpRefusal.BadRequest("An erasure takes no condition, and only hex. To wait, poll the address in its Location header.");
+        }
+
+        caller.Audit("DeleteRecords", $"{keys.Topic}: erase 1 key", refusal: null);
+        var erasure = await keys.EraseAsync(key, ct: ct);
+        var status = $"/topics/{keys.Topic}/erasures/{erasure.Id}";
+        (response.StatusCode, response.Headers.Location) = (StatusCodes.Status202Accepted, status);
+        await response.WriteAsJsonAsync(
+            new { Version = erasure.Versions[0], Status = status, erasure.OtherCopies }, HttpApi.Json, context.RequestAborted);
+    }
+
+    public async Task CheckErasureAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
+    {
+        try
+        {
+            var pending = await Erasable(context, caller).GetErasure(context.Parameter("id")).GetPendingAsync(ct);
+            context.Response.Headers.CacheControl = "no-store";
+            await context.Response.WriteAsJsonAsync(new { Complete = pending.Count == 0, pending }, HttpApi.Json, context.RequestAborted);
+        }
+        catch (FormatException malformed)
+        {
+            throw HttpRefusal.BadRequest(malformed.Message);
+        }
+    }
+
     private static string TagOf(long version) => string.Create(CultureInfo.InvariantCulture, $"\"{version}\"");
 
     private static long? VersionOf(string tag) =>
@@ -112,7 +142,7 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         ([], ["*"]) => 0,
         ([{ } tag], []) when VersionOf(tag) is { } version => version,
         _ => throw HttpRefusal.BadRequest(
-            "The condition is not supported. Send If-Match with one version, such as \"3\", or If-None-Match: * for a new key."),
+            "The condition is not supported. Send If-Match with one version, such as \"3\", or If-None-Match: * for a key without a value."),
     };
 
     private static long? NumberOf(IQueryCollection query, string name, long max) => (string?)query[name] is not { } text ? null
@@ -156,6 +186,13 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         return KeysOf(topic);
     }
 
+    private KeyStore Erasable(HttpContext context, HttpCaller caller)
+    {
+        var topic = context.Parameter("topic");
+        caller.Demand("DeleteRecords", new RequiredPermission(AccessOperation.Delete, ResourceKind.Topic, topic));
+        return KeysOf(topic);
+    }
+
     private KeyStore KeysOf(string topic) => node.Metadata.Current.Topic(topic) is null
         ? throw HttpRefusal.NotFound($"There is no topic {topic}. Create it: actorbroker topics create {topic} --config key.index=true")
         : client.Client.Keys(topic);
@@ -166,6 +203,11 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         var (keys, expected, response) = (KeysOf(record.Topic), ExpectedVersionOf(context.Request.Headers), context.Response);
         var (key, bytes) = (record.Key!, record.Key!.Length + (record.Value?.Length ?? 0));
         caller.Produce(node.Services, bytes);
+        if (context.Request.Headers.IfNoneMatch.Count > 0 && await keys.GetLatestAsync(key, ct) is { Records: not [{ Value: { } }] } absent)
+        {
+            expected = absent.Version;    // a deleted key does not exist either
+        }
+
         try
         {
             KeyHeader[] headers = [.. record.Headers!.Select(header => new KeyHeader(header.Key, MemoryOf(header.Value)))];

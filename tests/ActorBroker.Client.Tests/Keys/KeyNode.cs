@@ -10,7 +10,11 @@ namespace ActorBroker.Client.Tests.Keys;
 /// <summary>A node whose key indexes have so little memory that a few hundred records make them write and merge runs.</summary>
 public sealed class KeyNode : IAsyncLifetime
 {
-    private const string Settings = "broker.partition.key-index-memory = 256 KiB, broker.storage.retention-check-interval = 200ms";
+    private const string Settings = """
+        broker.partition.key-index-memory = 256 KiB
+        broker.storage.retention-check-interval = 200ms
+        broker.cluster.trash-retention = 1h
+        """;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-keys-");
     private BrokerNode _node = null!;
@@ -19,6 +23,8 @@ public sealed class KeyNode : IAsyncLifetime
     public BrokerClient Client { get; private set; } = null!;
 
     public BrokerAdmin Admin => Client.Admin;
+
+    public string Folder => _folder.FullName;
 
     public BrokerNode Node => _node;
 

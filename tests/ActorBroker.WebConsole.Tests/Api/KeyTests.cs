@@ -37,6 +37,28 @@ public sealed class KeyTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task A_key_that_was_deleted_or_erased_can_be_created_again()
+    {
+        const string Key = "/topics/people/keys/alice";
+        var cluster = await fixture.UnsecuredAsync();
+        var api = cluster.Api;
+        await CreateIndexedAsync(cluster, "people");
+        await SendAsync(api, "PUT", Key, "tea");
+        await SendAsync(api, "DELETE", Key);
+        Assert.Equal((OK, "\"3\""), (await SendAsync(api, "PUT", Key, "milk", "If-None-Match: *")).Head);
+        Assert.Equal(BadRequest, (await SendAsync(api, "POST", $"{Key}/erase", null, "If-Match: \"1\"")).Head.Status);
+
+        var (head, body) = await SendAsync(api, "POST", $"{Key}/erase");
+
+        Assert.Equal(Accepted, head.Status);
+        Assert.Equal((NotFound, "\"3\""), (await SendAsync(api, "GET", Key)).Head);
+        var status = (string)JsonNode.Parse(body)!["status"]!;
+        await Eventually.TrueAsync(async () => (await SendAsync(api, "GET", status)).Body == """{"complete":true,"pending":[]}""");
+        Assert.Equal(BadRequest, (await SendAsync(api, "GET", "/topics/people/erasures/1")).Head.Status);
+        Assert.Equal((OK, "\"4\""), (await SendAsync(api, "PUT", Key, "figs", "If-None-Match: *")).Head);
+    }
+
+    [Fact]
     public async Task A_key_in_the_path_is_decoded_once()
     {
         var cluster = await fixture.UnsecuredAsync();

@@ -30,7 +30,7 @@ internal sealed class GetCommand
 
     private async Task RunAsync(CommandContext context)
     {
-        var (topic, key, ct) = (context.Get(_topic), KeyOf(context), context.Cancellation);
+        var (topic, key, ct) = (context.Get(_topic), KeyOf(context.Get(_key), context.Get(_hex)), context.Cancellation);
         await context.Admin.TopicAsync(topic, ct);
         var keys = context.Admin.Keys(topic);
         var decoder = context.Get(_decode) || context.Get(_registry) is not null
@@ -49,9 +49,11 @@ internal sealed class GetCommand
 
         if (count == 0)
         {
-            var (version, subject) = (await keys.GetVersionAsync(key, ct), $"key '{context.Get(_key)}' of topic {topic}");
+            var page = await keys.GetLatestAsync(key, ct);
+            var (version, subject) = (page.Version, $"key '{context.Get(_key)}' of topic {topic}");
             throw new CliException(
                 version == 0 ? $"{subject} has no records"
+                : page.ErasedVersion == version ? $"{subject} was erased, and its version is {version}"
                 : isHistory ? $"{subject} has no records from version {context.Get(_from) ?? 1} on; its version is {version}"
                 : $"{subject} has no value: it was deleted or has expired, and its version is {version}");
         }
@@ -79,15 +81,15 @@ internal sealed class GetCommand
         output.Write("\n"u8);
     }
 
-    private byte[] KeyOf(CommandContext context)
+    public static byte[] KeyOf(string text, bool isHex)
     {
         try
         {
-            return context.Get(_hex) ? Convert.FromHexString(context.Get(_key)) : Encoding.UTF8.GetBytes(context.Get(_key));
+            return isHex ? Convert.FromHexString(text) : Encoding.UTF8.GetBytes(text);
         }
         catch (FormatException)
         {
-            throw new UsageException($"'{context.Get(_key)}' is not hexadecimal: with --hex, write pairs of 0 to 9 and a to f");
+            throw new UsageException($"'{text}' is not hexadecimal: with --hex, write pairs of 0 to 9 and a to f");
         }
     }
 }

@@ -1,0 +1,119 @@
+using ActorBroker.Tests.Support;
+using static ActorBroker.Client.Tests.Keys.KeyNode;
+
+namespace ActorBroker.Client.Tests.Keys;
+
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class ErasureTests(KeyNode node) : IClassFixture<KeyNode>
+{
+    private static readonly byte[] Ann = Bytes("ann"), Bob = Bytes("bob");
+
+    [Fact]
+    public async Task Only_the_segments_with_the_key_are_rewritten_and_its_text_is_gone_too()
+    {
+        var keys = await node.CreateAsync("segments", 1, "key.index=true", "segment.bytes=1048576");
+        foreach (var key in (string[])["first-key", "secret-key", "last-key"])
+        {
+            await keys.AppendAsync(Bytes(key), 0, Values(new string('x', 900_000)));
+        }
+
+        var untouched = Assert.Single(FilesWith("first-key"));
+        var writtenAt = File.GetLastWriteTimeUtc(untouched);
+        await EraseAsync(keys, Bytes("secret-key"));
+
+        Assert.Empty(FilesWith("secret-key"));
+        Assert.Equal(writtenAt, File.GetLastWriteTimeUtc(untouched));
+        Assert.Equal(2, (await keys.GetAsync(Bytes("last-key")))!.Offset);
+    }
+
+    [Fact]
+    public async Task Later_versions_keep_their_numbers_also_if_they_were_counted_and_the_index_is_lost()
+    {
+        var keys = await node.CreateAsync("prefix", 1);
+        await node.ProduceAsync("prefix", 0, Batch(("ann", null), ("ann", null), ("ann", null)));
+        await node.Admin.AlterConfigsAsync("prefix", Configs("key.index=true"));
+        await keys.AppendAsync(Ann, 3, Values("4"));
+
+        await EraseAsync(keys, Ann, throughVersion: 2);
+        await EraseAsync(keys, Ann, throughVersion: 1);
+        await node.RestartAsync(() => Array.ForEach(
+            Directory.GetDirectories(node.Folder, "keys", SearchOption.AllDirectories), each => Directory.Delete(each, recursive: true)));
+
+        var page = await node.Client.Keys("prefix").ReadAsync(Ann);
+        Assert.Equal((4, 2), (page.Version, page.ErasedVersion));
+        Assert.Equal([(3L, 2L), (4L, 3L)], page.Records.Select(record => (record.Version, record.Offset)));
+    }
+
+    [Fact]
+    public async Task Many_keys_are_found_under_the_partitioner_of_librdkafka()
+    {
+        var keys = await node.CreateAsync("crc", 2, "key.index=true", "key.partitioner=crc32");
+        ReadOnlyMemory<byte>[] all = [.. Enumerable.Range(0, 2500).Select(number => Bytes($"k{number}"))];
+        await Task.WhenAll(all.Select(key => keys.AppendAsync(key, 0, Values("one of many"))));
+
+        var erasure = await keys.EraseManyAsync([Ann, .. all, all[0]]);
+
+        Assert.Equal([0L, .. Enumerable.Repeat(1L, 2501)], erasure.Versions);
+        Assert.All(await Task.WhenAll(all.Select(key => keys.GetAsync(key))), Assert.Null);
+        await Eventually.GetAsync(() => keys.GetErasure(erasure.Id).GetPendingAsync(), pending => pending.Count == 0);
+        Assert.Empty(FilesWith("one of many"));
+    }
+
+    [Fact]
+    public async Task A_delayed_record_is_not_delivered_even_before_its_segment_is_rewritten()
+    {
+        var keys = await node.CreateAsync("delayed", 1, "key.index=true");
+        await EraseAsync(keys, Bytes("the next pass waits"));
+        await keys.AppendAsync(Ann, KeyStore.AnyVersion, [Delayed("in an hour", "1h"), Delayed("due soon", "2s")]);
+        await keys.AppendAsync(Ann, KeyStore.AnyVersion, Values("now"));
+        var refused = await Assert.ThrowsAsync<BrokerException>(() => keys.EraseAsync(Ann, throughVersion: 1));
+
+        await keys.EraseAsync(Ann);
+        await keys.AppendAsync(Bob, KeyStore.AnyVersion, [Delayed("kept", "2s")]);
+        await Eventually.TrueAsync(async () => await keys.GetAsync(Bob) is not null);
+
+        Assert.Contains("delayed records", refused.Message, StringComparison.Ordinal);
+        Assert.Null(await keys.GetAsync(Ann));
+        Assert.NotEmpty(FilesWith("in an hour"));
+        await EraseAsync(keys, Ann);
+        Assert.Empty(FilesWith("in an hour"));
+
+        static KeyValue Delayed(string value, string delay) => new(Bytes(value), [new KeyHeader("deliver-after", Bytes(delay))]);
+    }
+
+    [Fact]
+    public async Task The_trash_loses_the_key_and_keeps_the_others()
+    {
+        var keys = await node.CreateAsync("shortened", 1, "key.index=true");
+        await keys.AppendAsync(Ann, 0, Values("trashed secret"));
+        await keys.AppendAsync(Bob, 0, Values("trashed order"));
+        await node.Admin.AlterConfigsAsync("shortened", Configs("retention.ms=1"));
+        await Eventually.TrueAsync(() => Directory.GetFiles(node.Folder, "*.log", SearchOption.AllDirectories)
+            .Any(path => path.Contains(".removed", StringComparison.Ordinal)));
+
+        await EraseAsync(keys, Ann);
+
+        Assert.Empty(FilesWith("trashed secret"));
+        Assert.Contains(".removed", Assert.Single(FilesWith("trashed order")), StringComparison.Ordinal);
+        await node.Admin.DeleteTopicAsync("shortened");
+    }
+
+    private static async Task EraseAsync(KeyStore keys, byte[] key, long throughVersion = long.MaxValue)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1), TimeProvider.System);
+        await (await keys.EraseAsync(key, throughVersion)).WaitAsync(ct: timeout.Token);
+    }
+
+    private string[] FilesWith(string text) => Array.FindAll(Directory.GetFiles(node.Folder, "*.log*", SearchOption.AllDirectories), path =>
+    {
+        try
+        {
+            using var file = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+            return file.ReadToEnd().Contains(text, StringComparison.Ordinal);
+        }
+        catch (IOException moved) when (moved is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return false;
+        }
+    });
+}
