@@ -12,7 +12,7 @@ public sealed class GeneratedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Gate)]
     public Task The_fixed_seeds_and_the_stored_scripts_have_no_new_failure() => Task.WhenAll(
         CheckAsync("--scenario settings", "--scenario undo --runs 6", "--script Scripts/regressions.txt",
-            "--script Scripts/expected-failures.txt"),
+            "--script Scripts/expected-failures.txt", "--scenario erase --runs 4"),
         CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20", "--scenario upgrade --part 1/3"));
 
     [Fact]
@@ -24,6 +24,9 @@ public sealed class GeneratedTests(ITestOutputHelper output)
 
     [Fact]
     public Task More_mistakes_are_undone() => CheckAsync("--scenario undo --seed 7 --runs 60");
+
+    [Fact]
+    public Task More_keys_are_erased() => CheckAsync("--scenario erase --seed 5 --runs 60");
 
     [Fact]
     public Task More_swarm_seeds_have_no_new_failure() => CheckAsync("--scenario swarm --seed 21 --runs 60");

@@ -20,6 +20,8 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
 
     public required UndoSteps Undo { get; init; }
 
+    public required ErasureSteps Erasures { get; init; }
+
     public required ClientState State { get; init; }
 
     public required ServedBatchChecker Served { get; init; }
@@ -95,6 +97,7 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
 
         await run.PauseAsync(3);    // for delays, uploads, retention and compaction
         if (topic.HasAcceptedLoss) await run.TryAsync(ScriptContext.StepTimeout, () => OperatorSteps.AbortHangingAsync(topic));
+        await Erasures.CheckAsync(topic);
         await readers.CheckAsync(topic);
     }
 }

@@ -49,11 +49,12 @@ internal sealed class ReplicaCheck(ScriptContext run)
         run.Report(SymptomKind.Unrepaired, "", $"no scrub of node {node.Id} is clean");
     }
 
-    /// <summary>A scrub does not compare compacted topics, or what has left the disks.</summary>
+    /// <summary>A scrub does not compare compacted topics, those with erased keys, or what has left the disks.</summary>
     private async Task RequireDifferenceAsync()
     {
         var topics = Nodes.SelectMany(node => node.Alarms).Where(IsOfLostMarker).SelectMany(alarm => run.TopicsOf(alarm.Topic));
-        if (topics.Any(topic => !topic.WasCompacted && !topic.MayHave("remote.storage.enable", "true"))
+        if (topics.Any(topic => !topic.WasCompacted && !topic.MayHave("remote.storage.enable", "true")
+                && !topic.Sent.Any(record => record.MayBeErased))
             && !(await Task.WhenAll(Nodes.Select(node => OperatorSteps.ScrubAsync(run, node)))).Contains(false))
         {
             run.Report(SymptomKind.Wrong, "", "no scrub notices that some replicas lack a transaction marker");

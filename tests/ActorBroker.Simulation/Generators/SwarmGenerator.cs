@@ -44,7 +44,7 @@ internal sealed class SwarmGenerator
     private readonly List<string> _steps = [];
     private readonly HashSet<int> _down = [];
     private readonly int[] _nodes;
-    private readonly bool _drains, _upgrades;
+    private readonly bool _drains, _upgrades, _erases;
     private readonly string? _mistake;
     private readonly string[] _topics = ["a", "b", "c"];
     private readonly string[] _faults, _endings, _changes, _actions, _settings, _ways, _shapes;
@@ -55,7 +55,7 @@ internal sealed class SwarmGenerator
         _nodes = [.. Enumerable.Range(1, _random.OneOf(1, 1, 3, 3, 3, 3, 3, 3, 3, 5))];
         _faults = [.. LastingFaults.SelectMany(kind => Some(kind, 2 * kind.Length))];
         (_endings, _changes, _actions) = (Some(Endings, 3), Some(OfflineChanges, 7), Some(Actions, 5));
-        (_drains, _upgrades) = (_random.OneIn(3), seed % 5 == 0);
+        (_drains, _upgrades, _erases) = (_random.OneIn(3), seed % 5 == 0, seed % 4 == 3);
         _mistake = seed % 5 == 1 ? UndoGenerator.Mistakes[seed % UndoGenerator.Mistakes.Length] : null;
         (_ways, _shapes) = (Some(TopicChoices.Ways, 4), Some(TopicChoices.Shapes.Except(["large", "limit", "oversized"]), 4));
 
@@ -82,6 +82,7 @@ internal sealed class SwarmGenerator
             _steps.Add($"topic {topic} leader={(at % _nodes.Length) + 1} {reads} {string.Join(' ', _settings.Select(ChoiceOf))}");
         }
 
+        if (_erases) _steps.Add($"alter * {TopicChoices.Settings["keys"][^1]}");
         var linked = string.Join(' ', _settings.Except(["table"]).Select(ChoiceOf));
 
         // A link rightly stops if its source removes markers or tombstones during an outage of the target.
@@ -158,6 +159,7 @@ internal sealed class SwarmGenerator
     {
         if (_down.Count == _nodes.Length || (2 * _down.Count > _nodes.Length && !_random.OneIn(4))) return;
         foreach (var action in _random.Shuffled(Some(_actions, 2))) Add(action, _random.OneOf(_nodes));
+        if (_erases && _random.OneIn(2)) _steps.Add($"erase * key=k{_random.Next(5)}");
         Write();
     }
 

@@ -86,7 +86,7 @@ internal sealed class Readers(ScriptContext run)
             run.Report(SymptomKind.Wrong, topic.Name, $"offset {first.Offset} is back after a deletion before {topic.DeletedBefore}");
         }
 
-        var lasting = topic.Acknowledged.Where(each => !topic.WasCompacted && !each.MayBeDeleted).Select(each => each.Offset).ToHashSet();
+        var lasting = topic.Acknowledged.Where(each => !topic.WasCompacted && !each.MayBeGone).Select(each => each.Offset).ToHashSet();
         foreach (var wanted in fetched.Where(each => lasting.Contains(each.Offset)).Chunk((lasting.Count / 4) + 1).Select(it => it[^1]))
         {
             var time = OffsetSpec.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(wanted.Timestamp));
@@ -116,13 +116,15 @@ internal sealed class Readers(ScriptContext run)
                 new(key, each.Value?.ToArray(), [.. each.Headers.Select(one => new RecordHeader(one.Name, one.Value?.ToArray()))]))));
 
             var last = fetched.FindLast(record => record.Content.KeyText == sent.Key);
-            var mustExist = last?.Content.Value is not null && !sent.Any(each => each.MayBeDeleted);
+            var mustExist = last?.Content.Value is not null && !sent.Any(each => each.MayBeDeleted)
+                && !sent.Any(each => each.MayBeErased && each.Content.Id == last.Content.Id);
             if (latest.Records is [var found] ? found.Offset < last?.Offset || found.Version != latest.Version : mustExist)
             {
                 run.Report(SymptomKind.Wrong, topic.Name, $"the latest record of key {sent.Key} is not that at offset {last?.Offset}");
             }
 
-            var least = sent.Count(each => each is { Outcome: Outcome.Committed, IsTakenByFault: false });
+            var least = sent.Count(each => each is { Outcome: Outcome.Committed, IsTakenByFault: false }
+                and not { MayBeErased: true, MayBeDelayed: true, Offset: null or -1 });
             var most = sent.Any(each => each.MayRepeat) ? int.MaxValue : sent.Count(each => each.Outcome != Outcome.Refused);
             if (topic.HasAllVersions && (latest.Version < least || latest.Version > most))
             {

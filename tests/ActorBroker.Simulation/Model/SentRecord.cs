@@ -36,6 +36,11 @@ internal sealed class SentRecord(RecordContent content, Shape shape, long sentTi
     /// <summary>A recorded decision allows its deletion: retention, DeleteRecords, or an accepted loss.</summary>
     public bool MayBeDeleted { get; set; }
 
+    /// <summary>An erasure that may have succeeded covers it.</summary>
+    public bool MayBeErased { get; set; }
+
+    public bool MayBeGone => MayBeDeleted || MayBeErased;
+
     /// <summary>An injected fault has destroyed its last copy.</summary>
     public bool IsTakenByFault { get; set; }
 

@@ -42,6 +42,9 @@ internal sealed class TopicModel
     /// <summary>The highest offset that an acknowledged DeleteRecords has named.</summary>
     public long DeletedBefore { get; set; }
 
+    /// <summary>The keys for which a request to erase may still be on its way.</summary>
+    public HashSet<string> KeysInErasure { get; } = [];
+
     public IEnumerable<SentRecord> Sent => _sent.Values;
 
     public IEnumerable<SentRecord> Acknowledged => Sent.Where(record => record.Outcome == Outcome.Committed);
@@ -68,12 +71,14 @@ internal sealed class TopicModel
     {
         _sent.Add(record.Content.Id, record);
         record.MayBeDeleted |= MayExpire(record);
+        record.MayBeErased |= KeysInErasure.Contains(record.Content.KeyText);
     }
 
     /// <summary>Takes the name of a deleted topic during faults. Sends to that one may still be on their way, and a node that has missed
     /// the deletion refuses records by its settings.</summary>
     public void Succeed(TopicModel deleted)
     {
+        KeysInErasure.UnionWith(deleted.KeysInErasure);
         _formerSettings = [.. deleted._settings, .. deleted._formerSettings];
         foreach (var late in deleted.Sent.Where(each => each.Outcome != Outcome.Committed))
         {
@@ -141,9 +146,9 @@ internal sealed class TopicModel
     {
         var present = read.Select(record => record.Content.Id).ToHashSet();
         var successors = Sent.Where(each => each.Outcome is Outcome.Committed or Outcome.Unknown
-                && (present.Contains(each.Content.Id) || each.MayBeDeleted || each.IsTakenByFault || each.Content.Value is null))
+                && (present.Contains(each.Content.Id) || each.MayBeGone || each.IsTakenByFault || each.Content.Value is null))
             .ToLookup(each => each.Content.KeyText);
-        return Acknowledged.Where(each => !present.Contains(each.Content.Id) && !each.MayBeDeleted && !MayBeCompacted(each));
+        return Acknowledged.Where(each => !present.Contains(each.Content.Id) && !each.MayBeGone && !MayBeCompacted(each));
 
         bool MayBeCompacted(SentRecord record) => WasCompacted && (record.Content.Key is null || record.Content.Value is null
             || successors[record.Content.KeyText].Any(other => other.MayRepeat || !(other.Offset <= record.Offset)));
@@ -180,7 +185,7 @@ internal sealed class TopicModel
     /// <summary>The last records of keys that a later tombstone has deleted.</summary>
     private IEnumerable<ReadRecord> Undeleted(IReadOnlyList<ReadRecord> read)
     {
-        var tombstones = Acknowledged.Where(each => WasCompacted && each is { Content.Value: null, MayBeDeleted: false })
+        var tombstones = Acknowledged.Where(each => WasCompacted && each is { Content.Value: null, MayBeGone: false })
             .ToLookup(each => each.Content.KeyText);
         return read.GroupBy(record => record.Content.KeyText, (_, records) => records.MaxBy(record => record.Offset)!)
             .Where(last => last.Content.Value is not null && tombstones[last.Content.KeyText].Any(each => each.Offset > last.Offset));

@@ -84,6 +84,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
             State = state,
             Served = served,
             Undo = new UndoSteps(run, writers, state),
+            Erasures = new ErasureSteps(run),
             Upgrades = new UpgradeSteps(run, faults),
         };
         topics.AddTo(verbs);
@@ -91,6 +92,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         workloads.AddTo(verbs);
         faults.AddTo(verbs);
         check.Undo.AddTo(verbs);
+        check.Erasures.AddTo(verbs);
         check.Upgrades.AddTo(verbs);
         new FileSteps(run, faults).AddTo(verbs);
         new OperatorSteps(run).AddTo(verbs);

@@ -1,0 +1,151 @@
+using System.Text;
+using ActorBroker.Backup.Trash;
+using ActorBroker.Client;
+using ActorBroker.Simulation.Checks;
+using ActorBroker.Simulation.Model;
+using ActorBroker.Simulation.Scripts;
+
+namespace ActorBroker.Simulation.Steps;
+
+/// <summary>Erases keys, and searches all disks and the bucket for their values. The model checks that the other records stay.</summary>
+internal sealed class ErasureSteps(ScriptContext run)
+{
+    /// <summary>After a failover, the bucket is swept again half a minute later.</summary>
+    private static readonly TimeSpan Deadline = 2 * ClusterCheck.RecoveryMax;
+
+    /// <summary>The reasons for which a healthy cluster may refuse an erasure.</summary>
+    private static readonly string[] Refusals = ["no key index", "uploads are off", "does not support", "delayed records", "is counted"];
+
+    private readonly List<Erased> _erased = [];
+    private readonly List<(TopicModel Topic, Step Step)> _failed = [];
+
+    private BrokerAdmin Admin => run.Cluster.Admin;
+
+    public void AddTo(Verbs verbs) => verbs.AddForTopics("erase TOPIC [key=KEY] [keep=RECORDS] [wait=off]", (topic, step) =>
+        run.SkipIf(topic.Cluster != run.Cluster || !topic.MayHave("key.index", "true"), step, "it needs an own topic with a key index")
+            ? Task.CompletedTask
+            : EraseAsync(topic, step, isAwaited: step.Text("wait") is null));
+
+    public async Task CheckAsync(TopicModel topic)
+    {
+        foreach (var failed in _failed.FindAll(each => each.Topic == topic))
+        {
+            _failed.Remove(failed);
+            var failure = await EraseAsync(topic, failed.Step, isAwaited: true);
+            if (failure is not null && !Refusals.Any(text => failure.Contains(text, StringComparison.Ordinal)))
+            {
+                run.Report(SymptomKind.Stop, topic.Name, $"`{failed.Step}` fails: {failure}");
+            }
+        }
+
+        foreach (var erased in _erased.FindAll(each => each.Topic == topic))
+        {
+            // A topic that is restored from the trash has to repeat the erasure by itself.
+            var id = run.Cluster.Image.Topic(topic.Name)?.Id;
+            var isAwaited = erased.IsAwaited && erased.TopicId == id;
+            if (isAwaited && !await WaitAsync(erased)) continue;
+
+            await run.UntilAsync(run.World.Now + (isAwaited ? default : Deadline), () => FindCopy(erased, id, isAwaited) is null);
+            if (FindCopy(erased, id, isAwaited) is { } copy) run.Report(SymptomKind.Wrong, topic.Name, $"{copy} after its erasure");
+        }
+    }
+
+    /// <returns>Why it has failed, or null.</returns>
+    private async Task<string?> EraseAsync(TopicModel topic, Step step, bool isAwaited)
+    {
+        var (store, key, began) = (new KeyStore(Admin, topic.Name), Encoding.UTF8.GetBytes(step.Text("key") ?? "k1"), run.World.Now);
+        var (text, keep) = (new RecordContent(key, null, []).KeyText, (int)step.Number("keep", 0));
+        List<KeyRecord> history = [];
+        if (keep > 0 && (await run.TryAsync(Readers.Timeout, async () => history = await store.HistoryAsync(key).ToListAsync()) is not null
+            || history.Count <= keep))
+        {
+            return null;
+        }
+
+        var (through, last) = keep > 0 ? (history[^(keep + 1)].Version, history[^(keep + 1)].Offset) : (long.MaxValue, long.MaxValue);
+        var covered = topic.Sent.Where(each => each.Content.KeyText == text && !(each.Offset > last)).ToList();
+        var certain = covered.FindAll(each => each.Outcome is Outcome.Committed or Outcome.Aborted && (keep == 0 || each.Offset >= 0)
+            && (!each.MayRepeat || run.Budget.IsCalm));
+        covered.ForEach(each => each.MayBeErased = true);
+        using var timeout = new CancellationTokenSource(ScriptContext.StepTimeout, Admin.Options.Clock);
+        try
+        {
+            var erasure = await store.EraseAsync(key, through, timeout.Token);
+            var isPrompt = run.World.Now - began < TimeSpan.FromSeconds(1);
+            if (!isPrompt && keep == 0) topic.KeysInErasure.Add(text);
+
+            // A retry may have begun a second erasure, which would wait an hour for its pass.
+            _erased.Add(new(topic, run.Cluster.Image.Topic(topic.Name)?.Id, erasure, certain, isAwaited || !isPrompt));
+            var left = await store.HistoryAsync(key, ct: timeout.Token).ToListAsync(timeout.Token);
+            if (left.Exists(record => certain.Exists(each => each.Offset == record.Offset)) || left.Exists(
+                record => history.Exists(before => before.Offset == record.Offset && before.Version != record.Version)))
+            {
+                run.Report(SymptomKind.Wrong, topic.Name, $"key {text} has an erased record, or one whose version has changed");
+            }
+
+            return null;
+        }
+        catch (Exception failure) when (failure is BrokerException or OperationCanceledException)
+        {
+            run.World.AddTrace("fault", $"`{step}` has failed for {topic.Name}", failure.Message);
+            topic.KeysInErasure.Add(text);
+            _failed.Add((topic, step));
+            return failure.Message;
+        }
+    }
+
+    /// <summary>Waits like an operator, who follows the remedies.</summary>
+    private async Task<bool> WaitAsync(Erased erased)
+    {
+        var (topic, deadline, pending) = (erased.Topic, run.World.Now + Deadline, "");
+        for (; run.World.Now < deadline; await run.PauseAsync(0.5))
+        {
+            pending = await run.TryAsync(Deadline, async () => pending = string.Join("; ", await erased.Erasure.GetPendingAsync()))
+                ?? pending;
+            if (pending.Length == 0) return true;
+            if (pending.Contains("erase the keys again", StringComparison.Ordinal) && run.Budget.IsExceeded) return false;
+
+            await run.TryAsync(ScriptContext.StepTimeout, () => FollowAsync(topic, pending));
+        }
+
+        run.Report(SymptomKind.Stop, topic.Name, $"an erasure does not end: {pending}");
+        return false;
+    }
+
+    private async Task FollowAsync(TopicModel topic, string pending)
+    {
+        if (pending.Contains("remote.log.copy.disable=false", StringComparison.Ordinal))
+        {
+            await Admin.AlterConfigsAsync(topic.Name, new Dictionary<string, string> { ["remote.log.copy.disable"] = "false" });
+        }
+        else if (pending.Contains("purge", StringComparison.Ordinal))
+        {
+            var items = (await Admin.ListTrashAsync(topic.Name, default)).Items;
+            foreach (var item in items.Where(each => each.Entry.ExpiresAtMs > 0)) await Admin.PurgeTrashAsync(item, default);
+        }
+    }
+
+    /// <summary>Searches the raw bytes, which finds delayed records too, and the decoded batches.</summary>
+    /// <param name="withTrash">The trash is rewritten only for a caller who waits. It keeps deleted topics as they are.</param>
+    private string? FindCopy(Erased erased, Guid? id, bool withTrash)
+    {
+        var ids = erased.Records.Select(record => record.Content.Id).ToHashSet();
+        var former = run.Cluster.Image.Trash.Keys.Where(it => it != id).ToList();
+        return (
+            from file in run.Cluster.Nodes.SelectMany(node => node.Disk.Contents(), (node, it) => (Path: $"{node.Id}:{it.Key}", it.Value))
+                .Concat(run.Cluster.Bucket.Content.Objects.Select(it => (Path: it.Key, it.Value)))
+            where !Has(file.Path, "tables/") && !former.Exists(each => Has(file.Path, $"{each:N}"))
+                && (withTrash || !Has(file.Path, "/trash/"))
+            let found = erased.Records.Find(each => each.Content.Value is { } value && file.Value.AsSpan().IndexOf(value) >= 0)?.Content
+                ?? ReadRecord.In(MayHaveBatches(file.Path) ? file.Value : []).Find(each => ids.Contains(each.Content.Id))?.Content
+            where found is not null
+            select $"{file.Path} has {found}").FirstOrDefault();
+
+        static bool Has(string path, string part) => path.Contains(part, StringComparison.Ordinal);
+
+        static bool MayHaveBatches(string path) => Has(path, ".log") || Has(path, "/segments/") || Has(path, ".chunk") || Has(path, ".tmp");
+    }
+
+    /// <param name="Records">Those that were certainly written before the erasure.</param>
+    private sealed record Erased(TopicModel Topic, Guid? TopicId, KeyErasure Erasure, List<SentRecord> Records, bool IsAwaited);
+}
