@@ -19,7 +19,7 @@ internal sealed partial class ProtoText
     /// <exception cref="FormatException">The text exceeds a limit.</exception>
     public ProtoText(string text)
     {
-        Sanitized = Token().Replace(text, token => Take(token.Value));
+        Sanitized = StringOrAny().Replace(Token().Replace(text, token => Take(token.Value)), TakeAny);
         for (var at = _outermost.IndexOf("import"); at >= 0; at = _outermost.IndexOf("import", at + 1))
         {
             Imports.Add(_outermost.Skip(at + 1).Take(3).ToArray() switch
@@ -36,6 +36,10 @@ internal sealed partial class ProtoText
 
     public List<(string Name, bool IsPublic)> Imports { get; } = [];
 
+    /// <summary>The contents of the options' values of the form <c>[host/Type] { … }</c>, with uniform spacing. The parser cannot read that
+    /// form of an Any, so <see cref="Sanitized"/> has only its type.</summary>
+    public List<string> AnyContents { get; } = [];
+
     public static void Limit(int count, int max, string what)
     {
         if (count > max) throw new FormatException($"it has more than {max} {what}. Simplify it, or split it by references.");
@@ -48,6 +52,21 @@ internal sealed partial class ProtoText
 
     [GeneratedRegex("""\\[\\"']|["']""")]
     private static partial Regex InnerQuote();
+
+    [GeneratedRegex(
+        """
+        "[^"]*" | '[^']*' | \[ (?<type>(?>[\w.\s-]+) / (?>[\w./\s-]+)) \] (?>[\s:]*)
+        (?<content>[{<] (?>("[^"]*" | '[^']*' | [^{}<>"']+ | (?<open>[{<]) | (?<-open>[}>]))*) [}>])
+        """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex StringOrAny();
+
+    private string TakeAny(Match match)
+    {
+        if (match.Groups["type"] is not { Success: true } type) return match.Value;
+        AnyContents.Add(string.Join(' ', Token().Matches(match.Groups["content"].Value)));
+        return $" type_url: \"{string.Concat(Token().Matches(type.Value))}\"{new string('\n', match.ValueSpan.Count('\n'))}";
+    }
 
     private string Take(string token)
     {

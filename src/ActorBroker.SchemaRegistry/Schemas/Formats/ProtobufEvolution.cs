@@ -10,6 +10,9 @@ namespace ActorBroker.Connect.Schemas.Formats;
 /// records refer to them.</summary>
 internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema writer, ComparisonBudget effort)
 {
+    private readonly Queue<(string Read, string Written)> _pairsToCompare = [];
+    private readonly HashSet<(string Read, string Written)> _moved = [];
+
     public string? FindProblem()
     {
         // MainFile is a schema's own file, as opposed to its imports.
@@ -18,10 +21,16 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
             return $"the package is '{reader.MainFile.Package}', and '{writer.MainFile.Package}' is written";
         }
 
-        foreach (var (name, (written, isOwn)) in writer.Messages.Where(each => each.Value.Message.Options?.MapEntry != true))
+        foreach (var (name, (_, isOwn)) in writer.Messages.Where(each => each.Value.Message.Options?.MapEntry != true))
         {
-            var problem = reader.Messages.TryGetValue(name, out var read) ? Compare(read.Message, written) : isOwn ? "it is missing" : null;
-            if (problem is not null) return $"message {name[1..]}: {problem}";
+            if (isOwn || reader.Messages.ContainsKey(name)) _pairsToCompare.Enqueue((name, name));
+        }
+
+        while (_pairsToCompare.TryDequeue(out var pair))
+        {
+            var written = writer.Messages[pair.Written].Message;
+            var problem = reader.Messages.TryGetValue(pair.Read, out var read) ? Compare(read.Message, written) : "it is missing";
+            if (problem is not null) return $"message {pair.Written[1..]}: {problem}";
         }
 
         return null;
@@ -46,9 +55,30 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
     };
 
     private static string KindOf(FieldDescriptorProto field, ProtobufSchema schema) =>
+        EntryOf(field, schema) is var (key, value) ? $"map from {KindOf(key)} to {KindOf(value)}" : KindOf(field);
+
+    private static (FieldDescriptorProto Key, FieldDescriptorProto Value)? EntryOf(FieldDescriptorProto field, ProtobufSchema schema) =>
         schema.Messages.GetValueOrDefault(field.TypeName).Message is { Options.MapEntry: true, Fields: [var key, var value] }
-            ? $"map from {KindOf(key)} to {KindOf(value)}"
-            : KindOf(field);
+            ? (key, value)
+            : null;
+
+    private bool MatchTypes(FieldDescriptorProto read, FieldDescriptorProto written) =>
+        (EntryOf(read, reader), EntryOf(written, writer)) switch
+        {
+            (null, null) => MatchKinds(read, written),
+            ({ } known, { } sent) => MatchKinds(known.Key, sent.Key) && MatchKinds(known.Value, sent.Value),
+            _ => false,
+        };
+
+    /// <summary>Messages whose names differ only in the package match, and are queued for a comparison of their fields.</summary>
+    private bool MatchKinds(FieldDescriptorProto read, FieldDescriptorProto written)
+    {
+        if (KindOf(read) == KindOf(written)) return true;
+        var isMoved = read.type == written.type
+            && reader.LocalNameOf(read.TypeName) is { } name && name == writer.LocalNameOf(written.TypeName);
+        if (isMoved && _moved.Add((read.TypeName, written.TypeName))) _pairsToCompare.Enqueue((read.TypeName, written.TypeName));
+        return isMoved;
+    }
 
     private string? Compare(DescriptorProto read, DescriptorProto written)
     {
@@ -74,8 +104,7 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
         (_, null) => null,
         (null, _) => written.label == LabelRequired ? "is required, and missing" : OneofOf(written) is null ? null
             : "is missing in its oneof",
-        _ when KindOf(read, reader) != KindOf(written, writer) =>
-            $"is read as {KindOf(read, reader)}, and written as {KindOf(written, writer)}",
+        _ when !MatchTypes(read, written) => $"is read as {KindOf(read, reader)}, and written as {KindOf(written, writer)}",
         _ when read.label == LabelRepeated != (written.label == LabelRepeated)
             && read.type is not (TypeString or TypeBytes or TypeMessage) => "is repeated on one side only",
         _ => null,

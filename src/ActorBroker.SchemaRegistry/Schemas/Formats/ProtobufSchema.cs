@@ -16,7 +16,8 @@ internal sealed class ProtobufSchema : IParsedSchema
     /// <summary>The parser resolves a name along every path through public imports, so their number must be small.</summary>
     private const int PublicImportsMax = 16;
     private readonly FileDescriptorSet _files = new();
-    private readonly Dictionary<string, string> _syntaxes = [];
+    private readonly Dictionary<string, FileDescriptorProto> _filesByMessage = [];
+    private string _anyContents = "";
     private int _publicImports;
 
     public ProtobufSchema(string text, IEnumerable<Import> imports)
@@ -40,7 +41,7 @@ internal sealed class ProtobufSchema : IParsedSchema
             Extensions[(field.Extendee, field.Number)] = ($"({$"{ScopeOf(file)}.{field.Name}"[1..]})", field);
         }
 
-        Canonical = Serialize(MainFile);
+        Canonical = Serialize(MainFile) + _anyContents;
     }
 
     public string Canonical { get; }
@@ -65,7 +66,10 @@ internal sealed class ProtobufSchema : IParsedSchema
     public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) =>
         new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
 
-    public string SyntaxOf(string message) => _syntaxes[message];
+    public string SyntaxOf(string message) => _filesByMessage[message].Syntax is { Length: > 0 } syntax ? syntax : "proto2";
+
+    /// <summary>A message's name without its package; null if the type is not a known message.</summary>
+    public string? LocalNameOf(string type) => _filesByMessage.TryGetValue(type, out var file) ? type[ScopeOf(file).Length..] : null;
 
     public static string ScopeOf(FileDescriptorProto file) => string.IsNullOrEmpty(file.Package) ? "" : $".{file.Package}";
 
@@ -115,6 +119,7 @@ internal sealed class ProtobufSchema : IParsedSchema
                 $"it imports {missing}, which is none of its references. No file is read: register it, and name it in references.");
         }
 
+        if (name == MainFileName) _anyContents = string.Concat(text.AnyContents);
         _files.Add(name, includeInOutput: true, new StringReader(text.Sanitized));
         ThrowAtError();
         return _files.Files[^1];
@@ -147,7 +152,7 @@ internal sealed class ProtobufSchema : IParsedSchema
             }
 
             foreach (var field in message.Fields.Where(field => field.JsonName == JsonNameOf(field.Name))) field.ResetJsonName();
-            _syntaxes[name] = string.IsNullOrEmpty(file.Syntax) ? "proto2" : file.Syntax;
+            _filesByMessage[name] = file;
             Collect(message.NestedTypes, message.EnumTypes, name, file);
         }
 
