@@ -84,6 +84,6 @@ internal sealed class AvroSerde<T> : SchemaSerde<T>
             }
         }
 
-        return Schema.Parse(schema.Schema, names);
+        return Schema.Parse(AvroDialect.ForParser(schema.Schema), names);
     }
 }

@@ -78,8 +78,15 @@ internal sealed record CandidateSchema(SchemaText Text, IParsedSchema Parsed)
     public SubjectVersion? FindIn(RegistryState state, IEnumerable<SubjectVersion> versions) =>
         versions.LastOrDefault(each => state.Text(each.Id).Fingerprint == Text.Fingerprint);
 
-    /// <summary>Runs the checks that apply only to new schemas. Stored and imported schemas are exempt, so that they stay usable.</summary>
-    public void CheckAsNew(CancellationToken ct) => (Parsed as AvroSchema)?.CheckDefaults(new(ct));
+    /// <summary>Runs the checks that apply only to new schemas. Stored and imported schemas are exempt, so that they stay usable. A flaw
+    /// of the subject's latest version may also stay, because removing it can be incompatible.</summary>
+    public void CheckAsNew(RegistryState state, SubjectVersion? latest, CancellationToken ct)
+    {
+        if (FindIn(state, state.All(withDeleted: true)) is not null) return;
+        (Parsed as AvroSchema)?.CheckDefaults(new(ct));
+        var inherited = latest is not null && Parsed.Flaws.Any() ? Parse(state, state.Text(latest.Id)).Flaws : [];
+        if (Parsed.Flaws.Except(inherited).FirstOrDefault() is { } flaw) throw RegistryException.InvalidSchema(flaw);
+    }
 
     private static SubjectVersion Find(RegistryState state, SchemaReference reference, bool withDeleted) =>
         state.VersionsOf(reference.Subject, withDeleted).FindLast(each => reference.Version == -1 || each.Version == reference.Version)

@@ -27,7 +27,7 @@ internal static class RegistryCommands
         var (versions, level) = (state.VersionsOf(subject, withDeleted: false), state.LevelOf(subject));
         if (candidate.Id is { } id) return RegistryModes.ImportVersion(state, request, subject, candidate, id);
         if (candidate.FindIn(state, versions) is { } known) return new(new SchemaView(state.Text(known.Id), known));
-        candidate.CheckAsNew(ct);
+        candidate.CheckAsNew(state, versions.LastOrDefault(), ct);
         if (Compatibility.FindProblem(state, level, candidate, versions, ct) is { } problem)
         {
             throw new RegistryException(

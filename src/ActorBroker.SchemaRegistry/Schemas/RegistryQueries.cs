@@ -83,7 +83,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
         var earlier = version is null ? live : RegistryState.IsLatest(version) ? live.TakeLast(1)
             : [state.Version(subject, version, withDeleted: false)];
         var candidate = CandidateSchema.Of(state, request);
-        if (candidate.FindIn(state, live) is null) candidate.CheckAsNew(ct);
+        candidate.CheckAsNew(state, live.LastOrDefault(), ct);
         var problem = Compatibility.FindProblem(state, state.LevelOf(subject), candidate, earlier, ct);
         return new { is_compatible = problem is null, messages = request.Flag("verbose") ? new[] { problem }.OfType<string>() : null };
     }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Validation;
 
@@ -19,6 +20,9 @@ internal sealed class JsonEvaluation(ValidationBudget budget, char[] text)
 
     private int _depth;
 
+    /// <summary>The dynamic anchors of the resources on the path to the current rules, outermost first.</summary>
+    private List<Dictionary<string, JsonRules>>? _scopes;
+
     /// <summary>An alternative is being tried, so a mismatch needs no description.</summary>
     public bool IsTrying { get; private set; }
 
@@ -30,9 +34,9 @@ internal sealed class JsonEvaluation(ValidationBudget budget, char[] text)
     {
         budget.Spend();
         if (!HasType(rules.Types, value)) return IsTrying ? Undescribed : WrongType(rules.Types, value);
-        if (rules.Unsupported is { } keyword) throw new FormatException($"the schema uses {keyword}, which cannot be validated: use $ref");
         if (++_depth > RulesDepthMax) throw new FormatException($"the schema's references lead more than {RulesDepthMax} levels deep");
 
+        if (rules.DynamicAnchors is { } anchors) (_scopes ??= []).Add(anchors);
         var kind = value.ValueKind;
         var rest = kind == JsonValueKind.Object ? rules.UnevaluatedProperties : kind == JsonValueKind.Array ? rules.UnevaluatedItems : null;
         var covered = rest is null ? evaluated : NewMarks(kind == JsonValueKind.Object ? value.GetPropertyCount() : value.GetArrayLength());
@@ -50,6 +54,7 @@ internal sealed class JsonEvaluation(ValidationBudget budget, char[] text)
             evaluated?.AsSpan().Fill(true);
         }
 
+        if (rules.DynamicAnchors is not null) _scopes!.RemoveAt(_scopes.Count - 1);
         _depth--;
         return mismatch;
     }
@@ -131,6 +136,7 @@ internal sealed class JsonEvaluation(ValidationBudget budget, char[] text)
             if (Check(part, value, evaluated) is { } mismatch) return mismatch;
         }
 
+        if (rules.Dynamic is var (reference, target) && Check(Resolve(reference, target), value, evaluated) is { } broken) return broken;
         if (rules.AnyOf is { } any && CountMatches(any, value, evaluated, enough: evaluated is null ? 1 : any.Length) == 0)
         {
             return NoAlternative(any, value);
@@ -145,6 +151,17 @@ internal sealed class JsonEvaluation(ValidationBudget budget, char[] text)
         return rules.Condition is var (condition, then, otherwise) && (Matches(condition, value, evaluated) ? then : otherwise) is { } next
             ? Check(next, value, evaluated)
             : null;
+    }
+
+    private JsonRules Resolve(DynamicReference reference, JsonRules? target)
+    {
+        for (var i = 0; reference.Anchor is { } anchor && i < _scopes?.Count; i++)
+        {
+            budget.Spend(1 + (anchor.Length / BytesPerStep));
+            if (_scopes[i].TryGetValue(anchor, out var outermost)) return outermost;
+        }
+
+        return target ?? throw new FormatException($"the schema's {Mismatch.Printable(reference.Text)} cannot be resolved");
     }
 
     private int CountMatches(JsonRules[] alternatives, JsonElement value, bool[]? evaluated, int enough)

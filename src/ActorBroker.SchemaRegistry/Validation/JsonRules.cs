@@ -22,12 +22,12 @@ internal enum JsonTypes
 /// <summary>The keywords of one JSON Schema object, arranged for <see cref="JsonEvaluation"/>. Immutable once compiled.</summary>
 internal sealed class JsonRules
 {
-    private static readonly string[] DraftsWithExclusiveRef = ["draft-04", "draft-06", "draft-07"];
-
     public JsonTypes Types { get; private set; } = JsonTypes.All;
 
-    /// <summary>A keyword that cannot be checked. Data that reaches it is invalid.</summary>
-    public string? Unsupported { get; private set; }
+    public (DynamicReference Reference, JsonRules? Target)? Dynamic { get; private set; }
+
+    /// <summary>The dynamic anchors of the enclosing resource, whose rules share one instance; null if it has none.</summary>
+    public Dictionary<string, JsonRules>? DynamicAnchors { get; private set; }
 
     /// <summary>From <c>enum</c> and <c>const</c>, each of which the value must satisfy.</summary>
     public JsonElement[][] Choices { get; private set; } = [];
@@ -59,11 +59,15 @@ internal sealed class JsonRules
     public static JsonRules Compile(JsonSchema schema)
     {
         var (known, unfinished) = (new Dictionary<JsonNode, JsonRules>(), new Queue<JsonNode>());
+        var resources = new Dictionary<IReadOnlyDictionary<string, JsonNode>, Dictionary<string, JsonRules>>();
         var root = RulesOf(schema.Root)!;
         while (unfinished.TryDequeue(out var node))
         {
-            if (node is JsonObject keywords) known[node].Read(new(keywords, RulesOf), RulesOf(schema.TargetOf(keywords)));
+            if (node is JsonObject keywords) known[node].Read(new(keywords, RulesOf), schema);
             else if (node.GetValueKind() == JsonValueKind.False) known[node].Types = JsonTypes.None;
+            if (schema.DynamicAnchorsAround(node) is not { } anchors) continue;
+            known[node].DynamicAnchors = resources[anchors] =
+                resources.GetValueOrDefault(anchors) ?? anchors.ToDictionary(each => each.Key, each => RulesOf(each.Value)!);
         }
 
         return root;
@@ -77,17 +81,17 @@ internal sealed class JsonRules
 
     private static JsonElement ElementOf(JsonNode? node) => JsonElement.Parse(node?.ToJsonString() ?? "null");
 
-    private void Read(Keywords at, JsonRules? target)
+    private void Read(Keywords at, JsonSchema schema)
     {
-        var draft = (at.Node.Root as JsonObject)?["$schema"].Text() ?? "";
+        var target = at.RulesOf(schema.TargetOf(at.Node));
         AllOf = target is null ? [] : [target];
-        if (target is not null && Array.Exists(DraftsWithExclusiveRef, draft.Contains)) return;
+        if (target is not null && JsonSchema.HasExclusiveRef(at.Node)) return;
 
         AllOf = [.. AllOf, .. at.List("allOf") ?? []];
         (AnyOf, OneOf, Not) = (at.List("anyOf"), at.List("oneOf"), at.Rules("not"));
         Condition = at.Rules("if") is { } condition ? (condition, at.Rules("then"), at.Rules("else")) : null;
         (UnevaluatedItems, UnevaluatedProperties) = (at.Rules("unevaluatedItems"), at.Rules("unevaluatedProperties"));
-        Unsupported = at.HasAny("$dynamicRef") ? "$dynamicRef" : at.HasAny("$recursiveRef") ? "$recursiveRef" : null;
+        Dynamic = schema.DynamicReferenceOf(at.Node) is { } reference ? (reference, at.RulesOf(reference.Target)) : null;
         if (at.Node["type"] is { } types)
         {
             Types = types.Items().Aggregate(JsonTypes.None, (all, type) => all | Enum.Parse<JsonTypes>(type.Text()!, ignoreCase: true));

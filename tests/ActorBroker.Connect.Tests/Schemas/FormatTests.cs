@@ -28,6 +28,10 @@ public sealed class FormatTests
     [InlineData(
         "{'type':'record','name':'x.R','fields':[{'name':'a','type':'int'}]}",
         "{'type':'record','name':'x.S','aliases':['R'],'fields':[{'name':'b','aliases':['a'],'type':'int'}]}", true, false)]
+    [InlineData("{'type':'fixed','name':'F','size':4}", "{'type':'fixed','name':'F','namespace':null,'size':4}", true, true)]
+    [InlineData(
+        "{'type':'record','name':'R','fields':[{'name':'a','type':'int'}]}",
+        "{'type':'record','name':'R','fields':[{'name':'b','aliases':['a','b'],'type':'int'},{'name':'a','type':'int'}]}", false, true)]
     public void Avro_resolves_as_specified(string old, string next, bool isBackward, bool isForward) =>
         Check("AVRO", old, next, isBackward, isForward);
 
@@ -71,6 +75,11 @@ public sealed class FormatTests
     [InlineData("{'oneOf':[{'type':'boolean'}]}", "{'allOf':[{'type':'boolean'}]}", true, true)]
     [InlineData("{'dependentSchemas':{'a':{'required':['b']}}}", "{'dependentSchemas':{}}", true, false)]
     [InlineData("{'required':['a']}", "{'required':['b']}", false, false)]
+    [InlineData("{'contains':{'const':1},'minContains':3}", "{'contains':{'const':1},'minContains':2}", true, false)]
+    [InlineData("{'contains':{'const':1}}", "{'contains':{'const':1},'minContains':1}", true, true)]
+    [InlineData("{'contains':{'const':1},'maxContains':2}", "{'contains':{'const':1},'maxContains':3}", true, false)]
+    [InlineData("{'contains':{'const':1},'maxContains':2}", "{'contains':{'const':1}}", true, false)]
+    [InlineData("{'contains':{'const':1},'minContains':3}", "{'contains':{'const':2},'minContains':2}", false, false)]
     public void Json_schema_is_compatible_with_a_subset_of_itself(string old, string next, bool isBackward, bool isForward) =>
         Check("JSON", old, next, isBackward, isForward);
 
@@ -95,6 +104,43 @@ public sealed class FormatTests
         var text = (ProtobufSchema)Parse("PROTOBUF", Proto3 + next);
         Check("PROTOBUF", Proto3 + old, text.Serialized, isBackward, isForward);
         Assert.Equal(text.Canonical, Parse("PROTOBUF", text.Serialized).Canonical);
+    }
+
+    [Theory]
+    [InlineData("@.Money", "Money", "int64", null)]
+    [InlineData("map<string, @.Money>", "Money", "int64", null)]
+    [InlineData("@.Money", "Money", "string", "message a.Unit: field code = 1 is read as string or bytes")]
+    [InlineData("map<string, @.Money>", "Money", "string", "message a.Unit: field code = 1 is read as string or bytes")]
+    [InlineData("@.Money", "Price", "int32", "message M: field total = 1 is read as .b.Price")]
+    public void Imported_message_in_another_package_is_compared_by_its_fields(string field, string name, string code, string? problem)
+    {
+        Assert.Equal(problem, In("b", name, code).FindProblemReading(In("a", "Money", "int32"), new(default))?.Split(", and")[0]);
+
+        ProtobufSchema In(string package, string message, string type) => new(
+            $"{Proto3}import 'm.proto'; message M {{ {field.Replace("@.Money", $"{package}.{message}")} total = 1; }}",
+            [new("m.proto", $$"""
+                {{Proto3}}package {{package}};
+                message {{message}} { Unit unit = 1; {{message}} tax = 2; } message Unit { {{type}} code = 1; }
+                """)]);
+    }
+
+    [Theory]
+    [InlineData("(note) = { about { [type.googleapis.com/Owner] { team: 'shop' } } }")]
+    [InlineData("(note) = { about: { [ type.googleapis.com / Owner ]: < team: '} shop' /* > */ > }, text: '[a/b] {' }")]
+    [InlineData("(note).about = { [type.googleapis.com/Note] { about { [type.googleapis.com/Owner] { team: 'shop' } } } }")]
+    [InlineData("(note) = { more: [{ [type.googleapis.com/Owner] { team: 'shop' } }, { [type.googleapis.com/Owner] {} }] }")]
+    public void Option_may_spell_out_an_Any_whose_content_distinguishes_schemas(string option)
+    {
+        Assert.Equal(CanonicalOf(option), CanonicalOf(option.Replace("team:", "\n team :")));
+        Assert.NotEqual(CanonicalOf(option), CanonicalOf(option.Replace("shop", "bank")));
+
+        static string CanonicalOf(string text) => Parse("PROTOBUF", $$"""
+            {{Proto3}}import 'google/protobuf/any.proto'; import 'google/protobuf/descriptor.proto';
+            message Owner { string team = 1; }
+            message Note { google.protobuf.Any about = 1; string text = 2; repeated google.protobuf.Any more = 3; }
+            extend google.protobuf.MessageOptions { Note note = 50000; }
+            message M { option {{text}}; }
+            """).Canonical;
     }
 
     [Theory]

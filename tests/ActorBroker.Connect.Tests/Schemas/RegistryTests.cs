@@ -186,6 +186,25 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
     }
 
     [Theory]
+    [InlineData("symbol", "AVRO", "{'type':'enum','name':'State','symbols':['on hold']}")]
+    [InlineData("primitive", "AVRO", "{'type':'enum','name':'int','symbols':['A']}")]
+    [InlineData("dangling", "JSON", "{'items':{'$dynamicRef':'#absent'}}")]
+    public async Task Flawed_schema_is_refused_unless_it_is_stored_and_then_it_can_evolve(string subject, string type, string text)
+    {
+        var flawed = new Given(text.Replace('\'', '"'), type);
+        Assert.Equal("42201", await RequestAsync($"POST subjects/{subject}/versions", flawed));
+        Assert.Equal("42201", await RequestAsync($"POST compatibility/subjects/{subject}/versions", flawed));
+
+        var id = 1 + await RegisterAsync($"{subject}-before", AvroRecord(subject));
+        await RequestAsync($"PUT mode/{subject}", new { mode = "IMPORT" });
+        await RegisterAsync(subject, flawed with { Id = id, Version = 1 });
+        await RequestAsync($"DELETE mode/{subject}");
+
+        Assert.Equal((id, id), (await RegisterAsync(subject, flawed), await RegisterAsync($"{subject}-copy", flawed)));
+        Assert.Equal(id + 1, await RegisterAsync(subject, flawed with { Schema = flawed.Schema[..^1] + ""","doc":"next"}""" }));
+    }
+
+    [Theory]
     [InlineData("""
         syntax = "proto3"; package p; import "confluent/meta.proto"; import "confluent/type/decimal.proto"; option java_package = "x.y";
         message M {

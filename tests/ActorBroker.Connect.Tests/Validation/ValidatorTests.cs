@@ -65,7 +65,7 @@ public sealed class ValidatorTests
     [InlineData("{}", "", "$ has no data; expected JSON")]
     [InlineData("{'const':[1]}", "[1e99999999999]", "$ has a number whose exponent is too large to compare; expected a smaller one")]
     [InlineData("{'$ref':'#'}", "1", "the schema's references lead more than 500 levels deep")]
-    [InlineData("{'$dynamicRef':'#a'}", "1", "the schema uses $dynamicRef, which cannot be validated: use $ref")]
+    [InlineData("{'$dynamicRef':'#a'}", "1", "the schema's $dynamicRef #a cannot be resolved")]
     public void Json_Schema_names_the_field(string schema, string json, string? expected) =>
         AssertEnds(expected, Of("JSON", schema).Check(json.Replace('\'', '"')));
 

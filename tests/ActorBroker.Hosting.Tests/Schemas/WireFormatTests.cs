@@ -79,6 +79,18 @@ public sealed class WireFormatTests(RegistryNode node) : IDisposable
     }
 
     [Fact]
+    public async Task Avro_reads_a_writer_with_a_null_namespace_and_an_alias_that_is_a_field()
+    {
+        const string Written = """
+            {"type":"record","name":"ActorBroker.Samples.Orders.Order","namespace":null,"fields":[
+              {"name":"Total","type":"int","aliases":["Customer"]},{"name":"Customer","type":"string"}]}
+            """;
+        var id = await _theirs.RegisterSchemaAsync("dialect-value", new Registry.Schema(Written, default));
+
+        Assert.Equal(new Order { Customer = "bo", Total = 7 }, await ReadAsync(_ours.Avro<Order>(), [.. Header(id), 14, 4, .. "bo"u8]));
+    }
+
+    [Fact]
     public async Task Generic_Avro_records_are_written_with_the_given_schema()
     {
         var schema = (RecordSchema)((ISpecificRecord)Ann).Schema;

@@ -13,12 +13,14 @@ internal sealed class AvroSchema : IParsedSchema
     private readonly HashSet<string> _defined = [.. Primitives];
     private readonly SchemaNames _names = new();
     private readonly HashSet<string> _imported;
+    private readonly List<string> _flaws = [];
     private readonly Schema _schema;
 
     public AvroSchema(string text, IEnumerable<Import> imports)
     {
         foreach (var import in imports.DistinctBy(import => import.Schema)) Parse(import.Schema);
         _imported = [.. _defined];
+        _flaws.Clear();
         (_schema, Canonical) = Parse(text);
         Root = JsonTrees.Parse(text) is JsonValue ? ((UnionSchema)_schema)[0] : _schema;
     }
@@ -27,6 +29,8 @@ internal sealed class AvroSchema : IParsedSchema
     public Schema Root { get; }
 
     public string Canonical { get; }
+
+    public IEnumerable<string> Flaws => _flaws;
 
     public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) =>
         new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
@@ -48,6 +52,18 @@ internal sealed class AvroSchema : IParsedSchema
         return space.Length == 0 || name.Contains('.', StringComparison.Ordinal) || Primitives.Contains(name) ? name : $"{space}.{name}";
     }
 
+    /// <summary>Letters outside ASCII pass, because some libraries accept them.</summary>
+    private static IEnumerable<string> FlawsOf(string name, JsonObject type)
+    {
+        if (Primitives.Contains(name)) yield return $"the {type["type"]} {name} has the name of a primitive type. Rename it.";
+        if (type["type"].Text() != "enum") yield break;
+        foreach (var symbol in type["symbols"].Items().Select(each => each.ToString()))
+        {
+            if (symbol is [var first, ..] && !char.IsDigit(first) && symbol.All(c => char.IsLetterOrDigit(c) || c == '_')) continue;
+            yield return $"'{symbol}' cannot be a symbol of the enum {name}. Use letters, digits and _, and do not begin with a digit.";
+        }
+    }
+
     /// <summary>Rejects an undefined name. The parser accepts some, and leaves their schema null.</summary>
     private string Defined(string name, string space) =>
         FullName(name, space) is var full && _defined.Contains(full)
@@ -58,7 +74,8 @@ internal sealed class AvroSchema : IParsedSchema
     {
         var tree = JsonTrees.Parse(text);
         var canonical = Qualified(tree, "").Canonical();
-        return (Schema.Parse(tree is JsonValue ? new JsonArray(tree).ToJsonString() : tree.ToJsonString(), _names), canonical);
+        var json = (tree is JsonValue ? new JsonArray(tree) : tree).ToJsonString();
+        return (Schema.Parse(AvroDialect.ForParser(json), _names), canonical);
     }
 
     /// <summary>Returns a copy with full names, because libraries write namespaces differently. Also removes logical types from the
@@ -86,6 +103,7 @@ internal sealed class AvroSchema : IParsedSchema
 
         var name = FullName(type["name"].Text() ?? "", type["namespace"].Text() ?? space);
         _defined.Add(name);
+        _flaws.AddRange(FlawsOf(name, type));
         space = name[..Math.Max(name.LastIndexOf('.'), 0)];
         var aliases = type["aliases"].Items().Select(alias => FullName(alias.Text() ?? "", space)).ToArray();
         _aliases.UnionWith(aliases.Select(alias => (name, alias)));

@@ -6,6 +6,9 @@ internal interface IParsedSchema
     /// <summary>A normalized form, equal for schemas that differ only in formatting. Stored fingerprints are derived from it.</summary>
     string Canonical { get; }
 
+    /// <summary>Violations of the format's specification that parsing tolerates, because stored schemas may have them.</summary>
+    IEnumerable<string> Flaws => [];
+
     /// <param name="writer">The writer's schema, of the same schema type.</param>
     /// <returns>Null if a reader with this schema can read all data of the writer's schema; otherwise the reason.</returns>
     string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort);

@@ -66,7 +66,8 @@ internal sealed class JsonLimits(ComparisonBudget effort)
         "unevaluatedProperties" => IsSame(reader, writer, keyword, "properties", "patternProperties", "additionalProperties", "allOf"),
         "unevaluatedItems" => IsSame(reader, writer, keyword, "prefixItems", "items", "allOf"),
         "if" => IsSame(reader, writer, keyword, "then", "else"),
-        "contains" => IsSame(reader, writer, keyword, "minContains", "maxContains"),
+        "contains" => IsSame(reader, writer, keyword) && (Number(writer["minContains"]) ?? 1) >= (Number(reader["minContains"]) ?? 1)
+            && (Number(reader["maxContains"]) is not { } most || Number(writer["maxContains"]) <= most),
         "pattern" or "dependencies" or "dependentRequired" or "dependentSchemas" or "$dynamicRef" or "$recursiveRef" =>
             IsSame(reader, writer, keyword),
         "not" => false,

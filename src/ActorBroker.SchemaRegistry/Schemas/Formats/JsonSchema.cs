@@ -10,11 +10,15 @@ internal sealed class JsonSchema : IParsedSchema
     public const string Type = "JSON";
     public static readonly string[] ValueTypes = ["null", "boolean", "object", "array", "number", "integer", "string"];
     private const int AddressLengthMax = 1000;
+    private static readonly string[] DraftsWithExclusiveRef = ["draft-04", "draft-06", "draft-07"];
     private static readonly Uri BaseUri = new("schema://registry/");
     private readonly Dictionary<string, JsonNode> _addresses = [];
     private readonly Dictionary<JsonNode, Uri> _bases = [];
     private readonly Dictionary<JsonNode, JsonNode> _targets = [];
-    private readonly Queue<JsonNode> _referring = [];
+
+    /// <summary>By resource and name. <c>$recursiveAnchor</c> has the empty name, which the reference <c>#</c> selects.</summary>
+    private readonly Dictionary<string, Dictionary<string, JsonNode>> _dynamicAnchors = [];
+    private readonly Queue<(JsonObject Schema, Uri Outer)> _referring = [];
     private readonly JsonNode _root;
 
     public JsonSchema(string text, IEnumerable<Import> imports)
@@ -22,10 +26,11 @@ internal sealed class JsonSchema : IParsedSchema
         foreach (var import in imports) Add(import.Schema, At(BaseUri, import.Name));
         _root = Add(text, BaseUri);
         Canonical = _root.Canonical();
-        while (_referring.TryDequeue(out var schema))
+        while (_referring.TryDequeue(out var next))
         {
-            var reference = schema["$ref"].Text()!;
-            var target = Find(At(_bases[schema], reference)) ?? (reference.StartsWith('#') ? null : Find(At(BaseUri, reference)))
+            var (schema, reference) = (next.Schema, next.Schema["$ref"].Text()!);
+            var target = FindIgnoringId(schema, next.Outer, reference) ?? Find(At(_bases[schema], reference))
+                ?? (reference.StartsWith('#') ? null : Find(At(BaseUri, reference)))
                 ?? throw new FormatException(
                     $"$ref {reference} cannot be resolved. Nothing is fetched: register its target, and name that in references.");
             _targets[schema] = target;
@@ -36,6 +41,29 @@ internal sealed class JsonSchema : IParsedSchema
     public string Canonical { get; }
 
     public JsonNode Root => _root;
+
+    public IEnumerable<string> Flaws => _bases.Keys.Where(part => part.Root == _root).Select(DynamicReferenceOf)
+        .Where(reference => reference is { Target: null })
+        .Select(reference => $"{reference!.Text} cannot be resolved. Define its target in $defs, or name its schema in references.");
+
+    /// <summary>Whether the part's draft ignores the keywords beside a <c>$ref</c>.</summary>
+    public static bool HasExclusiveRef(JsonObject part) =>
+        (part.Root as JsonObject)?["$schema"].Text() is { } draft && Array.Exists(DraftsWithExclusiveRef, draft.Contains);
+
+    /// <summary>The dynamic anchors of the resource that contains the part; null if it has none.</summary>
+    public IReadOnlyDictionary<string, JsonNode>? DynamicAnchorsAround(JsonNode part) =>
+        _bases.TryGetValue(part, out var address) ? _dynamicAnchors.GetValueOrDefault(ResourceOf(address)) : null;
+
+    /// <returns>Null if the part has neither <c>$dynamicRef</c> nor <c>$recursiveRef</c>.</returns>
+    public DynamicReference? DynamicReferenceOf(JsonNode part)
+    {
+        var keyword = part["$dynamicRef"] is null ? "$recursiveRef" : "$dynamicRef";
+        if (part[keyword]?.ToString() is not { } reference) return null;
+        var (text, name) = ($"{keyword} {reference}", reference.Split('#').ElementAtOrDefault(1) ?? "");
+        var target = TryFind(_bases.GetValueOrDefault(part, BaseUri), reference)
+            ?? (reference.StartsWith('#') ? null : TryFind(BaseUri, reference));
+        return new(text, target, target is not null && DynamicAnchorsAround(target)?.GetValueOrDefault(name) == target ? name : null);
+    }
 
     /// <returns>Null if the part has no <c>$ref</c>.</returns>
     public JsonNode? TargetOf(JsonObject part) => _targets.GetValueOrDefault(part);
@@ -49,6 +77,8 @@ internal sealed class JsonSchema : IParsedSchema
     private static Uri At(Uri from, string address) => new Uri(from, address) is { AbsoluteUri.Length: <= AddressLengthMax } found
         ? found
         : throw new FormatException($"an $id, a $ref or the name of a reference has more than {AddressLengthMax} characters. Shorten it.");
+
+    private static string ResourceOf(Uri address) => address.AbsoluteUri.Split('#')[0];
 
     private static bool IsFlag(JsonNode? node) => node?.GetValueKind() is JsonValueKind.True or JsonValueKind.False;
 
@@ -93,6 +123,7 @@ internal sealed class JsonSchema : IParsedSchema
         }
 
         if (_bases.ContainsKey(schema)) return;
+        if (schema.ContainsKey("$ref")) _referring.Enqueue((schema, address));
         if ((schema["$id"] ?? schema["id"]).Text() is { Length: > 0 } id)
         {
             address = At(address, id);
@@ -101,7 +132,8 @@ internal sealed class JsonSchema : IParsedSchema
 
         _bases[schema] = address;
         if (schema["$anchor"].Text() is { } anchor) _addresses[At(address, $"#{anchor}").AbsoluteUri] = schema;
-        if (schema.ContainsKey("$ref")) _referring.Enqueue(schema);
+        if (schema["$dynamicAnchor"].Text() is { Length: > 0 } name) AddDynamicAnchor(name, schema);
+        if (schema["$recursiveAnchor"]?.GetValueKind() == JsonValueKind.True && Find(address) == schema) AddDynamicAnchor("", schema);
         foreach (var (keyword, value) in schema)
         {
             if (!IsValid(keyword, value)) throw new FormatException($"{schema.GetPath()}.{keyword} cannot be {value.Canonical()}.");
@@ -109,15 +141,34 @@ internal sealed class JsonSchema : IParsedSchema
         }
     }
 
+    private void AddDynamicAnchor(string name, JsonObject schema)
+    {
+        var resource = ResourceOf(_bases[schema]);
+        _dynamicAnchors.TryAdd(resource, []);
+        _dynamicAnchors[resource][name] = schema;
+    }
+
+    /// <summary>Up to draft 7, an <c>$id</c> beside a <c>$ref</c> is not its base. Returns null if that leads to no other subschema,
+    /// because schemas that need such an <c>$id</c> are in use.</summary>
+    private JsonNode? FindIgnoringId(JsonObject schema, Uri outer, string reference) =>
+        HasExclusiveRef(schema) && TryFind(outer, reference) is var target && target != schema ? target : null;
+
+    /// <summary>Finds only subschemas that are already checked, and never throws, so that it stops no stored schema from loading.</summary>
+    private JsonNode? TryFind(Uri from, string reference) =>
+        Uri.TryCreate(from, reference, out var address) && Find(address) is { } found && (IsFlag(found) || _bases.ContainsKey(found))
+            ? found
+            : null;
+
     private JsonNode? Find(Uri address)
     {
         if (!address.Fragment.StartsWith("#/", StringComparison.Ordinal))
         {
-            return _addresses.GetValueOrDefault(address.AbsoluteUri.TrimEnd('#'));
+            return _addresses.GetValueOrDefault(address.AbsoluteUri.TrimEnd('#'))
+                ?? _dynamicAnchors.GetValueOrDefault(ResourceOf(address))?.GetValueOrDefault(address.Fragment.TrimStart('#'));
         }
 
         return Uri.UnescapeDataString(address.Fragment).Split('/').Skip(1)
-            .Aggregate(_addresses.GetValueOrDefault(address.AbsoluteUri.Split('#')[0]), (node, step) => node switch
+            .Aggregate(_addresses.GetValueOrDefault(ResourceOf(address)), (node, step) => node switch
         {
             JsonObject members => members[step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)],
             JsonArray items when int.TryParse(step, CultureInfo.InvariantCulture, out var index) => items.ElementAtOrDefault(index),
@@ -125,3 +176,9 @@ internal sealed class JsonSchema : IParsedSchema
         });
     }
 }
+
+/// <summary>A <c>$dynamicRef</c> or <c>$recursiveRef</c>.</summary>
+/// <param name="Text">The keyword and its value, for messages.</param>
+/// <param name="Target">What it selects as a <c>$ref</c>; null if it cannot be resolved.</param>
+/// <param name="Anchor">The name under which an outer resource may replace the target; null if none may.</param>
+internal sealed record DynamicReference(string Text, JsonNode? Target, string? Anchor);
