@@ -24,6 +24,22 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
     }
 
     [Theory]
+    [InlineData("allow", "")]
+    [InlineData("deny", " --denied")]
+    public async Task Roles_and_operations_are_separated_by_commas(string verb, string flag)
+    {
+        Assert.Equal(4, (await RunAsync($"acls {verb} {verb} reader,read,write,create,describe-configs --topic t*")).Ok().Lines.Length);
+        (await RunAsync($"acls {verb} {verb} delete,wrote --topic t*")).FailedWith(2);
+        (await RunAsync($"acls {verb} {verb} delete, --topic t*")).FailedWith(2);
+        var removed = (await RunAsync($"acls remove {verb} write,create --topic t*{flag}")).Ok();
+
+        var left = (await RunAsync($"acls list --user {verb} --json")).Ok().Json.Select(acl => acl.GetProperty("operation").GetString());
+        Assert.Equal(["describe-configs", "read"], left.Order(StringComparer.Ordinal));
+        Assert.Empty(removed.Error);
+        Assert.Matches("only 1 of these 2 ACLs existed", (await RunAsync($"acls remove {verb} read,write --topic t*{flag}")).Ok().Error);
+    }
+
+    [Theory]
     [InlineData("User:CN=billing", "certificate-user = subject")]
     [InlineData("bill*", "is no wildcard")]
     public async Task Principal_that_looks_like_a_subject_or_a_pattern_comes_with_advice(string principal, string advice) =>

@@ -29,7 +29,7 @@ internal static class AclSyntax
 
     public const string Help = "reader (of topics and groups), writer (to topics, with transactional ids), operator (all but records, "
         + "users and ACLs), administrator (all); or single operations: read, write, create, delete, alter, describe, describe-configs, "
-        + "alter-configs, idempotent-write, all.";
+        + "alter-configs, idempotent-write, all. Separate several with commas.";
 
     /// <summary>Also names the Kafka operations that have no effect in this broker. ACLs for them can still exist, copied from another
     /// cluster by a cluster link or restored from a backup.</summary>
@@ -48,10 +48,15 @@ internal static class AclSyntax
         _ => Kebab(resource.ToString()),
     };
 
+    /// <param name="words">Roles and operations, separated by commas.</param>
     /// <param name="resources">The resources that the user named. If there are none, the roles operator and administrator apply to
     /// all.</param>
     /// <exception cref="UsageException">The role or operation is unknown, or does not apply to a resource.</exception>
     public static IReadOnlyList<AccessRule> Read(
+        string user, string words, IReadOnlyList<(ResourceKind Kind, string Name)> resources, string host, bool isAllowed) =>
+        [.. words.Split(',').SelectMany(word => ReadOne(user, word.Trim(), resources, host, isAllowed)).Distinct()];
+
+    private static AccessRule[] ReadOne(
         string user, string word, IReadOnlyList<(ResourceKind Kind, string Name)> resources, string host, bool isAllowed)
     {
         var operations = Roles.GetValueOrDefault(word)

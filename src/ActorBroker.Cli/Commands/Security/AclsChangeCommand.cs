@@ -15,9 +15,11 @@ internal static class AclsChangeCommand
     public static Command Remove(CliIo io) =>
         Create(io, "remove", "Remove allow ACLs, or deny ACLs with --denied.", isAllowed: true, async (context, acls) =>
     {
-        if (await context.Admin.DeleteAclsAsync(acls, ct: context.Cancellation) == 0)
+        var removed = await context.Admin.DeleteAclsAsync(acls, ct: context.Cancellation);
+        if (removed == 0) throw new CliException("there is no such ACL; see: actorbroker acls list");
+        if (removed < acls.Count)
         {
-            throw new CliException("there is no such ACL; see: actorbroker acls list");
+            await context.Io.WarnAsync($"only {removed} of these {acls.Count} ACLs existed; see what remains: actorbroker acls list");
         }
     });
 
