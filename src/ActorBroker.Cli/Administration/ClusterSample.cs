@@ -60,7 +60,7 @@ internal sealed record ClusterSample(
     }
 
     /// <summary>The timeout per node, 5 s by default. It is short because the operator may be investigating an unresponsive node.</summary>
-    private static TimeSpan TimeoutOf(BrokerAdmin admin) =>
+    public static TimeSpan TimeoutOf(BrokerAdmin admin) =>
         TimeSpan.FromSeconds(Math.Max(1, admin.Options.RequestTimeout.TotalSeconds / 6));
 
     private static HashSet<TopicPartition> Reachable(ClusterState state, IReadOnlyDictionary<NodeId, string> unresponsive) =>

@@ -25,7 +25,7 @@ internal static class Diagnosis
                     configs = await admin.DescribeConfigsAsync([.. sample.State.Topics.Select(topic => topic.Name)], ct: ct);
                 }
 
-                return [];
+                return await CheckAsync("schema violations", () => ValidationChecks.FindAsync(admin, sample, configs, ct));
             }),
             CheckAsync("disks", () => sample.Metrics.Count > 0
                 ? Task.FromResult<IEnumerable<Finding>>([])
