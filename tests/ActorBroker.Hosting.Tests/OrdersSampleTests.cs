@@ -31,7 +31,8 @@ public sealed class OrdersSampleTests(RegistryNode node)
     public async Task Sample_bills_an_order_in_the_trace_of_its_request_and_commits_on_SIGTERM()
     {
         const string Trace = "0af7651916cd43dd8448eb211c80319c";
-        await node.WriteAsync<string>("orders", null);
+        await node.WriteAsync("orders", null, "the README writes text here");
+        await node.WriteAsync<string>("sample-orders", null);
         using var sample = Start();
         try
         {
@@ -53,8 +54,8 @@ public sealed class OrdersSampleTests(RegistryNode node)
             output.Append(await sample.StandardOutput.ReadToEndAsync(timeout.Token));
             await sample.WaitForExitAsync(timeout.Token);
             Assert.True(sample.ExitCode == 0, output.ToString());
-            Assert.Equal(1, await node.CommittedAsync("billing", "orders"));
-            string[] exported = ["send orders", "process orders", "messaging.process.duration"];
+            Assert.Equal(1, await node.CommittedAsync("sample-billing", "sample-orders"));
+            string[] exported = ["send sample-orders", "process sample-orders", "messaging.process.duration"];
             await Eventually.TrueAsync(
                 () => exported.All(name => node.Telemetry.Any(body => body.Contains(name, StringComparison.Ordinal))));
         }
