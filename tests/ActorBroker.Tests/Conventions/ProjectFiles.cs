@@ -34,6 +34,9 @@ public static class ProjectFiles
         ["ActorBroker.Samples.Retries"] = ["ActorBroker.Client"],
         ["ActorBroker.Samples.Bookshop"] = ["ActorBroker.Node", "ActorBroker.Streams"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
+        ["ActorBroker.Templates"] = [],
+        ["My-App"] = [],
+        ["My-App.Tests"] = ["My-App"],
         ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Backup", "ActorBroker.SchemaRegistry"],
         ["ActorBroker.Node"] =
             ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole", "ActorBroker.SchemaRegistry", "ActorBroker.Tables"],
