@@ -52,7 +52,17 @@ internal sealed record RateHistory(
 
 internal sealed record TopicView(TopicRow Topic, RateHistory Rates,
     [property: Description("The caller's permissions on it.")] AccessOperation[] May,
-    [property: Description("Absent without tiered storage.")] TieringView? Tiering);
+    [property: Description("Absent without tiered storage.")] TieringView? Tiering,
+    [property: Description("Absent without schema validation. The lineage map has the violations.")] ValidationView? Validation);
+
+internal sealed record ValidationView(
+    [property: Description("off, id or full.")] string Key,
+    [property: Description("off, id or full.")] string Value,
+    [property: Description("reject or warn.")] string Action)
+{
+    public static ValidationView? Of(Topics.ValidationSettings settings) =>
+        settings.IsOn ? new(settings.Key.Mode, settings.Value.Mode, settings.OnlyWarns ? "warn" : "reject") : null;
+}
 
 internal sealed record PartitionPlace(
     int Number,

@@ -44,7 +44,7 @@ internal static class TopicsApi
         var rows = await RowsAsync(call, sample, [topic]);
         return new TopicView(
             rows[0], RateHistory.Of(call, [topic.Name]), call.Caller.OperationsOn(ResourceKind.Topic, topic.Name),
-            TieringView.Of(call, topic, sample));
+            TieringView.Of(call, topic, sample), ValidationView.Of(SettingsOf(call, topic).Validation));
     }
 
     public static async Task<Page<PartitionView>> PartitionsAsync(ApiCall call)

@@ -8,7 +8,7 @@ import { listed, muted, notice, topicLink } from './widgets.js';
 const liveChecks = ['no-metadata-leader', 'node-away', 'node-silent', 'storage-error', 'disk-full', 'disk-nearly-full', 'offline', 'under-replicated'];
 const sections = {
   'dead-letters': 'dead-letters', 'nobody-reads': 'groups', 'records-missed': 'groups', 'offset-past-end': 'groups',
-  'retries-unread': 'groups', 'idle-members': 'groups',
+  'retries-unread': 'groups', 'idle-members': 'groups', 'schema-violations': 'lineage',
 };
 const perCheckMax = 3;
 const badgeMs = 15_000;

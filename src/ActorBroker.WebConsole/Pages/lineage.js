@@ -48,6 +48,16 @@ function loader(view, route) {
   };
 }
 
+/** Returns a function that gives a topic's last known violations at once, and refreshes them, because the map waits for slow nodes. */
+export function violationCounter(view, name) {
+  const load = loader(view, path`lineage/${name}`);
+  let latest, pending;
+  return () => {
+    pending ??= load().then(map => violationsOf(map.into({ id: `topic:${name}` })), () => null).then(records => { [latest, pending] = [records, null]; });
+    return latest;
+  };
+}
+
 function pageOf(view, rows) {
   const skip = Math.max(0, Math.min(Math.trunc(Number(view.query.skip)) || 0, Math.floor((rows.length - 1) / pageSize) * pageSize));
   return { total: rows.length, skip, items: rows.slice(skip, skip + pageSize) };
@@ -95,7 +105,7 @@ function overview(view, map) {
   return [
     warningsOf(map),
     h('div', shown.size > drawnMax ? muted(`The map of ${count(rows.length, 'topic')} is too large to draw. Filter it, or select a topic.`)
-      : shown.size > 0 && card(null, lineageGraph(map.vertices.filter(vertex => shown.has(vertex)), edges, captionOf))),
+      : shown.size > 0 && card(null, lineageGraph(view, map.vertices.filter(vertex => shown.has(vertex)), edges, captionOf))),
     card(null, !page.total ? empty(view.query.filter ? 'No matching topics.' : 'No topics yet.') : table('Topics', [
       { title: 'Topic', style: 'quarter', cell: ({ topic }) => linkTo(topic) },
       { title: 'Writers', style: 'quarter wide', cell: ({ writers }) => namesOf(writers) },
@@ -138,18 +148,18 @@ export function topicLineagePage(view, name) {
     const selected = document.querySelector('.lineage .selected'), frame = selected?.closest('.lineage');
     if (isCentred || !selected) return;
     isCentred = true;
-    frame.scrollLeft += selected.getBoundingClientRect().left - frame.getBoundingClientRect().left - frame.clientWidth / 2 + 74;
+    frame.scrollLeft += selected.getBoundingClientRect().left - frame.getBoundingClientRect().left - frame.clientWidth / 2 + selected.getBoundingClientRect().width / 2;
   };
   const load = loader(view, path`lineage/${name}`);
   return [
-    heading(view, name, { crumb: ['Lineage', 'lineage'], actions: h('a.button', { href: href(path`topics/${name}`) }, 'The topic') }),
-    live(view, load, map => { requestAnimationFrame(centre); return summary(map); }, refreshMs),
+    heading(view, name, { crumb: ['Lineage', 'lineage'], actions: h('a.button', { href: href(path`topics/${name}`) }, 'Open topic') }),
+    live(view, load, map => { requestAnimationFrame(centre); return summary(view, map); }, refreshMs),
     h('div.toolbar', filterField(view, 'Filter the lists')),
     live(view, () => load().catch(() => null), map => map && lists(view, map), refreshMs),
   ];
 }
 
-function summary(map) {
+function summary(view, map) {
   const topic = map.vertices.find(vertex => vertex.upstream === 0);
   const readers = map.outOf(topic).map(edge => map.vertex(edge.to));
   const further = map.vertices.filter(vertex => vertex.kind === 'topic' && vertex.downstream > 1);
@@ -167,7 +177,7 @@ function summary(map) {
       ? [h('p', `A change to its schema can break ${count(readers.length, 'reader')}: `, some(readers)),
         further.length > 0 && h('p', `Through them it reaches ${count(further.length, 'topic')}: `, some(further))]
       : 'No reader of this topic is known.'),
-    card(null, lineageGraph(drawn.vertices, drawn.edges, captionOf),
+    card(null, lineageGraph(view, drawn.vertices, drawn.edges, captionOf),
       drawn.omitted > 0 && h('div.pager', muted(`${number(drawn.omitted)} more are in the lists below. Select a topic to follow its records further.`))),
   ];
 }

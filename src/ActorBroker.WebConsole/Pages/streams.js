@@ -24,7 +24,7 @@ export const streamsPage = view => [
 ];
 
 export const streamPage = (view, name) => [
-  heading(view, name, { crumb: ['Streams', 'streams'], actions: h('a.button', { href: href(path`groups/${name}`) }, 'Its group') }),
+  heading(view, name, { crumb: ['Streams', 'streams'], actions: h('a.button', { href: href(path`groups/${name}`) }, 'Open group') }),
   live(view, () => get(path`streams/${name}`, {}, view.signal), ({ stream, parts, members }) => [
     facts(['State', stateOf(stream)], ['Reads', rate(stream.readRate)], ['Writes', rate(stream.writeRate)], ['Lag', known(stream.lag, number)]),
     card('Topology', parts.length ? graphOf(parts) : empty('No member has reported its topology yet.')),

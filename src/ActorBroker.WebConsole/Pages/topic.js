@@ -6,6 +6,7 @@ import { actionDialog, field, input } from './forms.js';
 import { groupTable } from './groups.js';
 import { tableTab } from './iceberg.js';
 import { keysTab } from './keys.js';
+import { violationCounter } from './lineage.js';
 import { reassign, replicasOf } from './nodes.js';
 import { produce } from './produce.js';
 import { subjectList } from './schemas.js';
@@ -36,11 +37,13 @@ export function topicPage(view, name, tab = 'records') {
 
   // The topic as the tabs see it. They are created after the first load.
   const topic = { name };
+  const violations = violationCounter(view, name);
   const summary = live(view, () => get(path`topics/${name}`, {}, view.signal), data => {
     Object.assign(topic, data.topic, { bytes: data.topic.bytes, tiering: data.tiering, may: operation => data.may.includes(operation) });
     update(actions, actionsOf(view, topic));
     update(ofTab, tabs[tab][2]?.(data));
     if (!below.hasChildNodes()) below.append(tabBar('Topic', links), ofTab, h('div.stack', tabs[tab][1](view, topic)));
+    const invalid = data.validation && violations();
     return facts(
       ['Partitions', number(topic.partitions)],
       ['Replicas', topic.replicas],
@@ -50,14 +53,18 @@ export function topicPage(view, name, tab = 'records') {
       ['In', known(data.topic.rates?.recordsIn, rate)],
       ['Out', known(data.topic.rates?.recordsOut, rate)],
       data.tiering && ['Upload lag', uploadLagOf(data.tiering)],
-      ['State', healthOf(topic) ?? (data.tiering?.problems.length ? badge('online') : badge('healthy', 'ok'))]);
+      data.validation && ['Validation', validationOf(data.validation)],
+      data.validation && ['Violations', invalid ? h('a.badge.error', { href: href(path`lineage/${name}`) }, number(invalid)) : known(invalid, number)],
+      ['State', healthOf(topic) ?? (data.tiering?.problems.length || invalid ? badge('online') : badge('healthy', 'ok'))]);
   });
   return [heading(view, name, { crumb: ['Topics', 'topics'], actions }), summary, below];
 }
 
+const validationOf = ({ key, value, action }) => [key !== 'off' && `key: ${key}`, value !== 'off' && `value: ${value}`, action].filter(Boolean).join(' · ');
+
 const actionsOf = (view, topic) => [
   topic.may('delete') && button('Delete', () => remove(view, topic), 'risky'),
-  h('a.button', { href: href(path`lineage/${topic.name}`) }, 'Its lineage'),
+  h('a.button', { href: href(path`lineage/${topic.name}`) }, 'Lineage'),
   h('a.button', { href: href('why', { topic: topic.name }) }, 'History'),
   topic.may('write') && button('Produce', () => produce(view, topic.name), 'primary'),
 ];
