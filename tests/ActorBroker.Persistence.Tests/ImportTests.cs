@@ -91,6 +91,20 @@ public sealed class ImportTests(BrokerFixture broker)
         Assert.Matches("a: .*same database", (await Assert.ThrowsAsync<InvalidDataException>(() => import.RunAsync())).Message);
     }
 
+    [Fact]
+    public async Task An_import_does_not_bring_back_an_erased_entity()
+    {
+        await using var old = await broker.StartAsync();
+        await (await old.WriteAsync("a", "1")).SaveAsync("state");
+        await using var app = await StartAsync(old);
+        await ImportOf(app).RunAsync();
+        await app.Client.Keys(app.Events).EraseAsync("a"u8.ToArray());
+        await app.Client.Keys($"{app.Name}.snapshots").EraseAsync("1/a"u8.ToArray());
+
+        Assert.Matches("has deleted up to 1", Assert.Single((await ImportOf(app).CopyAsync()).Problems));
+        Assert.Empty((await app.RecoverAsync("a")).Replayed);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("akka.persistence.journal.actorbroker")]

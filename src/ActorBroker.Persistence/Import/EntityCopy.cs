@@ -68,7 +68,9 @@ internal sealed class EntityCopy(SourceJournal source, EventLog log, SnapshotLog
         await foreach (var snapshot in entity.SnapshotsAsync(ct).Take(snapshots.SnapshotsMax).ConfigureAwait(false))
         {
             var metadata = new SnapshotMetadata(id, snapshot.Metadata.SequenceNr, snapshot.Metadata.Timestamp);
-            if (!unmatched.Remove(metadata.SequenceNr, out var timestamp) || timestamp != metadata.Timestamp)
+            if (!unmatched.Remove(metadata.SequenceNr, out var timestamp) || timestamp != metadata.Timestamp
+                || await snapshots.ReadAsync(metadata, ct).ConfigureAwait(false) is not { } stored
+                || PayloadCodec.Number(stored.Headers, EventHeaders.Timestamp) != timestamp.Ticks)
             {
                 List<KeyHeader> headers = [PayloadCodec.Header(EventHeaders.Timestamp, metadata.Timestamp.Ticks)];
                 var record = new KeyValue(snapshots.Payloads.Serialize(snapshot.Snapshot, headers), headers);

@@ -16,6 +16,7 @@ internal sealed class EventLog
     private const int PageRecords = 1000;
 
     private readonly SkippedEvents _skipped;
+    private readonly bool _erasesDeleted;
 
     public EventLog(ExtendedActorSystem system, Config journal)
     {
@@ -23,6 +24,7 @@ internal sealed class EventLog
         Events = new TopicSource(client, journal, "events", isCompacted: false);
         Deletions = new DeletionMarks(new TopicSource(client, journal, "deletions", isCompacted: true));
         var log = Logging.GetLogger(system, typeof(EventLog));
+        _erasesDeleted = journal.GetBoolean("erase-deleted");
         _skipped = new SkippedEvents(journal, Events.Name, log);
         Codec = new EventCodec(new PayloadCodec(system, journal.GetString("serializer", null)), Events.Name, _skipped, log);
     }
@@ -39,16 +41,27 @@ internal sealed class EventLog
         return await topic.Keys.GetVersionAsync(IndexedTopic.KeyOf(persistenceId), ct).ConfigureAwait(false);
     }
 
-    public Task<long> DeletedToAsync(string persistenceId, CancellationToken ct) => Deletions.ReadAsync(persistenceId, ct);
+    /// <summary>Erased events count as deleted, also if an operator has erased them.</summary>
+    public async Task<long> DeletedToAsync(string persistenceId, CancellationToken ct)
+    {
+        var topic = await Events.OpenAsync().ConfigureAwait(false);
+        var page = await topic.Keys.ReadAsync(IndexedTopic.KeyOf(persistenceId), long.MaxValue, 1, ct).ConfigureAwait(false);
+        return Math.Max(page.ErasedVersion, await Deletions.ReadAsync(persistenceId, ct).ConfigureAwait(false));
+    }
 
     public async Task DeleteAsync(string persistenceId, long toSequenceNr, CancellationToken ct)
     {
         // A mark beyond the last event would hide events that are yet to be written.
         var last = Math.Min(toSequenceNr, await HighestSequenceNrAsync(persistenceId, ct).ConfigureAwait(false));
         await Deletions.AdvanceAsync(persistenceId, last, ct).ConfigureAwait(false);
+        if (_erasesDeleted && last > 0)
+        {
+            var topic = await Events.OpenAsync().ConfigureAwait(false);
+            await topic.Keys.EraseAsync(IndexedTopic.KeyOf(persistenceId), last, ct).ConfigureAwait(false);
+        }
     }
 
-    /// <summary>Reads the events that are not deleted, between two inclusive sequence numbers.</summary>
+    /// <summary>Reads the events that are neither deleted nor erased, between two inclusive sequence numbers.</summary>
     /// <param name="to">At most the highest sequence number.</param>
     /// <exception cref="InvalidDataException">An event is missing.</exception>
     public async IAsyncEnumerable<(Persistent Event, KeyRecord Record)> ReadAsync(
@@ -59,6 +72,7 @@ internal sealed class EventLog
         while (next <= to)
         {
             var page = await topic.Keys.ReadAsync(key, next, (int)Math.Min(PageRecords, to - next + 1), ct).ConfigureAwait(false);
+            next = Math.Max(next, page.ErasedVersion + 1);
             foreach (var record in page.Records)
             {
                 if (record.Version != next)

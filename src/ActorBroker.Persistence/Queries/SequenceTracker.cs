@@ -64,7 +64,7 @@ internal sealed class SequenceTracker(EventLog log, IndexedTopic topic, Dictiona
         // Beyond the last version, the broker reads only its index.
         var page = await topic.Keys.ReadAsync(IndexedTopic.KeyOf(persistenceId), first > 1 ? first - 1 : long.MaxValue, 1, ct)
             .ConfigureAwait(false);
-        var deleted = marks.GetValueOrDefault(persistenceId);
+        var deleted = Math.Max(marks.GetValueOrDefault(persistenceId), page.ErasedVersion);
         return (deleted, page.Records is [var previous] && previous.Version < first ? previous.Version : deleted);
     }
 }

@@ -9,15 +9,18 @@ namespace ActorBroker.Persistence.Snapshots;
 
 /// <summary>The stored snapshots. In a compacted topic, each snapshot has the key <c>SEQUENCE-NR/ID</c>, and <c>list/ID</c> lists
 /// those of an entity in ascending order. Compaction thus frees the space of deleted snapshots, and keeps all others.</summary>
-/// <remarks>A snapshot is written before it is listed, and deleted before it is unlisted. A load skips a listed one that is gone.</remarks>
+/// <remarks>A snapshot is listed once it is written, and deleted before it is unlisted. A load skips a listed one that is gone.</remarks>
 internal sealed class SnapshotLog
 {
     private const int SnapshotsLimit = 10_000;
+
+    private readonly bool _erasesDeleted;
 
     public SnapshotLog(ExtendedActorSystem system, Config config)
     {
         Source = new TopicSource(BrokerClient.Get(system), config, "snapshots", isCompacted: true);
         Payloads = new PayloadCodec(system, config.GetString("serializer", null));
+        _erasesDeleted = config.GetBoolean("erase-deleted");
         SnapshotsMax = config.GetInt("max-snapshots");
         if (SnapshotsMax is < 1 or > SnapshotsLimit)
         {
@@ -77,6 +80,12 @@ internal sealed class SnapshotLog
             throw new NotSupportedException($"Snapshot {metadata.SequenceNr} of '{metadata.PersistenceId}' {topic.TooLarge(bytes)}");
         }
 
+        if (_erasesDeleted)
+        {
+            // No deletion would find a snapshot that a crash has left unlisted.
+            await ChangeListAsync(metadata.PersistenceId, metadata, _ => [], ct).ConfigureAwait(false);
+        }
+
         await topic.Keys.AppendAsync(key, KeyStore.AnyVersion, [record], ct).ConfigureAwait(false);
         await ChangeListAsync(metadata.PersistenceId, metadata, _ => [], ct).ConfigureAwait(false);
         await ChangeListAsync(metadata.PersistenceId, null, listed => [.. listed.SkipLast(SnapshotsMax)], ct).ConfigureAwait(false);
@@ -94,6 +103,17 @@ internal sealed class SnapshotLog
         snapshot.SequenceNr >= criteria.MinSequenceNr && snapshot.SequenceNr <= criteria.MaxSequenceNr
         && snapshot.Timestamp >= criteria.MinTimestamp.GetValueOrDefault() && snapshot.Timestamp <= criteria.MaxTimeStamp;
 
+    /// <summary>The tombstone is not erased, because it also reaches copies of the topic.</summary>
+    private async Task RemoveAsync(IndexedTopic topic, byte[] key, CancellationToken ct)
+    {
+        if (_erasesDeleted && await topic.Keys.GetVersionAsync(key, ct).ConfigureAwait(false) is > 0 and var version)
+        {
+            await topic.Keys.EraseAsync(key, version, ct).ConfigureAwait(false);
+        }
+
+        await topic.Keys.AppendAsync(key, KeyStore.AnyVersion, [new(null)], ct).ConfigureAwait(false);
+    }
+
     /// <param name="added">Replaces a listed snapshot with the same sequence number.</param>
     /// <param name="obsolete">Selects the snapshots to delete.</param>
     private async Task ChangeListAsync(
@@ -106,8 +126,7 @@ internal sealed class SnapshotLog
         {
             var listed = SnapshotList.Parse(persistenceId, current.Span);
             var deleted = obsolete(listed);
-            await Task.WhenAll(deleted.Select(each => topic.Keys.AppendAsync(KeyOf(each), KeyStore.AnyVersion, [new(null)], ct)))
-                .ConfigureAwait(false);
+            await Task.WhenAll(deleted.Select(each => RemoveAsync(topic, KeyOf(each), ct))).ConfigureAwait(false);
             var kept = listed.Except(deleted).Where(each => each.SequenceNr != added?.SequenceNr).Concat(added is null ? [] : [added]);
             return added is null && deleted.Count == 0 ? null : SnapshotList.Format([.. kept.OrderBy(each => each.SequenceNr)]);
         }
