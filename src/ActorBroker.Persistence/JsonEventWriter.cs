@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Client;
 
@@ -19,6 +20,8 @@ internal sealed class JsonEventWriter
     private static readonly JsonSerializerOptions Plain = Deserializers.JsonOptions;
 
     private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
+
+    /// <summary>Visits all but the values that have a converter, which may restore what JSON alone would lose.</summary>
     private readonly JsonSerializerOptions _checking;
     private readonly Action<string> _warn;
 
@@ -27,7 +30,7 @@ internal sealed class JsonEventWriter
         _warn = warn;
         _checking = new(Plain)
         {
-            Converters = { new JsonLosses.UntypedConverter(Remedy) },
+            Converters = { new JsonLosses.UntypedConverter(Remedy), new TrustedTypes() },
             TypeInfoResolver = Plain.TypeInfoResolver!.WithAddedModifier(AddChecks),
         };
     }
@@ -37,7 +40,8 @@ internal sealed class JsonEventWriter
     {
         try
         {
-            var bytes = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), _checking);
+            var bytes = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), Plain);
+            _ = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), _checking);
             ReadBack(bytes, value.GetType());
             return bytes;
         }
@@ -104,6 +108,11 @@ internal sealed class JsonEventWriter
 
     private void AddChecks(JsonTypeInfo type)
     {
+        foreach (var property in type.Properties.Where(property => property.CustomConverter is not null))
+        {
+            property.ShouldSerialize = (_, _) => false;
+        }
+
         JsonLosses.OnLostSubtype(type, Refuse);
         JsonLosses.OnLostComparer(type, WarnOnce);
         if (LossOf(type) is { } loss)
@@ -156,5 +165,24 @@ internal sealed class JsonEventWriter
         {
             _warn(loss);
         }
+    }
+
+    private sealed class TrustedTypes : JsonConverterFactory
+    {
+        public override bool CanConvert(Type typeToConvert) => typeToConvert.IsDefined(typeof(JsonConverterAttribute), inherit: false);
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+            (JsonConverter)Activator.CreateInstance(typeof(Omitted<>).MakeGenericType(typeToConvert))!;
+    }
+
+    private sealed class Omitted<T> : JsonConverter<T>
+    {
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException("The checks only write.");
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteNullValue();
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            writer.WritePropertyName("");
     }
 }

@@ -11,6 +11,9 @@ public sealed class JsonEventTests(BrokerFixture broker)
 {
     private interface IWay;
 
+    [JsonConverter(typeof(As<IItem, Sku>))]
+    private interface IItem;
+
     [Fact]
     public async Task An_event_that_would_not_be_recovered_is_rejected_with_its_member_and_a_remedy()
     {
@@ -37,13 +40,14 @@ public sealed class JsonEventTests(BrokerFixture broker)
     }
 
     [Fact]
-    public async Task Events_whose_data_is_recovered_are_stored_despite_caches_comparers_and_unused_members()
+    public async Task Events_whose_data_is_recovered_are_stored_despite_caches_converters_comparers_and_unused_members()
     {
         var cached = new Cached("tea");
         Assert.Equal(3, cached.Measure());
         object[] events =
         [
             cached,
+            new Converted(new Card(1, "4242"), [new Sku("tea")]),
             new Order { Payment = new(1), Steps = new([1]), Extras = new() { ["note"] = JsonSerializer.SerializeToElement(1) } },
             new Order { Extras = new(StringComparer.OrdinalIgnoreCase) },
             new Drawn(new Circle(2), [1, 2], [3], (4, "four"), new("five", 5), Tuple.Create(6)),
@@ -77,6 +81,20 @@ public sealed class JsonEventTests(BrokerFixture broker)
     private sealed record Drawn(
         Shape Shape, IReadOnlyList<int> List, ImmutableArray<int> Array, (int, string) Pair, KeyValuePair<string, int> Entry,
         Tuple<int> One);
+
+    private sealed record Sku(string Code) : IItem;
+
+    private sealed record Converted([property: JsonConverter(typeof(As<Payment, Card>))] Payment Payment, IItem[] Items);
+
+    private sealed class As<T, TActual> : JsonConverter<T>
+        where TActual : T
+    {
+        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<TActual>(ref reader, options);
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize<object?>(writer, value, options);
+    }
 
     [method: Newtonsoft.Json.JsonConstructor]
     private sealed class TwoConstructors(int number)
