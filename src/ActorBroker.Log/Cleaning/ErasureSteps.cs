@@ -57,7 +57,7 @@ internal sealed class ErasureRewriteStep(
         if (!_hasBegun)
         {
             deferred.Finish();
-            staging.DiscardStaged();    // what an abandoned step has left may have the keys too
+            staging.DiscardStaged();
             _hasBegun = true;
         }
 

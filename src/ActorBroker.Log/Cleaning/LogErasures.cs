@@ -135,7 +135,10 @@ public sealed class LogErasures
             return;
         }
 
-        _files.FlushFolder(_log.Folder);    // the swaps must be durable first
+        // The swaps must be durable first. A step whose segment was deleted meanwhile has left its copy.
+        _deferred.Finish();
+        new CleaningFiles(_files, _log.Folder).DiscardStaged();
+        _files.FlushFolder(_log.Folder);
         Save(pass.End, Offset.Min(_end, _log.StagedEnd));
         _pass = pass.IsFull ? new Pass { At = AppliedTo, End = _log.ActiveSegmentStart } : null;
     }

@@ -65,7 +65,7 @@ internal sealed class ErasureSteps(ScriptContext run)
         var (through, last) = keep > 0 ? (history[^(keep + 1)].Version, history[^(keep + 1)].Offset) : (long.MaxValue, long.MaxValue);
         var covered = topic.Sent.Where(each => each.Content.KeyText == text && !(each.Offset > last)).ToList();
         var certain = covered.FindAll(each => each.Outcome is Outcome.Committed or Outcome.Aborted && (keep == 0 || each.Offset >= 0)
-            && (!each.MayRepeat || run.Budget.IsCalm));
+            && (run.Budget.IsCalm || each is { MayRepeat: false } and not { Outcome: Outcome.Aborted, Offset: null }));
         covered.ForEach(each => each.MayBeErased = true);
         using var timeout = new CancellationTokenSource(ScriptContext.StepTimeout, Admin.Options.Clock);
         try

@@ -149,6 +149,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
             Disk.CreateFolder(DataFolder);
             Disk.FlushFolder("/");
             storage.TakeOver();
+            storage.Bucket.Cache.Clear();
         }
         catch (Exception failure) when (failure is LogIOException or NodeStartException)
         {
