@@ -103,7 +103,8 @@ internal sealed class TopicPromotion(BrokerAdmin source, BrokerAdmin target, Top
             }
 
             var missing = Original.IsCompacted || copy.IsCompacted ? MissingRecords.MayBeCompacted : MissingRecords.Differ;
-            if (await new LogComparison(source, target, partition).FindDifferenceAsync(end, count, missing, ct) is { } offset)
+            var comparison = new LogComparison(source, target, partition) { Erased = new(source, target, Original, partition) };
+            if (await comparison.FindDifferenceAsync(end, count, missing, ct) is { } offset)
             {
                 throw new LinkException($"the record at offset {offset} of {partition} differs from the source's: {Remedy}");
             }

@@ -162,7 +162,7 @@ internal sealed class CompactionCheck(BrokerAdmin source, BrokerAdmin target, To
             }
         }
 
-        return unmatched.Count == 0 ? null : unmatched.Values.Min();
+        return await new ErasedRecords(source, target, original, partition).FirstOtherAsync(unmatched.Values, ct);
     }
 
     private async Task<long> OffsetAsync(BrokerAdmin admin, OffsetSpec spec, CancellationToken ct) =>

@@ -19,6 +19,9 @@ internal sealed class LogComparison(BrokerAdmin source, BrokerAdmin target, Topi
     private const int TailOffsets = 100;
     private const int Attempts = 5;
 
+    /// <summary>Null if an erased record counts like any other that is missing.</summary>
+    public ErasedRecords? Erased { get; init; }
+
     /// <summary>Finds out whether the logs have diverged, which shows in the last records that both have.</summary>
     public Task<long?> FindDivergenceAsync(long end, CancellationToken ct) =>
         FindDifferenceAsync(end, TailOffsets, MissingRecords.Ignored, ct);
@@ -44,14 +47,15 @@ internal sealed class LogComparison(BrokerAdmin source, BrokerAdmin target, Topi
         return null;
     }
 
-    private static async Task<long?> CompareAsync(RecordDigests left, RecordDigests right, MissingRecords missing, CancellationToken ct)
+    private async Task<long?> CompareAsync(RecordDigests left, RecordDigests right, MissingRecords missing, CancellationToken ct)
     {
         Dictionary<ulong, long> unmatchedKeys = [];
         var (a, b) = (await left.NextAsync(ct), await right.NextAsync(ct));
         while ((b is null || a?.Offset <= b.Value.Offset ? a : b) is { } record)
         {
             var isInBoth = a?.Offset == b?.Offset;
-            if (isInBoth ? a?.Checksum != b?.Checksum : missing == MissingRecords.Differ)
+            if (isInBoth ? a?.Checksum != b?.Checksum
+                : missing == MissingRecords.Differ && await FirstUnexplainedAsync([record.Offset], ct) is not null)
             {
                 return record.Offset;
             }
@@ -69,8 +73,11 @@ internal sealed class LogComparison(BrokerAdmin source, BrokerAdmin target, Topi
             b = b?.Offset == record.Offset ? await right.NextAsync(ct) : b;
         }
 
-        return unmatchedKeys.Count == 0 ? null : unmatchedKeys.Values.Min();
+        return await FirstUnexplainedAsync(unmatchedKeys.Values, ct);
     }
+
+    private Task<long?> FirstUnexplainedAsync(IEnumerable<long> offsets, CancellationToken ct) =>
+        Erased?.FirstOtherAsync(offsets, ct) ?? Task.FromResult(offsets.Min(offset => (long?)offset));
 
     private async Task<long> StartAsync(BrokerAdmin admin, CancellationToken ct) =>
         (await admin.OffsetsAsync([partition], OffsetSpec.Earliest, ct: ct))[partition].Offset.Value;

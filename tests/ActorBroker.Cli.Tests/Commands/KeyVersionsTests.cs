@@ -45,6 +45,54 @@ public sealed class KeyVersionsTests(LinkFixture link) : IClassFixture<LinkFixtu
     }
 
     [Fact]
+    public async Task A_link_and_a_later_backup_pass_an_erasure_on()
+    {
+        await using var fixture = await BackupFixture.StartAsync();
+        await Task.WhenAll(FillAsync(link.Source, "people"), FillAsync(fixture.Admin, "people"));
+        await link.LinkAsync("people");
+        (await fixture.BackUpAsync()).Ok();
+
+        foreach (var admin in (BrokerAdmin[])[link.Source, fixture.Admin]) await (await admin.Keys("people").EraseAsync(Kept)).WaitAsync();
+        await link.LinkAsync("people");
+        (await fixture.BackUpAsync()).Ok();
+        (await fixture.RestoreAsync()).Ok();
+
+        foreach (var admin in (BrokerAdmin[])[link.Target, fixture.TargetAdmin])
+        {
+            var batches = new PartitionBatches(admin, new("people", 0));
+            await Eventually.GetAsync(() => batches.ReadAsync(new Offset(4), 1000), slice => slice.Pieces.Count == 0);
+            Assert.Equal(3, (await admin.Keys("people").ReadAsync(Kept)).ErasedVersion);
+        }
+
+        Assert.Null(Assert.Single(await link.PromoteAsync("people")).Failure);
+    }
+
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("compact")]
+    public async Task A_copy_is_promoted_while_only_its_source_has_removed_an_erased_key(string policy)
+    {
+        await link.Source.CreateTopicAsync(
+            new NewTopic(policy, 1, Configs: new Dictionary<string, string> { ["key.index"] = "true", ["cleanup.policy"] = policy }));
+        var (keys, copy) = (link.Source.Keys(policy), new PartitionBatches(link.Target, new(policy, 0)));
+        await keys.AppendAsync(Gone, 0, [Value]);
+        await link.LinkAsync(policy);
+        await keys.EraseAsync(Gone);
+        await link.LinkAsync(policy);
+        await Eventually.GetAsync(() => copy.ReadAsync(Offset.Zero, 1000), slice => slice.Pieces.Count == 0);
+
+        // The copy's next pass is an hour away. The last record is erased before the link sees it, which makes the link check the copy.
+        var copied = await keys.AppendAsync(Gone, 1, [Value]);
+        await link.LinkAsync(policy);
+        await keys.AppendAsync(Gone, 2, [Value]);
+        await (await keys.EraseAsync(Gone)).WaitAsync();
+        await link.LinkAsync(policy);
+
+        Assert.NotEmpty((await copy.ReadAsync(new Offset(copied.Offset), 1000)).Pieces);
+        Assert.Null(Assert.Single(await link.PromoteAsync(policy)).Failure);
+    }
+
+    [Fact]
     public async Task Linked_copy_and_restored_topic_check_the_partitions_of_their_keys()
     {
         await using var fixture = await BackupFixture.StartAsync();
@@ -111,6 +159,14 @@ public sealed class KeyVersionsTests(LinkFixture link) : IClassFixture<LinkFixtu
         Assert.Equal(SessionError.NotAllowed, refused.Error);
         Assert.Equal(3, await anonymous.Keys("accounts").GetVersionAsync(Kept));
 
+        var erasure = await root.Keys("accounts").EraseAsync(Gone);
+        refused = await Assert.ThrowsAsync<BrokerException>(() => anonymous.Keys("accounts").EraseAsync(Kept));
+        Assert.Contains("Delete on the topic", refused.Message, StringComparison.Ordinal);
+        refused = await Assert.ThrowsAsync<BrokerException>(() => anonymous.Keys("accounts").GetErasure(erasure.Id).WaitAsync());
+        Assert.Equal(SessionError.NotAllowed, refused.Error);
+        await AllowAsync(AccessOperation.Delete);
+        Assert.Equal([3L], (await anonymous.Keys("accounts").EraseAsync(Kept)).Versions);
+
         Task AllowAsync(AccessOperation operation) =>
             root.CreateAclsAsync([new AccessRule(ResourceKind.Topic, "accounts", false, "User:*", "*", operation, true)]);
     }
@@ -127,14 +183,14 @@ public sealed class KeyVersionsTests(LinkFixture link) : IClassFixture<LinkFixtu
     }
 
     /// <summary>One key loses all its records, and the other all but its last.</summary>
-    private static async Task FillAsync(BrokerAdmin admin)
+    private static async Task FillAsync(BrokerAdmin admin, string topic = "accounts")
     {
-        await admin.CreateTopicAsync(new NewTopic("accounts", 1, Configs: new Dictionary<string, string> { ["key.index"] = "true" }));
-        var keys = admin.Keys("accounts");
+        await admin.CreateTopicAsync(new NewTopic(topic, 1, Configs: new Dictionary<string, string> { ["key.index"] = "true" }));
+        var keys = admin.Keys(topic);
         await keys.AppendAsync(Gone, 0, [Value, Value]);
         await keys.AppendAsync(Kept, 0, [Value, Value]);
         var last = await keys.AppendAsync(Kept, 2, [Value]);
-        await admin.DeleteRecordsAsync(new TopicPartition("accounts", 0), new Offset(last.Offset));
+        await admin.DeleteRecordsAsync(new TopicPartition(topic, 0), new Offset(last.Offset));
     }
 
     private static async Task AssertContinuesAsync(KeyStore keys, long goneVersion)
