@@ -17,7 +17,7 @@ internal sealed class KeysBenchmark(NodeFleet fleet, int keys, CancellationToken
 
     private readonly ResultTable _table = new();
 
-    /// <summary><c>keys [--millions N] [--only produce] [--set path=value]</c></summary>
+    /// <summary><c>keys [--millions N] [--only produce|erase] [--set path=value]</c></summary>
     public static async Task<int> RunAsync(string[] args)
     {
         var options = args.Chunk(2).ToLookup(pair => pair[0], pair => pair[^1]);
@@ -26,8 +26,9 @@ internal sealed class KeysBenchmark(NodeFleet fleet, int keys, CancellationToken
         using var fleet = new NodeFleet(1, [.. options["--set"]], logs: null);
         await fleet.StartAsync(limit.Token);
         var benchmark = new KeysBenchmark(fleet, (int)(millions * 1_000_000), limit.Token);
-        await (options["--only"].Contains("produce") ? Task.CompletedTask : benchmark.FillAndReadAsync());
-        await benchmark.CompareProduceAsync();
+        var only = options["--only"].FirstOrDefault();
+        await (only is null ? benchmark.FillAndReadAsync() : Task.CompletedTask);
+        await (only == "erase" ? benchmark.EraseAsync() : benchmark.CompareProduceAsync());
         benchmark._table.Print();
         return 0;
     }
@@ -64,6 +65,40 @@ internal sealed class KeysBenchmark(NodeFleet fleet, int keys, CancellationToken
         using (var admin = Connect())
         {
             await ReadAsync(admin.Keys("keys"));
+        }
+    }
+
+    /// <summary>Each key has one record, so one key is in one segment, and 1,000 are in all of them.</summary>
+    private async Task EraseAsync()
+    {
+        using var admin = Connect();
+        await CreateAsync(admin, "keys", isIndexed: true);
+        await admin.AlterConfigsAsync("keys", new Dictionary<string, string> { ["segment.bytes"] = Text($"{64 << 20}") });
+        await WriteAsync(admin, "keys", Enumerable.Range(0, keys).Select(number => (long)number), SmallBytes, SmallBatchRecords);
+        var store = admin.Keys("keys");
+        await MeasureAsync("one key, in a partition's first pass", "one segment", [1]);
+        await (await store.EraseManyAsync([.. Enumerable.Range(2, 16).Select(number => KeyOf(number))], end)).WaitAsync(ct: end);
+        await MeasureAsync("one key", "one segment", [keys / 2]);
+        await MeasureAsync(
+            "1,000 keys, in separate calls", "each segment once", Enumerable.Range(1, 1000).Select(i => (i * (keys / 1000)) - 1));
+
+        async Task MeasureAsync(string what, string goal, IEnumerable<int> numbers)
+        {
+            var (folder, rewrites, watch) = (Path.Combine(fleet.DataOf(1), "partitions"), 0, Stopwatch.StartNew());
+            var segments = new DirectoryInfo(folder).GetFiles("*.log", SearchOption.AllDirectories).Where(it => it.Length > 1 << 20)
+                .Select(file => file.FullName).ToHashSet();
+            using var watcher = new FileSystemWatcher(folder, "*.log") { IncludeSubdirectories = true };
+            watcher.Renamed += Count;
+            watcher.Created += Count;
+            watcher.EnableRaisingEvents = true;
+            var erasures = await Task.WhenAll(numbers.Select(number => store.EraseAsync(KeyOf(number), ct: end)));
+            var hidden = watch.Elapsed;
+            foreach (var erasure in erasures) await erasure.WaitAsync(ct: end);
+            _table.Add(Text($"erasing {what}, of {keys:N0} records"), goal, Text(
+                $"{rewrites} rewrites of {segments.Count} segments; hidden in {hidden.TotalSeconds:0.00} s, ")
+                + Text($"gone in {watch.Elapsed.TotalSeconds:0.0} s"));
+
+            void Count(object sender, FileSystemEventArgs change) => rewrites += segments.Contains(change.FullPath) ? 1 : 0;
         }
     }
 
