@@ -32,11 +32,11 @@ public sealed class LikeTableTests(MySqlServers servers, SharedHarness shared) :
         await capture.RunAsync("UPDATE t SET id = UPPER(id)");
         await capture.VerifyAsync(columns.Length);
 
-        await using var sink = new SinkOperator(capture.Connect, $"{capture.Name}-copy");
+        await using var sink = new RemedyDriver(capture.Connect, $"{capture.Name}-copy");
         await capture.Connect.CreateAsync(
             $"{capture.Name}-copy", "sql", $"topics={capture.TopicOf("t")}", $"to={kind}:{capture.Database.Address}", "route=copy");
 
-        await sink.ExpectEqualAsync(columns.Length);
+        await sink.ExpectCopiedAsync(columns.Length);
         Assert.Equal($"{columns.Length}", await capture.RunAsync($"""
             SELECT count(*) FROM t JOIN copy
             ON (HEX(t.id), t.part, {Each(i => $"t.c{i}")}) <=> (HEX(copy.id), copy.part, {Each(i => $"copy.c{i}")})

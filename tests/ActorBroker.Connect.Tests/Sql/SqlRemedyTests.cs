@@ -19,14 +19,14 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         var copy = await CreateAsync(kind);
         await copy.RunAsync($"CREATE TABLE {copy.Name}_bad (id int PRIMARY KEY, owner int NOT NULL)");
         foreach (var topic in (string[])[copy.Name, $"{copy.Name}_bad"]) await Harness.ProduceAsync(topic, Change(1, One));
-        await using var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To);
-        await sink.ProblemAsync("owner");
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To);
+        await sink.ExpectAsync("owner");
 
         foreach (var topic in (string[])[copy.Name, $"{copy.Name}_bad"]) await Harness.ProduceAsync(topic, Change(2, One));
 
         Assert.True(await sink.VerifyAsync() is [{ Equal: 2 }, { Error: not null }]);
         await copy.RunAsync($"ALTER TABLE {copy.Name}_bad DROP COLUMN owner");
-        await sink.ExpectEqualAsync(4);
+        await sink.ExpectCopiedAsync(4);
     }
 
     [SkippableTheory]
@@ -41,9 +41,9 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await copy.RunAsync(change.Replace("$", copy.Name, StringComparison.Ordinal));
         await Harness.ProduceAsync(copy.Name, Change(2, One));
 
-        await sink.ProblemAsync(text);
+        await sink.ExpectAsync(text);
         await copy.RunAsync(undo.Replace("$", copy.Name, StringComparison.Ordinal));
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [Fact]
@@ -52,14 +52,14 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         var copy = await CreateAsync("sqlite");
         await using var sink = await StartAsync(copy);
         await copy.RunAsync($"DROP TABLE {copy.Name}");
-        await sink.ProblemAsync("was dropped");
+        await sink.ExpectAsync("was dropped");
 
         await copy.RunAsync($"CREATE TABLE {copy.Name} (id PRIMARY KEY, v, _origin text)");
         await Harness.ProduceAsync(copy.Name, Change(1, One));
 
-        Assert.Contains("connect accept", (await sink.ToolAsync("restart")).Error, StringComparison.Ordinal);
-        (await sink.ToolAsync("accept")).Ok();
-        await sink.ExpectEqualAsync(1);
+        Assert.Contains("connect accept", (await sink.TryAsync("restart")).Error, StringComparison.Ordinal);
+        await sink.RunAsync("accept");
+        await sink.ExpectCopiedAsync(1);
     }
 
     [Fact]
@@ -67,9 +67,9 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
     {
         await using var sink = await StartAsync(await CreateAsync("sqlite"));
 
-        Assert.Contains("left as it was", (await sink.ToolAsync("restart", "--set", "to=sqlite:other.db")).Error, StringComparison.Ordinal);
+        Assert.Contains("left as it was", (await sink.TryAsync("restart", "--set", "to=sqlite:other.db")).Error, StringComparison.Ordinal);
 
-        await sink.ExpectEqualAsync(1);
+        await sink.ExpectCopiedAsync(1);
     }
 
     [Fact]
@@ -80,9 +80,9 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
 
         foreach (var file in Directory.GetFiles(copy.Folder, $"{copy.Name}.db*").OrderDescending()) File.Delete(file);
 
-        await sink.ProblemAsync("--reset");
+        await sink.ExpectAsync("--reset");
         await sink.ResetAsync();
-        await sink.ExpectEqualAsync(1);
+        await sink.ExpectCopiedAsync(1);
     }
 
     [Fact]
@@ -92,14 +92,14 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await using var sink = await StartAsync(copy);
         await copy.RunAsync($"ALTER TABLE {copy.Name} DROP v");
         await Harness.ProduceAsync(copy.Name, Change(2, One));
-        await sink.ProblemAsync("add it again");
+        await sink.ExpectAsync("add it again");
 
         await copy.RunAsync($"ALTER TABLE {copy.Name} ADD v");
 
         var status = await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 2, Lag.Alarm: not null });
         Assert.Contains("column v", status.Lag!.Alarm, StringComparison.Ordinal);
         await sink.ResetAsync();
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [SkippableFact]
@@ -109,12 +109,12 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await copy.RunAsync($"CREATE TABLE {copy.Name} (id int PRIMARY KEY, v int CONSTRAINT once UNIQUE)");
         await using var sink = await StartAsync(copy);
         await Harness.ProduceAsync(copy.Name, Change(2, One));
-        await sink.ProblemAsync("dead letter");
+        await sink.ExpectAsync("dead letter");
 
         await copy.RunAsync($"ALTER TABLE {copy.Name} DROP CONSTRAINT once; TRUNCATE {copy.Name}");
         await sink.ResetAsync();
 
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [SkippableTheory]
@@ -124,12 +124,12 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         var copy = await CreateAsync(kind);
         await CreateCaselessAsync(copy, kind, copy.Name);
         await Harness.ProduceAsync(copy.Name, ("""{"id":"a"}""", Change(0, One).Item2), ("""{"id":"A"}""", Change(0, One).Item2));
-        await using var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To, "tasks=2");
-        await sink.ProblemAsync("binary collation");
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To, "tasks=2");
+        await sink.ExpectAsync("binary collation");
 
         await copy.RunAsync($"ALTER TABLE {copy.Name} {remedy}");
 
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [Theory]
@@ -140,12 +140,12 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         var copy = await CreateAsync("sqlite");
         await using var sink = await StartAsync(copy, "-x");
         await Harness.ProduceAsync(copy.Name + suffix, ($$"""{"{{key}}":2}""", Change(0, One).Item2));
-        await sink.ProblemAsync(text);
+        await sink.ExpectAsync(text);
 
         setting = setting.Replace("$", copy.Name, StringComparison.Ordinal).Replace("#", suffix, StringComparison.Ordinal);
-        (await sink.ToolAsync("restart", "--set", setting)).Ok();
+        await sink.RunAsync("restart", "--set", setting);
 
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [Fact]
@@ -157,11 +157,11 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
 
         foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(2, One));
 
-        await sink.ProblemAsync("is stopped: topic");
+        await sink.ExpectAsync("is stopped: topic");
         Assert.True(await sink.VerifyAsync() is [{ Error: not null }, { Equal: 1 }]);
         await copy.RunAsync($"DELETE FROM {copy.Name}");
         await sink.ResetAsync();
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [Fact]
@@ -172,13 +172,13 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         var paused = await Harness.PauseAsync((await Harness.Catalog.ListAsync())[copy.Name]);
         await Harness.Catalog.PositionsOf(paused).WriteAsync($"{copy.Name}-0", "2", default);
         await Harness.Catalog.PutAsync(paused with { Goal = ConnectorGoal.Run });
-        await sink.ProblemAsync("--reset");
+        await sink.ExpectAsync("--reset");
 
         await Harness.ProduceAsync(copy.Name, Change(2, One), Change(3, One));
 
         await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 1, Lag.Alarm: not null });
         await sink.ResetAsync();
-        await sink.ExpectEqualAsync(3);
+        await sink.ExpectCopiedAsync(3);
     }
 
     [SkippableFact]
@@ -189,13 +189,13 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await copy.RunAsync("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2)");
         var capture = await Harness.CreateAsync(source, "postgres", $"from{copy.To[2..]}", "tables=t");
         await Harness.ReadAsync(partition.Topic, 2);
-        await using var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To, "route=copied");
-        await sink.ExpectEqualAsync(2);
-        (await sink.ToolAsync("pause")).Ok();
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To, "route=copied");
+        await sink.ExpectCopiedAsync(2);
+        await sink.RunAsync("pause");
         await copy.RunAsync("UPDATE t SET id = 3 WHERE id = 1");
         await Harness.Client.Admin.DeleteRecordsAsync(partition, (await Harness.ReadAsync(partition.Topic, 5))[^1].Offset);
-        await sink.ToolAsync("resume");
-        await sink.ProblemAsync("connect snapshot SOURCE TABLE");
+        await sink.TryAsync("resume");
+        await sink.ExpectAsync("connect snapshot SOURCE TABLE");
 
         await copy.RunAsync("TRUNCATE copied");
         await sink.ResetAsync();
@@ -206,10 +206,10 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
     }
 
     /// <summary>Starts a sink, and waits until it has written one row.</summary>
-    private async Task<SinkOperator> StartAsync(SqlCopy copy, string suffix = "")
+    private async Task<RemedyDriver> StartAsync(SqlCopy copy, string suffix = "")
     {
         await Harness.ProduceAsync(copy.Name + suffix, Change(1, One));
-        var sink = await SinkOperator.StartAsync(Harness, copy.Name, "sql", copy.To);
+        var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To);
         await sink.StatusAsync(status => status.Records == 1);
         return sink;
     }

@@ -24,7 +24,7 @@ public sealed class EverySinkTests(
         await Harness.ProduceAsync(copy.Name, [.. Enumerable.Range(0, Rows).Select(id => Change(id, """{"a":"x","b":"1.0","c":null}"""))]);
         await Harness.ProduceAsync(copy.Name, Change(-1, """{"rare":"x"}"""), Change(0, """{"b":"1.0","_unchanged":["a"]}"""));
         await using var sink = await copy.StartAsync(Harness);
-        await sink.ExpectEqualAsync(Rows + 1);
+        await sink.ExpectCopiedAsync(Rows + 1);
         (string Column, string? Value)[] edits =
             [("a", "X"), ("a", "x "), ("a", null), ("b", "1"), ("c", ""), ("c", "null"), ("rare", "x")];
         SortedDictionary<int, string> damaged = [];
@@ -60,7 +60,7 @@ public sealed class EverySinkTests(
 
         Assert.True(await sink.VerifyAsync() is [{ Different: 1 }, { Equal: 1 }]);
         await copy.DropAsync();
-        await sink.ExpectEqualAsync(1);
+        await sink.ExpectCopiedAsync(1);
     }
 
     [SkippableTheory, MemberData(nameof(Sinks))]
@@ -87,7 +87,7 @@ public sealed class EverySinkTests(
 
         await using var sink = await copy.StartAsync(Harness);
 
-        await sink.ExpectEqualAsync(3);
+        await sink.ExpectCopiedAsync(3);
     }
 
     [SkippableTheory, MemberData(nameof(Sinks))]
@@ -96,15 +96,15 @@ public sealed class EverySinkTests(
         var (copy, truncate) = (await CopyAsync(kind), ("{}", """{"op":"t","source":{"connector":"x"}}"""));
         await Harness.ProduceAsync(copy.Name, Change(1, "{}"), Row(1, "no change event"));
         await using var sink = await copy.StartAsync(Harness);
-        await sink.ExpectEqualAsync(1);
+        await sink.ExpectCopiedAsync(1);
 
         await Harness.ProduceAsync(copy.Name, truncate, Change(2, "null"), Change(3, "{}"));
 
-        await sink.ProblemAsync("a change became a dead letter");
-        (await sink.ToolAsync("restart")).Ok();
-        await sink.ProblemAsync("a change became a dead letter");
+        await sink.ExpectAsync("a change became a dead letter");
+        await sink.RunAsync("restart");
+        await sink.ExpectAsync("a change became a dead letter");
         await Harness.ProduceAsync(copy.Name, truncate, Change(2, "{}"), Change(3, "{}"));
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [SkippableTheory]
@@ -124,7 +124,7 @@ public sealed class EverySinkTests(
         foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(2, "{}"));
         Assert.True(await sink.VerifyAsync() is [{ Error: not null }, { Equal: 2 }]);
         await sink.ResetAsync();
-        await sink.ExpectEqualAsync(4);
+        await sink.ExpectCopiedAsync(4);
     }
 
     [SkippableTheory]
@@ -146,7 +146,7 @@ public sealed class EverySinkTests(
 
         await using var sink = await (copy with { Settings = [.. copy.Settings, $"tasks={tasks}"] }).StartAsync(Harness);
 
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
 
         Task SendAsync(int partition, (string? Key, string? Value) record) =>
             producer.SendAsync(new(copy.Name, record.Key, record.Value) { Partition = partition });
@@ -160,12 +160,12 @@ public sealed class EverySinkTests(
         await stores.Redis.RunAsync("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "1");
         await stores.Redis.AwaitAsync("0", "DBSIZE");
         await stores.Redis.RunAsync("CONFIG", "SET", "maxmemory", "1gb");
-        await sink.ProblemAsync("has evicted keys");
+        await sink.ExpectAsync("has evicted keys");
         await stores.Redis.RunAsync("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
 
         await sink.StatusAsync(status => status is { State: ConnectorState.Running, Lag.Alarm: not null });
         await sink.ResetAsync();
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [SkippableTheory]
@@ -177,16 +177,16 @@ public sealed class EverySinkTests(
         var copy = await CopyAsync(kind);
         await Harness.ProduceAsync(copy.Name, Row(1, """{"v":true}"""));
         await using var sink = await copy.StartAsync(Harness);
-        await sink.ExpectEqualAsync(1);
+        await sink.ExpectCopiedAsync(1);
         var connector = (await Harness.Catalog.ListAsync())[copy.Name];
         var settings = ConnectHarness.Settings(wrong).UnionBy(connector.Settings, each => each.Key).ToDictionary();
         await Harness.StatusAsync(await Harness.Catalog.PutAsync(connector with { Settings = settings }), _ => true);
         await Harness.ProduceAsync(copy.Name, Row(2, """{"v":true}"""));
-        await sink.ProblemAsync(text);
+        await sink.ExpectAsync(text);
 
         await sink.ResetAsync(right);
 
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [SkippableFact]
@@ -195,12 +195,12 @@ public sealed class EverySinkTests(
         var copy = await CopyAsync("opensearch");
         await using var sink = await StartTwoAsync(copy);
         await Harness.ProduceAsync($"{copy.Name}_OTHER", Change(1, """{"v":1}"""));
-        await sink.ProblemAsync("routes.TOPIC");
+        await sink.ExpectAsync("routes.TOPIC");
 
         await search.SearchAsync(HttpMethod.Delete, $"{copy.Name}_other");
         await sink.ResetAsync($"routes.{copy.Name}_OTHER=apart");
 
-        await sink.ExpectEqualAsync(3);
+        await sink.ExpectCopiedAsync(3);
     }
 
     [SkippableFact]
@@ -210,14 +210,14 @@ public sealed class EverySinkTests(
         await using var sink = await StartTwoAsync(copy);
         await Harness.Client.Admin.AddPartitionsAsync(copy.Name, 2);
         await Harness.ProduceAsync(copy.Name, ("{}", """{"op":"t","source":{"connector":"x"}}"""));
-        await sink.ProblemAsync("topics delete");
+        await sink.ExpectAsync("topics delete");
 
         await copy.DropAsync();
         await Harness.Client.Admin.DeleteTopicAsync(copy.Name);
         await Harness.ProduceAsync(copy.Name, Change(1, "{}"));
         await sink.ResetAsync();
 
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
     [SkippableFact]
@@ -226,21 +226,21 @@ public sealed class EverySinkTests(
         var database = await stores.Mongo.CreateAsync();
         await database.RunAsync("""{ create: "caseless", collation: { locale: "en", strength: 2 } }""");
         await Harness.ProduceAsync("caseless", ("a", Change(0, "{}").Item2), ("A", Change(0, "{}").Item2));
-        await using var sink = await SinkOperator.StartAsync(
+        await using var sink = await RemedyDriver.StartSinkAsync(
             Harness, "caseless", "mongodb-sink", $"to={stores.Mongo.UrlOf($"{database.DatabaseNamespace}")}");
-        await sink.ProblemAsync("another spelling");
+        await sink.ExpectAsync("another spelling");
 
         await database.DropCollectionAsync("caseless");
         await sink.ResetAsync();
 
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
     }
 
-    private async Task<SinkOperator> StartTwoAsync(Copy copy)
+    private async Task<RemedyDriver> StartTwoAsync(Copy copy)
     {
         foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(1, "{}"));
         var sink = await copy.StartAsync(Harness);
-        await sink.ExpectEqualAsync(2);
+        await sink.ExpectCopiedAsync(2);
         return sink;
     }
 
@@ -289,6 +289,6 @@ public sealed class EverySinkTests(
         string Name, string Kind, string[] Settings, Func<int, string, string?, Task> SetAsync, Func<int, Task> DeleteAsync,
         Func<int, string, Task> AddAsync, Func<Task> DropAsync)
     {
-        public Task<SinkOperator> StartAsync(ConnectHarness harness) => SinkOperator.StartAsync(harness, Name, Kind, Settings);
+        public Task<RemedyDriver> StartAsync(ConnectHarness harness) => RemedyDriver.StartSinkAsync(harness, Name, Kind, Settings);
     }
 }

@@ -82,13 +82,13 @@ public sealed class TableConnectorTests
         await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(new MemoryObjectStore())));
         var topic = await harness.CreateTableTopicAsync("orders", 1, "table.mode=append");
         await TableConnector.EnsureAsync(harness.Catalog, [(topic.Name, topic.Id)], default);
-        await using var table = new SinkOperator(harness, (await harness.TableOfAsync("orders")).Name);
+        await using var table = new RemedyDriver(harness, (await harness.TableOfAsync("orders")).Name);
         await using var producer = harness.Client.CreateProducer<string, string>();
 
         await producer.SendAsync(new("orders", "1", "\0\0\0\0*data") { Headers = RowChange.PlainRow });
 
-        Assert.Contains("connect accept", await table.ProblemAsync("records were missed"), StringComparison.Ordinal);
-        (await table.ToolAsync("accept")).Ok();
+        Assert.Contains("connect accept", await table.ExpectAsync("records were missed"), StringComparison.Ordinal);
+        await table.RunAsync("accept");
         await table.StatusAsync(status => status.Lag is { Alarm: null });
     }
 
