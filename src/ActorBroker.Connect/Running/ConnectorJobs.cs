@@ -78,7 +78,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                         await SinkRun.MeasureAsync(workerContext.Client.Admin, common, task, offsets, limit.Token), offsets,
                         sink.Batching.Linger)
                     : connector is SelfRunningConnector selfRunning ? await selfRunning.MeasureAsync(offsets, limit.Token)
-                    : await MeasureSourceAsync((SourceConnector)connector, common, offsets, isIdle, limit.Token);
+                    : await StopOf(common).MeasureAsync((SourceConnector)connector, offsets, isIdle, limit.Token);
             });
         }
         catch (ConnectorException failure)
@@ -125,52 +125,15 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         }
     }
 
-    private async Task RunSourceAsync(
-        SourceConnector source, CommonSettings common, ConnectorTransactions transactions, CancellationToken ct)
+    private Task RunSourceAsync(SourceConnector source, CommonSettings common, ConnectorTransactions transactions, CancellationToken ct)
     {
-        if (transactions.Positions.TryGetValue(KnownLosses.Stop, out var stop)) throw new ConnectorException(stop);
         var admin = workerContext.Client.Admin;
         var written = new WrittenTopics(workerContext.Client, workerContext.Catalog, description.Name);
-        try
-        {
-            await new SourceRun(source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin), written)
-                .RunAsync(ct);
-        }
-        catch (LostChangesException lost) when (!transactions.Positions.IsEmpty)
-        {
-            // In a transaction, because a run that was replaced has an outdated position, and must not stop its successor.
-            stop = StopOf(lost, common);
-            await transactions.StoreAsync([], [], new Dictionary<string, string?> { [KnownLosses.Stop] = stop }, ct);
-            throw new ConnectorException(stop);
-        }
+        var run = new SourceRun(source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin), written);
+        return StopOf(common).RunAsync(run, transactions, ct);
     }
 
-    private async Task<LagMeasured> MeasureSourceAsync(
-        SourceConnector source, CommonSettings common, ImmutableDictionary<string, string> offsets, bool isIdle, CancellationToken ct)
-    {
-        try
-        {
-            var lag = await source.MeasureAsync(offsets, ct);
-            if (isIdle) await source.CheckPositionAsync(offsets, ct);
-            return new(lag, offsets);
-        }
-        catch (LostChangesException lost) when (isIdle)
-        {
-            if (offsets.ContainsKey(KnownLosses.Stop)) return new(null, offsets);
-            var stored = await workerContext.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
-            if (!stored.TryGetValue(KnownLosses.Stop, out var stop))
-            {
-                // A run has moved on meanwhile, or the offsets were reset.
-                if (stored.IsEmpty || stored.Remove(SourceResources.Name).Except(offsets).Any()) throw;
-                await workerContext.Catalog.PositionsOf(description).WriteAsync(KnownLosses.Stop, stop = StopOf(lost, common), ct);
-            }
-
-            return new(null, offsets.SetItem(KnownLosses.Stop, stop));
-        }
-    }
-
-    private string StopOf(LostChangesException lost, CommonSettings common) =>
-        KnownLosses.StopOf(description, MessageFormat.Shorten(common.WithoutSecrets(lost.Message), ReasonLengthMax / 2));
+    private SourceStop StopOf(CommonSettings common) => new(workerContext.Catalog, description, common);
 
     /// <param name="offsetsId">The ID of a set of offsets. Each offset reset starts a new set.</param>
     private async Task<IReadOnlyDictionary<string, string>> ReadOffsetsAsync(string offsetsId, CancellationToken ct) =>

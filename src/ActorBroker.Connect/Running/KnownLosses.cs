@@ -1,5 +1,3 @@
-using ActorBroker.Client.Connectors;
-
 namespace ActorBroker.Connect.Running;
 
 /// <summary>The offsets that say why a copy may differ from its source. Unlike an alarm about a server's state, a loss outlasts its cause:
@@ -41,13 +39,4 @@ internal static class KnownLosses
         : $"'{table.Replace("'", @"'\''", StringComparison.Ordinal)}'`");
 
     public static string AcceptAdvice(string connector) => $"To keep the copy as it is, run `actorbroker connect accept {connector}`";
-
-    /// <summary>The value of <see cref="Stop"/>.</summary>
-    public static string StopOf(ConnectorDescription connector, string because)
-    {
-        var skipsSnapshot = connector.Settings.GetValueOrDefault("snapshot") == "never" || connector.Settings.ContainsKey("slot");
-        return $"{because.TrimEnd('.')}. The copy may differ, so the connector stays stopped: `actorbroker connect offsets "
-            + $"{connector.Name} --reset --set truncate-first=on{(skipsSnapshot ? " --set snapshot=initial" : "")}` reads all tables "
-            + $"again. If the server has every change after all, `actorbroker connect accept {connector.Name}` tries the position again";
-    }
 }
