@@ -22,17 +22,24 @@ internal static class ConnectAcceptCommand
             var admin = await ConnectorAdmin.OpenAsync(context);
             var (connector, only) = (await admin.FindAsync(context.Get(name)), context.Get(table));
             var losses = await admin.LossesAsync(connector);
-            string[] subjects = [only ?? "", RouteTemplate.Escape($"{connector.Name}.{only}")];
-            var chosen = losses.FindAll(loss => only is null || subjects.Contains(KnownLosses.SubjectOf(loss)));
+
+            // The status of a stopped source shows only the stop, so the operator has not seen its other losses.
+            string[]? subjects = only is not null ? [only, RouteTemplate.TopicOf(connector.Name, only)]
+                : losses.ContainsKey(KnownLosses.Stop) ? [KnownLosses.SubjectOf(KnownLosses.Stop)]
+                : null;
+            var chosen = losses.Where(loss => subjects?.Contains(KnownLosses.SubjectOf(loss.Key)) != false).ToDictionary();
+            var others = SubjectsOf(losses.Keys.Except(chosen.Keys));
             if (chosen.Count == 0)
             {
-                var others = string.Join(", ", losses.Select(KnownLosses.SubjectOf).Distinct());
                 throw new CliException($"{connector} has no known loss{(losses.Count == 0 ? "" : $" of {only}, only of {others}")}");
             }
 
-            var accepted = string.Join(", ", chosen.Select(KnownLosses.SubjectOf).Distinct());
-            await context.Io.Error.WriteLineAsync($"accepting that these copies may differ: {accepted}");
+            await context.Io.Error.WriteLineAsync($"accepting that these copies may differ: {SubjectsOf(chosen.Keys)}");
+            if (others.Length > 0) await context.Io.Error.WriteLineAsync($"these keep their known losses: {others}");
             await admin.ChangeAsync(connector, chosen);
         });
     }
+
+    private static string SubjectsOf(IEnumerable<string> losses) =>
+        string.Join(", ", losses.Select(KnownLosses.SubjectOf).Distinct().Order(StringComparer.Ordinal));
 }

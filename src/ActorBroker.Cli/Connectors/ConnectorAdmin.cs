@@ -60,25 +60,18 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
     }
 
     /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them.</summary>
-    /// <param name="accepted">The names of <see cref="KnownLosses"/> to end.</param>
-    public async Task ChangeAsync(ConnectorDescription connector, IReadOnlyList<string>? accepted = null)
+    /// <param name="accepted">The <see cref="KnownLosses"/> to end.</param>
+    public async Task ChangeAsync(ConnectorDescription connector, Dictionary<string, string>? accepted = null)
     {
         var old = await FindAsync(connector.Name);
         var before = await catalog.ReadPositionsAsync(old, ct: context.Cancellation);
         connector = await WithSettingsAsync(connector, old);
-        if (accepted is not null) await PauseAndSetAsync(connector, accepted, _ => null);
+        if (accepted is not null) await EndLossesAsync(connector, old, accepted.Keys);
         var (stored, error) = await PutAsync(connector);
         var isUndone = error is not null && (stored.Lineage != old.Lineage
             ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).IsEmpty
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
-
-        // A stop that the new settings caused or ended says nothing about the server of the old ones.
-        if (isUndone && before.ContainsKey(KnownLosses.Stop) != (await LossesAsync(old)).Contains(KnownLosses.Stop))
-        {
-            await PauseAndSetAsync(old, [KnownLosses.Stop], before.GetValueOrDefault);
-        }
-
-        if (isUndone) await catalog.PutAsync(old, context.Cancellation);
+        if (isUndone) await UndoAsync(old, before.GetValueOrDefault(KnownLosses.Stop), accepted ?? []);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);
         if (error is not null)
         {
@@ -87,11 +80,9 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         }
     }
 
-    public async Task<List<string>> LossesAsync(ConnectorDescription connector) =>
-    [
-        .. (await catalog.ReadPositionsAsync(connector, waitsForTransactions: true, context.Cancellation)).Keys
-            .Where(KnownLosses.IsLoss).Order(StringComparer.Ordinal),
-    ];
+    public async Task<Dictionary<string, string>> LossesAsync(ConnectorDescription connector) =>
+        (await catalog.ReadPositionsAsync(connector, waitsForTransactions: true, context.Cancellation))
+        .Where(offset => KnownLosses.IsLoss(offset.Key)).ToDictionary();
 
     public async Task DeleteAsync(ConnectorDescription connector)
     {
@@ -119,12 +110,42 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
     private static string RequireValidName(string name) =>
         ConnectorCatalog.ProblemWith(name) is { } problem ? throw new UsageException(problem) : name;
 
-    /// <summary>Sets offsets. A running connector would not notice that, and so would not store the same loss a second time.</summary>
-    private async Task PauseAndSetAsync(ConnectorDescription connector, IEnumerable<string> names, Func<string, string?> valueOf)
+    /// <summary>A running connector would not notice the end of a loss, and so would not store the same one a second time.</summary>
+    private async Task EndLossesAsync(ConnectorDescription connector, ConnectorDescription old, IEnumerable<string> names)
+    {
+        if (!await TryPauseAsync(connector))
+        {
+            await catalog.PutAsync(old, context.Cancellation);
+            throw new CliException($"connector {old.Name} keeps its known losses, because it has not paused within "
+                + $"{context.Admin.Options.RequestTimeout.TotalSeconds:0} s: check that its worker runs, or raise --timeout");
+        }
+
+        foreach (var name in names) await catalog.PositionsOf(connector).WriteAsync(name, null, context.Cancellation);
+    }
+
+    /// <param name="stop">From before the change. One that the new settings caused says nothing about the server of the old ones.</param>
+    private async Task UndoAsync(ConnectorDescription old, string? stop, Dictionary<string, string> accepted)
+    {
+        await WriteAsync(old, accepted);
+        if (stop is null && !accepted.ContainsKey(KnownLosses.Stop) && (await LossesAsync(old)).ContainsKey(KnownLosses.Stop))
+        {
+            await EndLossesAsync(old, old, [KnownLosses.Stop]);
+        }
+
+        await catalog.PutAsync(old, context.Cancellation);
+    }
+
+    private async Task WriteAsync(ConnectorDescription connector, Dictionary<string, string> offsets)
+    {
+        foreach (var (name, value) in offsets) await catalog.PositionsOf(connector).WriteAsync(name, value, context.Cancellation);
+    }
+
+    private async Task<bool> TryPauseAsync(ConnectorDescription connector)
     {
         var paused = await catalog.PutAsync(connector with { Goal = ConnectorGoal.Pause }, context.Cancellation);
-        await WaitAsync(async () => await StatusAsync(paused) is { State: ConnectorState.Paused });
-        foreach (var name in names) await catalog.PositionsOf(connector).WriteAsync(name, valueOf(name), context.Cancellation);
+        var isPaused = false;
+        await WaitAsync(async () => isPaused = await StatusAsync(paused) is { State: ConnectorState.Paused });
+        return isPaused;
     }
 
     /// <summary>Deletes a connector that failed to start. Its settings may hold a secret, so they are stored again only if the worker needs

@@ -14,6 +14,9 @@ internal sealed partial class RouteTemplate(string text)
     /// <summary>Replaces each character that topic names cannot have with an underscore and its code.</summary>
     public static string Escape(string name) => Illegal().Replace(name, found => $"_{(int)found.ValueSpan[0]:x}");
 
+    /// <summary>The topic of a source's table, before routing.</summary>
+    public static string TopicOf(string connector, string table) => Escape($"{connector}.{table}");
+
     public string Fill(string topic) => text.Replace("{topic}", topic, StringComparison.Ordinal);
 
     /// <summary>The name that the values give, which is neither validated nor counted as a target. Null if a value is missing.</summary>

@@ -81,7 +81,7 @@ internal sealed class SourceRun(
         return offsets;
     }
 
-    private string TopicOf(string table) => RouteTemplate.Escape($"{written.Connector}.{table}");
+    private string TopicOf(string table) => RouteTemplate.TopicOf(written.Connector, table);
 
     private void RaiseAlarm(SourceBatch batch, string topic, string table) => batch.Positions[RejectionAlarmOf(topic)] =
         $"{topic} lacks a value or a change that became a dead letter: correct the cause, and run "

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Running;
 
@@ -9,16 +10,16 @@ namespace ActorBroker.Connect.Tests.Running;
 public sealed class KnownLossTests : IAsyncLifetime
 {
     private ConnectHarness _harness = null!;
-    private RemedyDriver _user = null!;
     private volatile Func<Exception>? _failure;
+
+    private RemedyDriver User => new(_harness, "cdc");
 
     public async Task InitializeAsync()
     {
         _harness = await ConnectHarness.StartAsync(
             options => options.WithKind("test", context => new Source(this, context.Settings.OptionalText("from"))));
-        _user = new(_harness, "cdc");
         await _harness.CreateAsync("cdc", "test");
-        await _user.ExpectAsync("t differs; u differs");
+        await User.ExpectAsync("t differs; u differs");
     }
 
     public async Task DisposeAsync() => await _harness.DisposeAsync();
@@ -29,34 +30,60 @@ public sealed class KnownLossTests : IAsyncLifetime
     public async Task A_stop_outlasts_its_cause_until_it_is_accepted(string verb)
     {
         _failure = () => new LostChangesException("the log has a gap");
-        await _user.TryAsync(verb);
-        await _user.ExpectAsync("stays stopped");
+        await User.TryAsync(verb);
+        await User.ExpectAsync("stays stopped");
         _failure = null;
 
-        Assert.Contains("the log has a gap", (await _user.TryAsync("resume")).Error, StringComparison.Ordinal);
-        Assert.Null((await _user.StatusAsync(status => status is { Lag: not null, Failures: > 2 })).Lag!.Alarm);
-        await _user.RunAsync("accept");
-        await _user.ExpectHealthyAsync();
+        Assert.Contains("the log has a gap", (await User.TryAsync("resume")).Error, StringComparison.Ordinal);
+        Assert.Null((await User.StatusAsync(status => status is { Lag: not null, Failures: > 2 })).Lag!.Alarm);
+        await User.RunAsync("accept");
+        Assert.Equal(["t", "u"], await LossesAsync());
+        await User.RunAsync("accept");
+        await User.ExpectHealthyAsync();
+    }
+
+    [Fact]
+    public async Task An_acceptance_whose_settings_are_rolled_back_ends_no_loss()
+    {
+        Assert.Contains("left as it was", (await User.TryAsync("accept", "--set", "from=other")).Error, StringComparison.Ordinal);
+
+        Assert.Equal(["t", "u"], await LossesAsync());
+    }
+
+    [Fact]
+    public async Task An_acceptance_changes_nothing_if_the_connector_does_not_pause()
+    {
+        await _harness.StopWorkerAsync();
+
+        var run = await CliRun.OfAsync("connect", "accept", "cdc", "-b", _harness.Node.Bootstrap, "--timeout", "5");
+
+        Assert.Equal(["t", "u"], await LossesAsync());
+        Assert.Contains("has not paused", run.Error, StringComparison.Ordinal);
+        Assert.Equal(ConnectorGoal.Run, (await _harness.Catalog.ListAsync())["cdc"].Goal);
     }
 
     [Fact]
     public async Task A_wrong_address_that_is_rolled_back_leaves_no_stop()
     {
-        Assert.Contains("left as it was", (await _user.TryAsync("restart", "--set", "from=other")).Error, StringComparison.Ordinal);
+        Assert.Contains("left as it was", (await User.TryAsync("restart", "--set", "from=other")).Error, StringComparison.Ordinal);
 
-        await _user.StatusAsync(status => status.State == ConnectorState.Running);
+        await User.StatusAsync(status => status.State == ConnectorState.Running);
     }
 
     [Fact]
     public async Task Losses_are_accepted_by_table_and_reported_while_the_server_is_down()
     {
-        Assert.Contains("no known loss of v, only of t, u", (await _user.TryAsync("accept", "v")).Error, StringComparison.Ordinal);
-        await _user.RunAsync("accept", "t");
+        Assert.Contains("no known loss of v, only of t, u", (await User.TryAsync("accept", "v")).Error, StringComparison.Ordinal);
+        await User.RunAsync("accept", "t");
         _failure = () => new IOException("unreachable");
 
-        var status = await _user.StatusAsync(each => each.Error == "unreachable");
+        var status = await User.StatusAsync(each => each.Error == "unreachable");
         Assert.StartsWith("u differs. To keep", status.Lag!.Alarm, StringComparison.Ordinal);
     }
+
+    private async Task<IEnumerable<string>> LossesAsync() =>
+        (await _harness.Catalog.ReadPositionsAsync((await _harness.Catalog.ListAsync())["cdc"], waitsForTransactions: true)).Keys
+        .Where(KnownLosses.IsLoss).Select(KnownLosses.SubjectOf).Order();
 
     private sealed class Source(KnownLossTests test, string? address) : SourceConnector
     {
