@@ -30,6 +30,9 @@ public abstract class SinkConnector : Connector
     /// <summary>The setting that names the sink's server, with its secrets unresolved.</summary>
     internal virtual string? Address => null;
 
+    /// <summary>What the operator must do to a target before it is filled again.</summary>
+    internal virtual string EmptyingAdvice => "empty the target";
+
     /// <summary>Validates the target before the first batch.</summary>
     public virtual Task OpenAsync(CancellationToken ct) => Task.CompletedTask;
 

@@ -62,7 +62,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         throw known is null
             ? new($"{target} is a view or a time series, and cannot be written by key: give another name with the setting route")
             : new ConnectorException(
-                $"the collection {target} lacks what was written to it: it was dropped or replaced. {SinkRun.RecoveryAdvice}",
+                $"the collection {target} lacks what was written to it: it was dropped or replaced",
                 new SinkLossException(SinkLoss.Replaced, note => note == StoreSink.NoteOf(target)));
     }
 
@@ -131,7 +131,8 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     public async Task<string?> WriteWaitingAsync(string target, CancellationToken ct) =>
         _waiting.TryGetValue(target, out var waiting) && await waiting.WriteAsync(_hasTransactions, ct) is > 0 and var count
             ? $"collection {target} lacks {MessageFormat.Count(count, "document")}, because it has equal keys of another spelling, like a "
-                + $"and A. If this lasts, the source has both: drop the collection with its collation. {SinkRun.RecoveryAdvice}"
+                + "and A. If this lasts, the source has both: drop the collection with its collation, and run "
+                + KnownLosses.ResetCommand(context.Name)
             : null;
 
     public async Task TruncateAsync(string target, PositionUpdate position, CancellationToken ct)

@@ -86,8 +86,7 @@ internal sealed class RedisConnection : IAsyncDisposable
             : null;
         if (evictsAnyKey && Info("evicted_keys") is not ("0" or ""))
         {
-            throw new ConnectorException(
-                $"Redis at {_server} has evicted keys, and {problem}. {SinkRun.RecoveryAdvice}", new SinkLossException(SinkLoss.Damaged));
+            throw new ConnectorException($"Redis at {_server} has evicted keys, and {problem}", new SinkLossException(SinkLoss.Damaged));
         }
 
         if (problem is not null) throw new ConnectorException($"Redis at {_server} {problem}");

@@ -28,7 +28,7 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
         $"{target}:".StartsWith(RedisScripts.Prefix, StringComparison.Ordinal)
             ? throw new ConnectorException($"keys that begin with {RedisScripts.Prefix} are the sink's own: set route to another name")
             : known is null || known == _values.Type ? Task.FromResult(_values.Type)
-            : throw new ConnectorException($"the keys {target}:* were written with type={known}. {SinkRun.RecoveryAdvice}");
+            : throw new ConnectorException($"the keys {target}:* were written with type={known}", new RebuildException());
 
     public async Task<string?> ReadPositionAsync(TopicPartition partition, CancellationToken ct) =>
         await _redis.RunAsync(() => _redis.Database.HashGetAsync(_positions, FieldOf(partition)), ct);

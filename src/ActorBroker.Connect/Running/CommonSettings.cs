@@ -11,6 +11,8 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
         ? settings.List("topics", "which topics to read, comma-separated; * is a wildcard")
         : [];
 
+    public string Name { get; } = name;
+
     public Transforms Transforms { get; } = new(settings);
 
     /// <summary>Null if a rejected record stops the connector.</summary>

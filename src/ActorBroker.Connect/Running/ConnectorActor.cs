@@ -164,17 +164,11 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         if (_status == _published && Clock.GetElapsedTime(_publishedAt) < StatusIntervalMax) return;
         (_published, _publishedAt) = (_status, Clock.GetTimestamp());
         _workerContext.Meter.SetStatus(_description.Name, _task.Index, _metered = _status);
-        var (error, alarm) = (WithName(_status.Error), WithName(_status.Lag?.Alarm));
-        var lag = _status.Lag is { } measured ? measured with { Alarm = alarm == error ? null : alarm } : null;
+        var lag = _status.Lag is { } measured && measured.Alarm == _status.Error ? measured with { Alarm = null } : _status.Lag;
         var record = _workerContext.Catalog.RecordOf(
-            _task.NameIn(_description), _status with { Time = Clock.GetUtcNow(), Tasks = _task.Count, Lag = lag, Error = error });
+            _task.NameIn(_description), _status with { Time = Clock.GetUtcNow(), Tasks = _task.Count, Lag = lag });
         ((Task)_producer.SendAsync(record)).PipeTo(Self);
     }
-
-    /// <summary>Fills in the commands of sinks, whose targets do not know the connector's name.</summary>
-    private string? WithName(string? text) => text?
-        .Replace("connect offsets NAME", $"connect offsets {_description.Name}", StringComparison.Ordinal)
-        .Replace("connect accept NAME", $"connect accept {_description.Name}", StringComparison.Ordinal);
 
     private void OnStop()
     {

@@ -38,5 +38,11 @@ internal static class KnownLosses
         table.All(each => char.IsLetterOrDigit(each) || each is '.' or '_' or '-') ? $"{table}`"
         : $"'{table.Replace("'", @"'\''", StringComparison.Ordinal)}'`");
 
+    public static string SnapshotCommands(List<(string Connector, string Table)> tables) =>
+        string.Join(", ", tables.Take(ListedMax).Select(each => SnapshotCommand(each.Connector, each.Table)))
+        + (tables.Count > ListedMax ? $", and the same for {tables.Count - ListedMax} more tables" : "");
+
+    public static string ResetCommand(string connector) => $"`actorbroker connect offsets {connector} --reset`";
+
     public static string AcceptAdvice(string connector) => $"To keep the copy as it is, run `actorbroker connect accept {connector}`";
 }

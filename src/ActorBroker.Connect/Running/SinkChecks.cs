@@ -12,8 +12,6 @@ namespace ActorBroker.Connect.Running;
 internal sealed class SinkChecks(
     WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions, SinkOffsets offsets)
 {
-    private const string RecoveryAdvice = SinkRun.RecoveryAdvice;
-
     /// <summary>Has a hash of the <see cref="SinkConnector.Address"/> with which the sink last started. It is too short to reveal a
     /// password in that setting.</summary>
     private const string ServerKey = "server";
@@ -25,13 +23,14 @@ internal sealed class SinkChecks(
     private const int WriteTimePerCheckTime = 30;
 
     private readonly TimeProvider _clock = workerContext.Options.Clock;
+    private readonly SinkAdvice _advice = new(new(workerContext), sink, common.Name);
     private long? _checkedAt;
     private TimeSpan _checkTime;
     private TopicPartition[] _partitions = [];
 
     public SinkStops Stops { get; } = new(common, offsets.Deferred);
 
-    public SinkLosses Losses { get; } = new(common, offsets.Deferred);
+    public SinkLosses Losses => field ??= new(common, _advice, offsets.Deferred);
 
     /// <summary>The task's partitions that are not stopped.</summary>
     public TopicPartition[] Active => Array.FindAll(_partitions, partition => !Stops.IsStopped(partition));
@@ -66,8 +65,8 @@ internal sealed class SinkChecks(
 
         // New records soon make a shortened log long enough to hide its loss.
         return offset < starts[partition].Offset
-            ? new($"records of {partition} from offset {offset} on were deleted before they were read. {RecoveryAdvice}", gone)
-            : new($"{partition} has lost records before offset {offset}, and the sink skips the new ones there. {RecoveryAdvice}",
+            ? new($"records of {partition} from offset {offset} on were deleted before they were read", new RebuildException())
+            : new($"{partition} has lost records before offset {offset}, and the sink skips the new ones there",
                 new SinkLossException(SinkLoss.Ahead));
     }
 
@@ -86,8 +85,8 @@ internal sealed class SinkChecks(
             if (!positions.ContainsKey(IdOf(topic))) offsets.Deferred[IdOf(topic)] = $"{topic.Id}";
             else if (Active.Any(partition => partition.Topic == topic.Name))
             {
-                var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records. {RecoveryAdvice}";
-                await StopAsync(common.Transforms.Route(topic.Name), new ConnectorException(reason), [], ct);
+                var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records";
+                await StopAsync(common.Transforms.Route(topic.Name), new ConnectorException(reason, new RebuildException()), [], ct);
             }
         }
 
@@ -100,7 +99,7 @@ internal sealed class SinkChecks(
     public async Task StopAsync(string target, Exception failure, Dictionary<TopicPartition, Offset> ends, CancellationToken ct)
     {
         var partitions = Array.FindAll(_partitions, partition => TargetOf(partition) == target);
-        await StoreLossAsync(partitions, failure, ct);
+        failure = await ReportAsync(partitions, failure, ct);
         if (!Active.Except(partitions).Any()) ExceptionDispatchInfo.Throw(failure);
         await RecoverAsync(failure, ct);
         foreach (var partition in partitions) Stops.Stop(partition, failure.Message, ends.GetValueOrDefault(partition));
@@ -134,7 +133,7 @@ internal sealed class SinkChecks(
             {
                 if (partitions.Select(each => positions.GetValueOrDefault(SinkLosses.NameOf(SinkLoss.Replaced, each))).Max() is { } loss)
                 {
-                    throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice("NAME")}");
+                    throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice(common.Name)}");
                 }
 
                 string? alarm = null;
@@ -150,7 +149,7 @@ internal sealed class SinkChecks(
             }
             catch (ConnectorException damage) when (damage.InnerException is SinkLossException { Stops: false })
             {
-                await StoreLossAsync([.. partitions], damage, ct);
+                await ReportAsync([.. partitions], damage, ct);
             }
             catch (Exception failure) when (IsFailure(failure, ct))
             {
@@ -168,17 +167,20 @@ internal sealed class SinkChecks(
         {
             await check(ct);
         }
-        catch (ConnectorException failure)
+        catch (ConnectorException failure) when (failure.InnerException is RebuildException)
         {
             var positions = offsets.All;
-            await StoreLossAsync(Array.FindAll(_partitions, partition => positions.ContainsKey($"{partition}")), failure, ct);
-            throw;
+            throw await ReportAsync(Array.FindAll(_partitions, partition => positions.ContainsKey($"{partition}")), failure, ct);
         }
     }
 
-    private async Task StoreLossAsync(TopicPartition[] partitions, Exception failure, CancellationToken ct)
+    /// <summary>Stores the loss that a failure reports, if any.</summary>
+    /// <returns>The failure with its remedy.</returns>
+    private async Task<Exception> ReportAsync(TopicPartition[] partitions, Exception failure, CancellationToken ct)
     {
-        if (failure.InnerException is not SinkLossException loss || partitions is []) return;
+        if (failure.InnerException is not RebuildException remedy) return failure;
+        failure = new ConnectorException($"{failure.Message}. {await _advice.RebuildAsync(partitions, remedy.IncludesTopic, ct)}", failure);
+        if (remedy is not SinkLossException loss || partitions is []) return failure;
 
         // A mistaken change of the address must not leave a loss behind when it is undone.
         if (transactions.Positions.TryGetValue(ServerKey, out var server) && server != offsets.All.GetValueOrDefault(ServerKey))
@@ -189,5 +191,6 @@ internal sealed class SinkChecks(
         foreach (var partition in partitions) Losses.Raise(loss.Cause, partition, failure.Message);
         foreach (var note in SinkRun.SinkStateOf(offsets.All).Keys.Where(loss.Invalidates)) offsets.Deferred[SinkStatePrefix + note] = null;
         await transactions.StoreAsync([], [], offsets.Deferred, ct);
+        return failure;
     }
 }

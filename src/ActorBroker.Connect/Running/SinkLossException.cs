@@ -3,7 +3,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>As the inner exception of a sink's failure, says that its target has lost data. See <see cref="SinkLosses"/>.</summary>
 /// <param name="describesTarget">Selects the entries of the sink's state that the loss makes obsolete. Without them, the sink can continue
 /// once the operator has accepted the loss.</param>
-internal sealed class SinkLossException(SinkLoss cause, Func<string, bool>? describesTarget = null) : Exception
+internal sealed class SinkLossException(SinkLoss cause, Func<string, bool>? describesTarget = null) : RebuildException
 {
     /// <summary>False if a check has found damage beside which the target can still be written.</summary>
     public bool Stops { get; init; } = true;

@@ -29,7 +29,7 @@ internal enum SinkLoss
 /// <summary>Keeps the <see cref="KnownLosses"/> of a sink. Each partition has its own, because it has its own task and its own truncate
 /// events.</summary>
 /// <param name="offsets">Receives the changes of the connector's offsets.</param>
-internal sealed class SinkLosses(CommonSettings common, Dictionary<string, string?> offsets)
+internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dictionary<string, string?> offsets)
 {
     private static readonly SinkLoss[] EndedByTruncate = [SinkLoss.Rejected, SinkLoss.Damaged, SinkLoss.Ahead];
 
@@ -47,9 +47,14 @@ internal sealed class SinkLosses(CommonSettings common, Dictionary<string, strin
     /// <param name="records">The batch's records before the transforms.</param>
     /// <param name="stored">The offsets before the batch.</param>
     /// <param name="keepsRows">See <see cref="SinkConnector.KeepsCurrentRows"/>. Such a sink also needs every tombstone.</param>
-    public void Apply(SinkBatch batch, List<Record> records, IReadOnlyDictionary<string, string> stored, bool keepsRows)
+    public async ValueTask ApplyAsync(
+        SinkBatch batch, List<Record> records, IReadOnlyDictionary<string, string> stored, bool keepsRows, CancellationToken ct)
     {
-        foreach (var (cause, partition, because) in batch.Losses) Raise(cause, partition, because);
+        foreach (var (cause, partition, because) in batch.Losses)
+        {
+            Raise(cause, partition, $"{because}. {await advice.RebuildAsync([partition], includesTopic: cause == SinkLoss.Moved, ct)}");
+        }
+
         Dictionary<TopicPartition, Offset> lost = batch.Starts
             .Where(start => EndedByTruncate.Any(cause => stored.ContainsKey(NameOf(cause, start.Key)))).ToDictionary();
         foreach (var record in batch.Rejected.Count > 0 ? records : [])
@@ -58,7 +63,8 @@ internal sealed class SinkLosses(CommonSettings common, Dictionary<string, strin
             if (record.Value is null ? !keepsRows : !IsChangeEvent(record.Headers, batch.ContentOf(record).Value)) continue;
             lost[record.TopicPartition] = record.Offset + 1;
             Raise(SinkLoss.Rejected, record.TopicPartition,
-                $"a change became a dead letter: correct the cause that {common.DeadLetterTopic} names. {SinkRun.RecoveryAdvice}");
+                $"a change became a dead letter: correct the cause that {common.DeadLetterTopic} names. "
+                + await advice.RebuildAsync([record.TopicPartition], includesTopic: false, ct));
         }
 
         foreach (var record in lost.Count > 0 ? batch.Records : [])

@@ -17,10 +17,6 @@ namespace ActorBroker.Connect.Running;
 /// each writes those of its partitions.</remarks>
 internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions)
 {
-    public const string RecoveryAdvice = "To start over with the retained records, empty the target if it copies a table, and run "
-        + "`actorbroker connect offsets NAME --reset`. If the topic no longer has every row, also run "
-        + "`actorbroker connect snapshot SOURCE TABLE`";
-
     /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
     private const string CreatedByFirstReleaseKey = "created by 1.0";
 
@@ -46,7 +42,7 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         string[] alarms = [.. partitions.Select(StopOf).Concat(partitions.Select(AlarmKeyOf).Select(offsets.GetValueOrDefault))
             .Append(common.AlarmFor(topics.Select(topic => topic.Name))).OfType<string>().Distinct()];
         var alarm = alarms is [] ? null : string.Join(". Also, ", alarms.Take(AlarmsMax))
-            + (alarms.Length > AlarmsMax ? $". `actorbroker connect offsets NAME` shows {alarms.Length - AlarmsMax} more" : "");
+            + (alarms.Length > AlarmsMax ? $". `actorbroker connect offsets {common.Name}` shows {alarms.Length - AlarmsMax} more" : "");
         if (partitions.Length == 0) return new(0, "records", alarm);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
         var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
@@ -211,7 +207,7 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
             return;
         }
 
-        Checks.Losses.Apply(batch, records, positions, sink.KeepsCurrentRows);
+        await Checks.Losses.ApplyAsync(batch, records, positions, sink.KeepsCurrentRows, ct);
         Rejection[] rejections =
         [
             .. from record in records

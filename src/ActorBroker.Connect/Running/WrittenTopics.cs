@@ -12,26 +12,31 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
 
     private const string KeyWord = "written";
 
-    private readonly CompactedTopic _store = new(client, $"{catalog.GroupId}.{SourceResources.Name}");
+    private readonly CompactedTopic _store = StoreOf(client, catalog);
     private readonly HashSet<(string Topic, string Target)> _known = [];
     private readonly List<ProducerRecord<string, string>> _unstored = [];
 
     public string Connector => connector;
+
+    /// <summary>Reads the entries of all connectors.</summary>
+    public static async Task<IEnumerable<(string Connector, string Topic, string Target)>> ReadAllAsync(
+        BrokerClient client, ConnectorCatalog catalog, CancellationToken ct) =>
+        (await StoreOf(client, catalog).ReadAsync(waitsForTransactions: true, ct)).Keys.Select(key => key.Split(' '))
+        .Where(words => words is [KeyWord, _, _, _]).Select(words => (words[1], words[2], words[3]));
 
     /// <summary>Reads the entries. The next <see cref="StoreAsync"/> forgets those of deleted topics.</summary>
     /// <param name="inOffsets">What the offsets name, for a connector of a release before 1.4, which has no entries.</param>
     public async Task<List<(string Topic, string Target, bool Exists)>> LoadAsync(
         IEnumerable<(string Topic, string Target)> inOffsets, CancellationToken ct)
     {
-        var keys = (await _store.ReadAsync(waitsForTransactions: true, ct)).Keys;
+        var all = await ReadAllAsync(client, catalog, ct);
         var existing = (await client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name).ToHashSet();
         List<(string, string, bool)> entries = [];
-        foreach (var key in keys)
+        foreach (var (_, topic, target) in all.Where(each => each.Connector == connector))
         {
-            if (key.Split(' ') is not [KeyWord, var name, var topic, var target] || name != connector) continue;
             entries.Add((topic, target, existing.Contains(target)));
             if (existing.Contains(target)) _known.Add((topic, target));
-            else _unstored.Add(new(_store.Name, key, null));
+            else _unstored.Add(new(_store.Name, KeyOf(topic, target), null));
         }
 
         foreach (var (topic, target) in inOffsets.Where(each => entries.Count == 0 && existing.Contains(each.Target))) Add(topic, target);
@@ -41,7 +46,7 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
     /// <param name="topic">Before routing.</param>
     public void Add(string topic, string target)
     {
-        if (_known.Add((topic, target))) _unstored.Add(new(_store.Name, $"{KeyWord} {connector} {topic} {target}", "true"));
+        if (_known.Add((topic, target))) _unstored.Add(new(_store.Name, KeyOf(topic, target), "true"));
     }
 
     /// <summary>Call it before the rows are committed. It stays out of their transaction, because all connectors read this topic.</summary>
@@ -53,4 +58,9 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
         await Task.WhenAll(_unstored.Select(record => producer.SendAsync(record, ct))).WaitAsync(ct);
         _unstored.Clear();
     }
+
+    private static CompactedTopic StoreOf(BrokerClient client, ConnectorCatalog catalog) =>
+        new(client, $"{catalog.GroupId}.{SourceResources.Name}");
+
+    private string KeyOf(string topic, string target) => $"{KeyWord} {connector} {topic} {target}";
 }

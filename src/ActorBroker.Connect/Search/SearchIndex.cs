@@ -36,8 +36,8 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         if ((string?)own?["origin"]?["type"] == "keyword" && own?[DocumentChange.JsonNullsField] is not null) return;
         if (await server.TryMapAsync(name, JsonNode.Parse(MetadataMapping)!, ct) is { } refusal)
         {
-            throw new ConnectorException($"index {name} has an unusable mapping for the field {MetadataField}: "
-                + $"delete the index, and {SinkRun.RecoveryAdvice}. {refusal}");
+            throw new ConnectorException(
+                $"index {name} has an unusable mapping for the field {MetadataField}: {refusal}", new RebuildException());
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         if (sinkState.TryGetValue(StateKey, out var known) && id != known && id != Alias)
         {
             throw new ConnectorException(
-                $"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.RecoveryAdvice}",
+                $"the index {name} lacks what was written to it: it was deleted or replaced",
                 new SinkLossException(SinkLoss.Replaced, note => note == StateKey));
         }
 

@@ -46,6 +46,9 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
     internal override string Address { get; }
 
+    /// <summary>An index remembers the versions of deleted documents for a while, and would ignore their replay.</summary>
+    internal override string EmptyingAdvice => "delete the index";
+
     public override Task OpenAsync(CancellationToken ct) => _server.DetectVersionAsync(ct);
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
@@ -117,7 +120,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
             foreach (var (_, other) in alike)
             {
                 batch.Losses.Add((SinkLoss.Shared, partition, $"{other} and {target} overwrite each other in one index: "
-                    + $"route one to another name (setting routes.TOPIC). {SinkRun.RecoveryAdvice}"));
+                    + "route one to another name (setting routes.TOPIC)"));
             }
         }
     }
@@ -125,13 +128,11 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
     /// <summary>The server remembers the version of a deleted document, and ignores a lower one from the key's new partition.</summary>
     private static void ReportMovedKeys(RowChange row, string partitionCount, SinkBatch batch)
     {
-        var (topic, note) = (row.Record.Topic, $"partitions of {row.Record.Topic}");
+        var note = $"partitions of {row.Record.Topic}";
         if (batch.Notes.TryAdd(note, partitionCount) || batch.Notes[note] == partitionCount || row.Action != RowAction.Truncate) return;
         batch.Notes[note] = partitionCount;
         batch.Losses.Add((SinkLoss.Moved, row.Record.TopicPartition,
-            "it has more partitions now, and the versions of keys that have moved are not comparable: delete the index, and run "
-            + $"`actorbroker topics delete {topic}`, `actorbroker connect snapshot SOURCE TABLE` and "
-            + "`actorbroker connect offsets NAME --reset`. The topic's other sinks need a reset too"));
+            "it has more partitions now, and the versions of keys that have moved are not comparable: delete the index"));
     }
 
     /// <returns>Null if the row was rejected.</returns>

@@ -16,7 +16,6 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private readonly ISqlTarget _target;
     private readonly FieldRules _rules;
     private readonly SourceTypes _sourceTypes;
-    private readonly string _name;
     private readonly string _connectorId;
     private readonly string[] _reserved = [SqlTable.Origin, PostgresSchema.Search];
     private readonly HashSet<string> _claimed = [];
@@ -40,7 +39,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         _sourceTypes = new(_rules, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
 
         // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
-        (_name, _connectorId) = (context.Name, $"{context.Name}.{context.Lineage}");
+        _connectorId = $"{context.Name}.{context.Lineage}";
     }
 
     public override bool KeepsCurrentRows => true;
@@ -103,7 +102,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         {
             var stored = (await ReadAsync(WaitingOf(table), ct)).Text;
             waiting = new(stored);
-            await new SqlTable(_target, table, [], [], isShared) { Connector = _name, Waiting = waiting }.WriteWaitingAsync(ct);
+            await new SqlTable(_target, table, [], [], isShared) { Waiting = waiting }.WriteWaitingAsync(ct);
             await StoreWaitingAsync(table, stored, waiting, isShared, ct);
         }, ct);
         return waiting.Count == 0 ? null : $"table {table} lacks {MessageFormat.Count(waiting.Count, "row")}, because it has equal keys "
@@ -174,7 +173,6 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 var waiting = (await ReadAsync(WaitingOf(table), ct)).Text;
                 var writer = new SqlTable(_target, table, [.. history.Columns, .. TableHistory.NamesOf(rows)], rejected, isShared)
                 {
-                    Connector = _name,
                     RefusesIncompleteRows = batch.MovesRows,
                     HasDecimalKeys = DecimalKeys.AreIn(rows, sinkState),
                     Waiting = waiting is not null || rows.Any(row => row.IsDatabaseChange) ? new(waiting) : null,

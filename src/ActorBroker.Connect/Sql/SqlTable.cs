@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Sql;
 
@@ -22,9 +23,6 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
 
     /// <summary>Whether an update with unchanged fields is a dead letter if the table lacks its row.</summary>
     public bool RefusesIncompleteRows { get; init; }
-
-    /// <summary>The sink's name, for the commands that errors recommend.</summary>
-    public required string Connector { get; init; }
 
     /// <summary>Null unless the table has had change events. Other records replace any row that has an equal key.</summary>
     public WaitingRows? Waiting { get; init; }
@@ -102,15 +100,10 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         // With change events or schemas, all following records would have the wrong key too, so fail instead of writing dead letters.
         throw row.IsDatabaseChange || (row.Types.Count > 0 && row.Record.Key is not null && !key.All(row.Key.ContainsKey))
             ? new ConnectorException(
-                $"{keys}: if a column was renamed, set rename.NEW=OLD. {KeyChangeAdvice(row.Record.TopicPartition.Topic)}")
+                $"{keys}: if a column was renamed, set rename.NEW=OLD. If the key has changed, rebuild the table {table}: drop it",
+                new RebuildException { IncludesTopic = true })
             : new DataException(keys);
     }
-
-    /// <summary>The topic must go too: a replay would create the table with the old key again, unless its first batch happens to reach the
-    /// truncate event.</summary>
-    private string KeyChangeAdvice(string topic) => $"If the key has changed, rebuild the table {table}: drop it, and run "
-        + $"`actorbroker topics delete {topic}`, which has the old keys; `actorbroker connect snapshot SOURCE TABLE`, "
-        + $"with the names at the source; and `actorbroker connect offsets {Connector} --reset`. The topic's other sinks need a reset too";
 
     /// <summary>Applies rows, and bisects a rejected batch to find the bad rows.</summary>
     private async Task ApplyOrRejectAsync(RowChange[] rows, CancellationToken ct)

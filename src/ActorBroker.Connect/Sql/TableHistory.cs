@@ -40,7 +40,7 @@ internal sealed class TableHistory
             || (Columns.Count > 0 && !shape.Columns.Contains(SqlTable.Origin)))
         {
             throw new ConnectorException($"the table {_table} lacks what was written to it: it was dropped, "
-                + $"or the database is a different one or was restored to an earlier state. {SinkRun.RecoveryAdvice}",
+                + "or the database is a different one or was restored to an earlier state",
                 new SinkLossException(SinkLoss.Replaced, note => note.EndsWith($" in {_table}", StringComparison.Ordinal)));
         }
 
@@ -54,7 +54,7 @@ internal sealed class TableHistory
         if (Columns.FirstOrDefault(name => !shape.Columns.Contains(name) && rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
-                + $"add it again, or use the settings pick or rename. {SinkRun.RecoveryAdvice}", new SinkLossException(SinkLoss.Damaged));
+                + "add it again, or use the settings pick or rename", new SinkLossException(SinkLoss.Damaged));
         }
     }
 
@@ -67,8 +67,8 @@ internal sealed class TableHistory
         if (!_sinkState.TryGetValue(_name, out var written) || written != $"{next}") return null;
         var quoted = target is MySqlTarget ? MySql.MySqlDatabase.Quote(_table) : Postgres.Database.Quote(_table);
         return last.FirstOrDefault(name => !shape.Columns.Contains(name)) is { } dropped
-            ? $"column {dropped} of table {_table} was dropped or renamed: add it again. {SinkRun.RecoveryAdvice}"
-            : await target.QueryAsync($"SELECT 1 FROM {quoted} LIMIT 1", ct) is [] ? $"table {_table} was emptied. {SinkRun.RecoveryAdvice}"
+            ? $"column {dropped} of table {_table} was dropped or renamed: add it again"
+            : await target.QueryAsync($"SELECT 1 FROM {quoted} LIMIT 1", ct) is [] ? $"table {_table} was emptied"
             : null;
     }
 

@@ -42,9 +42,9 @@ public sealed class OpenSearchTests(SinkServers servers, SharedHarness shared) :
         var mapping = (await servers.SearchAsync(HttpMethod.Get, "items/_mapping"))["items"]!.ToJsonString();
 
         await servers.SearchAsync(HttpMethod.Delete, "items");
-        Assert.Contains("--reset", await sink.FailureAsync(Row(2, "{}")));
+        Assert.Contains("deleted or replaced", await sink.FailureAsync(Row(2, "{}")));
         await servers.SearchAsync(HttpMethod.Put, "items", mapping);
-        Assert.Contains("--reset", await sink.FailureAsync(Row(2, "{}")));
+        Assert.Contains("deleted or replaced", await sink.FailureAsync(Row(2, "{}")));
     }
 
     [SkippableFact]

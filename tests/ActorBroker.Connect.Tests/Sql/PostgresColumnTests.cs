@@ -85,7 +85,7 @@ public sealed class PostgresColumnTests(PostgresServer server)
 
     [SkippableTheory]
     [InlineData("ALTER TABLE items DROP v", "column v")]
-    [InlineData("DROP TABLE items; CREATE TABLE items (id int PRIMARY KEY, v int)", "--reset")]
+    [InlineData("DROP TABLE items; CREATE TABLE items (id int PRIMARY KEY, v int)", "was dropped")]
     [InlineData("ALTER TABLE items ADD owner int NOT NULL DEFAULT 0; ALTER TABLE items ALTER owner DROP DEFAULT", "owner")]
     [InlineData("ALTER TABLE items DROP CONSTRAINT items_pkey, ADD PRIMARY KEY (v)", "primary key")]
     public async Task Change_of_the_table_stops_the_sink(string change, string expected)

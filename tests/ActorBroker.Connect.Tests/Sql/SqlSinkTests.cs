@@ -89,7 +89,8 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         await RunAsync(loss);
 
         Assert.Contains(
-            "--reset", (await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(1, (Two, "{}")))).Message, StringComparison.Ordinal);
+            "was dropped",
+            (await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(1, (Two, "{}")))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
