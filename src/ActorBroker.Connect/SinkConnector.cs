@@ -42,6 +42,12 @@ public abstract class SinkConnector : Connector
     /// <summary>Repeats the checks of <see cref="OpenAsync"/>. Called regularly, and after a failure, whose remains it discards.</summary>
     internal virtual Task CheckServerAsync(CancellationToken ct) => Task.CompletedTask;
 
+    /// <summary>Whether a target may still have rows of a partition from before a reset of the offsets.</summary>
+    /// <param name="earlierState">See <see cref="Running.SinkReset.IndexPrefix"/>.</param>
+    internal virtual Task<bool> HasRowsAsync(
+        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct) =>
+        Task.FromResult(KeepsCurrentRows);
+
     /// <summary>Throws if a target has lost what was written to it. Called at the start, and regularly.</summary>
     /// <param name="sinkState">A copy of <see cref="SinkBatch.Notes"/>.</param>
     /// <param name="target">A target, with the task's partitions that feed it.</param>

@@ -3,6 +3,7 @@ extern alias Connect;
 using System.CommandLine;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Client.Wire;
 using Connect::ActorBroker.Connect.Running;
 
 namespace ActorBroker.Cli.Connectors;
@@ -67,9 +68,17 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         var before = await catalog.ReadPositionsAsync(old, ct: context.Cancellation);
         connector = await WithSettingsAsync(connector, old);
         if (accepted is not null) await EndLossesAsync(connector, old, accepted.Keys);
+        var inherited = connector.Lineage == old.Lineage ? [] : SinkReset.Inherit(before);
+        if (inherited.Count > 0)
+        {
+            // The losses must be stored before a worker can start with the new offsets.
+            connector = connector with { Lineage = ClientSetup.Of((await context.ClientAsync()).System).NewId().ToString("N")[..8] };
+            await WriteAsync(connector, inherited);
+        }
+
         var (stored, error) = await PutAsync(connector);
         var isUndone = error is not null && (stored.Lineage != old.Lineage
-            ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).IsEmpty
+            ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).Keys.All(inherited.ContainsKey)
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
         if (isUndone) await UndoAsync(old, before.GetValueOrDefault(KnownLosses.Stop), accepted ?? []);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);

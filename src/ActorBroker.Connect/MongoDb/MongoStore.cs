@@ -70,6 +70,10 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         (await CollectionOf(Positions).Find(new BsonDocument(Id, KeyOf(partition))).FirstOrDefaultAsync(ct))?[PositionField].AsString
             is { Length: > 0 } position ? position : null;
 
+    public Task<bool> HasRowsAsync(string target, TopicPartition? partition, CancellationToken ct) => CollectionOf(target)
+        .Find(partition is null ? [] : new BsonDocument(Origin, new BsonDocument("$in", new BsonArray { $"{partition}", BsonNull.Value })))
+        .AnyAsync(ct);
+
     public async Task<Refusal?> WriteAsync(
         ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct)
     {

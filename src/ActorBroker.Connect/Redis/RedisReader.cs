@@ -18,6 +18,20 @@ internal sealed partial class RedisReader(RedisConnection redis, RedisValues set
 
     public bool HasOpaqueValues => !settings.IsHash;
 
+    /// <summary>Lists a target's keys, in pages that are not empty.</summary>
+    public static async IAsyncEnumerable<string[]> ScanKeysAsync(
+        RedisConnection redis, string target, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var (cursor, pattern) = ("0", $"{GlobCharacter().Replace(target, @"\$0")}:*");
+        do
+        {
+            var page = await redis.RunAsync(() => redis.Database.ExecuteAsync("SCAN", cursor, "MATCH", pattern, "COUNT", ScanCount), ct);
+            cursor = $"{page[0]}";
+            if (page[1].Length > 0) yield return (string[])page[1]!;
+        }
+        while (cursor != "0");
+    }
+
     public string Describe(string name) => $"keys {name}:*";
 
     public async Task<IEnumerable<string>> OpenAsync(CancellationToken ct)
@@ -28,15 +42,11 @@ internal sealed partial class RedisReader(RedisConnection redis, RedisValues set
 
     public async IAsyncEnumerable<StoredRow> ScanAsync(string name, [EnumeratorCancellation] CancellationToken ct)
     {
-        var (cursor, pattern) = ("0", $"{GlobCharacter().Replace(name, @"\$0")}:*");
-        do
+        await foreach (var keys in ScanKeysAsync(redis, name, ct))
         {
-            var page = await redis.RunAsync(() => redis.Database.ExecuteAsync("SCAN", cursor, "MATCH", pattern, "COUNT", ScanCount), ct);
-            cursor = $"{page[0]}";
-            var rows = await redis.RunAsync(() => Task.WhenAll(((string[])page[1]!).Select(key => ReadAsync(name, key))), ct);
+            var rows = await redis.RunAsync(() => Task.WhenAll(keys.Select(key => ReadAsync(name, key))), ct);
             foreach (var row in rows.OfType<StoredRow>()) yield return row;
         }
-        while (cursor != "0");
     }
 
     public StoredRow Expect(StoreChange change)

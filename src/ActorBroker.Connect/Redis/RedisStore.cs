@@ -33,6 +33,19 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
     public async Task<string?> ReadPositionAsync(TopicPartition partition, CancellationToken ct) =>
         await _redis.RunAsync(() => _redis.Database.HashGetAsync(_positions, FieldOf(partition)), ct);
 
+    /// <summary>Scans the keys, because the index outlasts those that an operator deletes, and may itself be evicted.</summary>
+    public async Task<bool> HasRowsAsync(string target, TopicPartition? partition, CancellationToken ct)
+    {
+        await foreach (var keys in RedisReader.ScanKeysAsync(_redis, target, ct))
+        {
+            var ids = Array.ConvertAll(keys, key => (RedisValue)key[(target.Length + 1)..]);
+            var origins = await _redis.RunAsync(() => _redis.Database.HashGetAsync(RedisScripts.IndexPrefix + target, ids), ct);
+            if (partition is null || origins.Any(origin => origin.IsNull || origin == $"{partition}")) return true;
+        }
+
+        return false;
+    }
+
     public async Task<Refusal?> WriteAsync(
         ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct)
     {

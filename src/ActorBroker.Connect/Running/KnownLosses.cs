@@ -1,7 +1,7 @@
 namespace ActorBroker.Connect.Running;
 
 /// <summary>The offsets that say why a copy may differ from its source. Unlike an alarm about a server's state, a loss outlasts its cause:
-/// only a truncate event or <c>connect accept</c> deletes it.</summary>
+/// only a truncate event, a <see cref="SinkReset"/> over an empty target, or <c>connect accept</c> deletes it.</summary>
 internal static class KnownLosses
 {
     public const string Prefix = "alarm ";

@@ -54,6 +54,19 @@ internal sealed class SinkChecks(
         offsets.Deferred[ServerKey] = sink.Address is { } to ? $"{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(to)) >> 16:x4}" : null;
         _partitions = PartitionsOf(await TopicsAsync(workerContext.Client.Admin, common, ct), transactions.AssignedTask);
         await CheckServerAsync(sink.OpenAsync, ct);
+        await SinkReset.ReviewAsync(offsets, transactions.AssignedTask, common.Transforms, async (target, partition, earlierState) =>
+        {
+            try
+            {
+                return await sink.HasRowsAsync(target, partition, earlierState, ct);
+            }
+            catch (Exception failure) when (IsFailure(failure, ct))
+            {
+                // A target that cannot be read keeps its loss, and must not stop the others.
+                await RecoverAsync(failure, ct);
+                return true;
+            }
+        });
     }
 
     public void MakeDue() => _checkedAt = null;
@@ -65,7 +78,8 @@ internal sealed class SinkChecks(
 
         // New records soon make a shortened log long enough to hide its loss.
         return offset < starts[partition].Offset
-            ? new($"records of {partition} from offset {offset} on were deleted before they were read", new RebuildException())
+            ? new($"records of {partition} from offset {offset} on were deleted before they were read",
+                new SinkLossException(SinkLoss.Skipped))
             : new($"{partition} has lost records before offset {offset}, and the sink skips the new ones there",
                 new SinkLossException(SinkLoss.Ahead));
     }
@@ -86,7 +100,8 @@ internal sealed class SinkChecks(
             else if (Active.Any(partition => partition.Topic == topic.Name))
             {
                 var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records";
-                await StopAsync(common.Transforms.Route(topic.Name), new ConnectorException(reason, new RebuildException()), [], ct);
+                var failure = new ConnectorException(reason, new SinkLossException(SinkLoss.Skipped));
+                await StopAsync(common.Transforms.Route(topic.Name), failure, [], ct);
             }
         }
 

@@ -38,6 +38,8 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     public static HashSet<string> RoutesOf(TopicPartition partition, IDictionary<string, string> sinkState) =>
         sinkState.TryGetValue(RoutesKeyOf(partition), out var json) ? JsonSerializer.Deserialize<HashSet<string>>(json)! : [];
 
+    public static string RoutesKeyOf(TopicPartition partition) => $"routes of {partition}";
+
     /// <summary>Makes the next batch ask the schema registry again.</summary>
     public void ForgetFailure() => _registryFailure = null;
 
@@ -69,8 +71,6 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
 
         return accepted;
     }
-
-    private static string RoutesKeyOf(TopicPartition partition) => $"routes of {partition}";
 
     /// <summary>Whether a delete only moves its row to a topic that this sink writes to the same target. The two topics have no common
     /// order, so the delete could otherwise remove the row's new version.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
@@ -24,6 +25,10 @@ internal enum SinkLoss
 
     /// <summary>Keys have moved to other partitions, and the target orders their records by offset.</summary>
     Moved,
+
+    /// <summary>Records were deleted before they were read, alone or with their topic. That stops the topic, and cannot be accepted,
+    /// so it becomes a known loss only with the reset that skips them.</summary>
+    Skipped,
 }
 
 /// <summary>Keeps the <see cref="KnownLosses"/> of a sink. Each partition has its own, because it has its own task and its own truncate
@@ -31,17 +36,27 @@ internal enum SinkLoss
 /// <param name="offsets">Receives the changes of the connector's offsets.</param>
 internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dictionary<string, string?> offsets)
 {
+    private const string Pending = "pending-";
     private static readonly SinkLoss[] EndedByTruncate = [SinkLoss.Rejected, SinkLoss.Damaged, SinkLoss.Ahead];
 
     public static string NameOf(SinkLoss cause, TopicPartition partition) =>
         KnownLosses.NameOf($"{cause}-{partition.Partition}".ToLowerInvariant(), partition.Topic);
 
+    /// <returns>Null unless the offset is a sink's loss, known or pending.</returns>
+    public static (SinkLoss Cause, TopicPartition Partition)? Parse(string name) =>
+        name.Split(' ') is [var first, var kind, var topic] && $"{first} " is KnownLosses.Prefix or Pending + KnownLosses.Prefix
+        && kind.Split('-') is [var word, var digits] && Enum.TryParse<SinkLoss>(word, ignoreCase: true, out var cause)
+        && int.TryParse(digits, CultureInfo.InvariantCulture, out var number)
+            ? (cause, new(topic, number))
+            : null;
+
     /// <param name="json">The record's value, decoded if that was possible.</param>
     public static bool IsChangeEvent(IReadOnlyList<RecordHeader> headers, byte[]? json) =>
         headers.Any(each => each.Key == ChangeColumns.Header) || RowChange.IsPlainRow(headers) || OperationOf(headers, json) is not null;
 
-    public void Raise(SinkLoss cause, TopicPartition partition, string because) => offsets[NameOf(cause, partition)] =
-        common.WithoutSecrets($"the copy of {partition.Topic} may differ, because {because}").ReplaceLineEndings(" ");
+    public void Raise(SinkLoss cause, TopicPartition partition, string because) =>
+        offsets[(cause == SinkLoss.Skipped ? Pending : "") + NameOf(cause, partition)] =
+            common.WithoutSecrets($"the copy of {partition.Topic} may differ, because {because}").ReplaceLineEndings(" ");
 
     /// <summary>Raises the losses of a written batch, and ends those that its truncate events have removed.</summary>
     /// <param name="records">The batch's records before the transforms.</param>
@@ -53,6 +68,12 @@ internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dicti
         foreach (var (cause, partition, because) in batch.Losses)
         {
             Raise(cause, partition, $"{because}. {await advice.RebuildAsync([partition], includesTopic: cause == SinkLoss.Moved, ct)}");
+        }
+
+        // A topic that is read again has come back with its records.
+        foreach (var name in batch.Starts.Keys.Select(each => Pending + NameOf(SinkLoss.Skipped, each)).Where(stored.ContainsKey))
+        {
+            offsets[name] = null;
         }
 
         Dictionary<TopicPartition, Offset> lost = batch.Starts

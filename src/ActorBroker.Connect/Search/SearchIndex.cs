@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Running;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Search;
 
@@ -20,7 +21,7 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
 
     public bool WasWritten => sinkState.ContainsKey(StateKey);
 
-    private string StateKey => $"index {name}";
+    private string StateKey => SinkReset.IndexPrefix + name;
 
     public async Task PrepareAsync(CancellationToken ct)
     {
@@ -46,7 +47,7 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
     public async Task<bool> RefreshAsync(CancellationToken ct)
     {
         var found = await server.DescribeAsync(name, ct);
-        var id = found is null ? null : (string?)found[name]?["settings"]?["index"]?["uuid"] ?? Alias;
+        var id = IdOf(found);
         if (sinkState.TryGetValue(StateKey, out var known) && id != known && id != Alias)
         {
             throw new ConnectorException(
@@ -60,6 +61,11 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         _mapping = written?["mappings"] as JsonObject ?? [];
         return true;
     }
+
+    /// <summary>The index that was written before counts even if it is empty, because it may still have the rows' versions.</summary>
+    public async Task<bool> HasRowsAsync(TopicPartition partition, CancellationToken ct) =>
+        IdOf(await server.DescribeAsync(name, ct)) is { } id
+        && ((id != Alias && WasWritten && sinkState[StateKey] == id) || await server.HasDocumentsAsync(name, $"{partition}/", ct));
 
     /// <summary>Maps the row's new fields.</summary>
     /// <returns>Why the row cannot be indexed, or null.</returns>
@@ -83,6 +89,8 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
 
         JsonObject? Additions() => new IndexMapping(name, _mapping, row, server.JsonType, masked).Additions();
     }
+
+    private string? IdOf(JsonObject? found) => found is null ? null : (string?)found[name]?["settings"]?["index"]?["uuid"] ?? Alias;
 
     /// <summary>The field types for arbitrary JSON take only objects, so any other value becomes <c>{"value": …}</c>.</summary>
     private static void WrapScalars(JsonNode? node, JsonNode mapping)

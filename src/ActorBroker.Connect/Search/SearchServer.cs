@@ -130,14 +130,23 @@ internal sealed class SearchServer(RetryingHttpClient peer)
 
         await SendAsync(HttpMethod.Delete, "_search/scroll", new JsonObject { ["scroll_id"] = (string?)page["_scroll_id"] }, ct);
 
-        async Task<JsonObject> PostAsync(string path, JsonObject? body)
-        {
-            var (response, failure) = (await SendAsync(HttpMethod.Post, path, body, ct), $"the index {index} cannot be read");
-            var outcome = Read(response, failure);
-            return (int?)outcome["_shards"]?["failed"] > 0 || (bool?)outcome["timed_out"] == true
-                ? throw Failed(response, failure)
-                : outcome;
-        }
+        Task<JsonObject> PostAsync(string path, JsonObject? body) => QueryAsync(index, path, body, ct);
+    }
+
+    /// <param name="origin">The beginning of their <see cref="DocumentChange.Origin"/>.</param>
+    public async Task<bool> HasDocumentsAsync(string index, string origin, CancellationToken ct)
+    {
+        var query = JsonNode.Parse($$"""{ "query": { "prefix": { "{{MetadataField}}.origin": "{{origin}}" } } }""");
+        await QueryAsync(index, $"{Uri.EscapeDataString(index)}/_refresh", null, ct);
+        return (long?)(await QueryAsync(index, $"{Uri.EscapeDataString(index)}/_count", query, ct))["count"] != 0;
+    }
+
+    /// <summary>Fails unless all shards have responded.</summary>
+    private async Task<JsonObject> QueryAsync(string index, string path, JsonNode? body, CancellationToken ct)
+    {
+        var (response, failure) = (await SendAsync(HttpMethod.Post, path, body, ct), $"the index {index} cannot be read");
+        var outcome = Read(response, failure);
+        return (int?)outcome["_shards"]?["failed"] > 0 || (bool?)outcome["timed_out"] == true ? throw Failed(response, failure) : outcome;
     }
 
     private JsonArray Each(HttpResponse response, string name, int count, string failure) =>

@@ -102,6 +102,10 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         return null;
     }
 
+    internal override Task<bool> HasRowsAsync(
+        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct) =>
+        new SearchIndex(_server, target.ToLowerInvariant(), earlierState, _masked).HasRowsAsync(partition, ct);
+
     protected override ValueTask CloseAsync()
     {
         _peer.Dispose();
@@ -115,12 +119,14 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         {
             var target = batch.Route(partition.Topic);
             var note = $"target {target}";
-            if (!batch.Notes.TryAdd(note, target)) continue;
+            if (!batch.Notes.TryAdd(note, partition.Topic)) continue;
             var alike = batch.Notes.Where(each => each.Key != note && each.Key.Equals(note, StringComparison.OrdinalIgnoreCase));
             foreach (var (_, other) in alike)
             {
-                batch.Losses.Add((SinkLoss.Shared, partition, $"{other} and {target} overwrite each other in one index: "
-                    + "route one to another name (setting routes.TOPIC)"));
+                // The index keeps documents of the topic that is routed away, so the loss of the other one must outlast that.
+                var because = $"{other} and {partition.Topic} overwrite each other in one index: "
+                    + "route one to another name (setting routes.TOPIC)";
+                batch.Losses.AddRange((SinkLoss.Shared, partition, because), (SinkLoss.Shared, new(other, 0), because));
             }
         }
     }

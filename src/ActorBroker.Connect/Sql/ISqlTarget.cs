@@ -11,6 +11,8 @@ internal interface ISqlTarget : IAsyncDisposable
     string StorePositionSql => $"INSERT INTO {SqlSink.Positions} VALUES ($1, $2, $3, $4) "
         + "ON CONFLICT (connector, origin) DO UPDATE SET next_offset = $3, rejected = $4";
 
+    string QuoteName(string name) => Postgres.Database.Quote(name);
+
     async Task CreatePositionsAsync(CancellationToken ct)
     {
         await BeginAsync(null, ct);

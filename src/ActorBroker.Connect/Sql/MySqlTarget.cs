@@ -39,6 +39,8 @@ internal sealed partial class MySqlTarget : ISqlTarget
     public Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments) =>
         RunAsync(sql == "COMMIT" ? "COMMIT; SET wait_timeout = DEFAULT" : Argument().Replace(sql, "?"), ct, arguments);
 
+    public string QuoteName(string name) => Quote(name);
+
     public void Revalidate() => _schema.ForgetEngines();
 
     public async Task CreatePositionsAsync(CancellationToken ct) => await RunAsync($"""

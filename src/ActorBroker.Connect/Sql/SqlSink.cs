@@ -109,6 +109,16 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             + "of another spelling, like a and A. If this lasts, the source has both: give the table's key a binary collation";
     }
 
+    internal override async Task<bool> HasRowsAsync(
+        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct)
+    {
+        if (await _target.DescribeAsync(TableOf(target), ct) is not { } shape) return false;
+
+        // Topic names need no escapes.
+        var own = shape.Columns.Contains(SqlTable.Origin) ? $"WHERE {SqlTable.Origin} = '{partition}' OR {SqlTable.Origin} IS NULL" : "";
+        return await _target.QueryAsync($"SELECT 1 FROM {_target.QuoteName(TableOf(target))} {own} LIMIT 1", ct) is not [];
+    }
+
     protected override ValueTask CloseAsync() => _target.DisposeAsync();
 
     /// <summary>Names the entry of the table of positions that has a table's <see cref="WaitingRows"/>.</summary>

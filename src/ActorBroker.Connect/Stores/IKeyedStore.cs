@@ -33,6 +33,9 @@ internal interface IKeyedStore : IAsyncDisposable
 
     Task<string?> ReadPositionAsync(TopicPartition partition, CancellationToken ct);
 
+    /// <param name="partition">If not null, the rows of other partitions do not count.</param>
+    Task<bool> HasRowsAsync(string target, TopicPartition? partition, CancellationToken ct);
+
     /// <summary>Applies upserts and deletes in order, and stores the position with them.</summary>
     /// <param name="needsWholeRows">Whether to refuse an update whose unchanged fields are not stored.</param>
     /// <returns>Null on success. Otherwise the position is unchanged.</returns>

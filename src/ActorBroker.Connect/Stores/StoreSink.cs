@@ -63,6 +63,10 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
         return await store.WriteWaitingAsync(target.Key, ct);
     }
 
+    internal override Task<bool> HasRowsAsync(
+        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct) =>
+        store.HasRowsAsync(target, partition, ct);
+
     protected override ValueTask CloseAsync() => store.DisposeAsync();
 
     /// <summary>The restore of a cluster drops the notes that begin with "PARTITION in".</summary>
