@@ -24,7 +24,11 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     private readonly MongoConnection _mongo = new(context, "to");
     private readonly RowDocuments _documents = new(context.Settings);
     private readonly Dictionary<string, WaitingDocuments> _waiting = [];
+    private readonly UpgradeGate _upgrade = new(context.Client);
     private bool _hasTransactions;
+
+    /// <summary>The limit of a collection's <see cref="WaitingDocuments"/>, because every batch tries them all.</summary>
+    public int WaitingMax { get; init; } = 10_000;
 
     public string Address => context.Settings.Unresolved("to");
 
@@ -101,7 +105,8 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
                 var filter = waiting is null ? FilterOf(id)
                     : document is null ? waiting.ExactFilterOf(change.Row, id)
                     : await waiting.UpsertFilterOfAsync(change.Row, document, isFirst: i == 0, ct);
-                if (waiting is not null && filter is not null) superseded.Add((waiting, (change.Row, id)));
+                if (filter is null) await AllowWaitingAsync(change, waiting!, id, ct);
+                else if (waiting is not null) superseded.Add((waiting, (change.Row, id)));
                 writes.Add(filter is null ? (i, Positions, waiting!.Put(change.Row, document!)) : (i, change.Target, document is null
                     ? new DeleteOneModel<BsonDocument>(filter)
                     : new ReplaceOneModel<BsonDocument>(filter, document) { IsUpsert = true }));
@@ -186,6 +191,14 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         if (change.Row.Unchanged.Count == 0 && change.Content.Value?.Length < DocumentBytesMax / GrowthMax) return;
         var bytes = document.ToBson(writerSettings: new() { MaxDocumentSize = int.MaxValue }).Length;
         if (bytes > DocumentBytesMax) throw new FormatException($"it has {bytes} bytes as BSON, and MongoDB takes {DocumentBytesMax}");
+    }
+
+    private async Task AllowWaitingAsync(StoreChange change, WaitingDocuments waiting, BsonValue id, CancellationToken ct)
+    {
+        await _upgrade.AllowWaitingAsync($"collection {change.Target}", change.Row.Record.Topic, ct);
+        if (await waiting.CountOthersAsync(change.Row, id, ct) < WaitingMax) return;
+        throw new FormatException($"collection {change.Target} has an equal key of another spelling, and only {WaitingMax} documents "
+            + "can wait for the deletes of such keys: drop the collection with its collation");
     }
 
     private IMongoCollection<BsonDocument> CollectionOf(string name) => _mongo.Database.GetCollection<BsonDocument>(name);

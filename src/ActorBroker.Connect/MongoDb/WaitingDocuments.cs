@@ -12,8 +12,6 @@ namespace ActorBroker.Connect.MongoDb;
 /// <param name="owner">Identifies the connector's offsets and the collection.</param>
 internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IMongoCollection<BsonDocument> positions, string owner)
 {
-    /// <summary>Every batch tries them all.</summary>
-    private const int CountMax = 10_000;
     private const string OwnerField = "waiting";
 
     /// <summary>Saves most collections a query for each batch.</summary>
@@ -49,10 +47,12 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
             return MongoStore.FilterOf(document[Id]);
         }
 
-        return isFirst && await positions.CountDocumentsAsync(new BsonDocument(OwnerField, owner), cancellationToken: ct) < CountMax
-            ? null
-            : OwnFilterOf(document[Id], row.Record.TopicPartition);
+        return isFirst ? null : OwnFilterOf(document[Id], row.Record.TopicPartition);
     }
+
+    /// <summary>Counts the waiting documents of other keys.</summary>
+    public Task<long> CountOthersAsync(RowChange row, BsonValue id, CancellationToken ct) => positions.CountDocumentsAsync(
+        new BsonDocument(OwnerField, owner) { [Id] = new BsonDocument("$ne", EntryOf(row, id)[Id]) }, cancellationToken: ct);
 
     /// <summary>Finds a key's document, whether it waits or not.</summary>
     public async Task<BsonDocument?> FindAsync(RowChange row, BsonValue id, CancellationToken ct) =>

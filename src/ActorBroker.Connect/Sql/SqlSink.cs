@@ -16,6 +16,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private readonly ISqlTarget _target;
     private readonly FieldRules _rules;
     private readonly SourceTypes _sourceTypes;
+    private readonly UpgradeGate _upgrade;
     private readonly string _connectorId;
     private readonly string[] _reserved = [SqlTable.Origin, PostgresSchema.Search];
     private readonly HashSet<string> _claimed = [];
@@ -33,7 +34,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             _ => new PostgresTarget(context),
         };
         if (_target is PostgresTarget) _reserved = [.. _reserved, "tableoid", "xmin", "xmax", "cmin", "cmax", "ctid"];
-        _rules = new(context.Settings);
+        (_rules, _upgrade) = (new(context.Settings), new(context.Client));
 
         // A column that cannot be widened later must begin as wide as possible.
         _sourceTypes = new(_rules, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
@@ -159,6 +160,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     private async Task WriteAsync(SinkBatch batch, Dictionary<string, string> sinkState, bool isShared, CancellationToken ct)
     {
+        Dictionary<string, string> topicsWaiting = [];
         var changes = batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(_reserved));
         foreach (var partition in changes.GroupBy(row => row.Record.TopicPartition))
         {
@@ -189,6 +191,8 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 };
                 await writer.WriteAsync([.. rows.Where(row => row.Record.Offset.Value >= next)], ct);
                 await StoreWaitingAsync(table, waiting, writer.Waiting, isShared, ct);
+                if (writer.Waiting?.Count > 0) topicsWaiting[table] = partition.Key.Topic;
+                else topicsWaiting.Remove(table);
                 if (await _target.DescribeAsync(table, ct) is not { } after) continue;
                 history.Store(after, end, [.. rows.Where(row => !rejected.ContainsKey(row.Record.Offset.Value))]);
             }
@@ -201,6 +205,9 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             var pending = rejected.Where(each => each.Key >= batch.Starts[partition.Key].Value).ToDictionary();
             await StoreAsync($"{partition.Key}", end, JsonSerializer.Serialize(pending), ct);
         }
+
+        // Only now, because the delete that a row waits for is usually in another partition of the same batch.
+        foreach (var (table, topic) in topicsWaiting) await _upgrade.AllowWaitingAsync($"table {table}", topic, ct);
     }
 
     /// <summary>Reserves the table for its target, because <c>x-y</c> and <c>x.y</c> give the same table name.</summary>

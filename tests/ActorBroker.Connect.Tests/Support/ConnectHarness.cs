@@ -45,9 +45,9 @@ internal sealed class ConnectHarness : IAsyncDisposable
 
     public string Folder => _folder.Path;
 
-    public static async Task<ConnectHarness> StartAsync(Func<ConnectOptions, ConnectOptions>? change = null)
+    public static async Task<ConnectHarness> StartAsync(Func<ConnectOptions, ConnectOptions>? change = null, BrokerNodeOptions? broker = null)
     {
-        var node = await BrokerNode.StartAsync();
+        var node = await BrokerNode.StartAsync(broker);
         var harness = new ConnectHarness(node.Bootstrap) { _node = node };
         harness.Options = change?.Invoke(harness.Options) ?? harness.Options;
         harness._worker = ConnectWorker.Start(harness.System, harness.Options);
