@@ -67,7 +67,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
             ? new($"{target} is a view or a time series, and cannot be written by key: give another name with the setting route")
             : new ConnectorException(
                 $"the collection {target} lacks what was written to it: it was dropped or replaced",
-                new SinkLossException(SinkLoss.Replaced, note => note == StoreSink.NoteOf(target)));
+                new SinkLossException(SinkLoss.Replaced, note => note == StoreSink.NoteOf(target) || LastKeys.IsOf(target, note)));
     }
 
     public async Task<string?> ReadPositionAsync(TopicPartition partition, CancellationToken ct) =>
@@ -77,6 +77,18 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     public Task<bool> HasRowsAsync(string target, TopicPartition? partition, CancellationToken ct) => CollectionOf(target)
         .Find(partition is null ? [] : new BsonDocument(Origin, new BsonDocument("$in", new BsonArray { $"{partition}", BsonNull.Value })))
         .AnyAsync(ct);
+
+    public string? LastingKeyOf(StoreChange change) => JsonText.TextOf(change.Row.Key);
+
+    public async Task<bool> IsEmptiedAsync(string target, string key, CancellationToken ct)
+    {
+        if (await HasRowsAsync(target, null, ct)) return false;
+
+        // The last document may have expired, or still wait although the key is free now.
+        using var indexes = await CollectionOf(target).Indexes.ListAsync(ct);
+        return !(await indexes.ToListAsync(ct)).Exists(index => index.Contains("expireAfterSeconds"))
+            && await WriteWaitingAsync(target, ct) is null && !await HasRowsAsync(target, null, ct);
+    }
 
     public async Task<Refusal?> WriteAsync(
         ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct)

@@ -46,6 +46,11 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
         return false;
     }
 
+    public string? LastingKeyOf(StoreChange change) => _values.Expires || change.Content.Key is null ? null : RedisValues.IdOf(change);
+
+    public async Task<bool> IsEmptiedAsync(string target, string key, CancellationToken ct) =>
+        !await _redis.RunAsync(() => _redis.Database.KeyExistsAsync($"{target}:{key}"), ct) && !await HasRowsAsync(target, null, ct);
+
     public async Task<Refusal?> WriteAsync(
         ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct)
     {

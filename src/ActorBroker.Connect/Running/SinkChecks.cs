@@ -124,6 +124,16 @@ internal sealed class SinkChecks(
         await offsets.CommitAsync([], ct);
     }
 
+    /// <summary>Stores damage that stops no write, before a write can hide it.</summary>
+    /// <returns>False for any other failure.</returns>
+    public async Task<bool> TryStoreDamageAsync(string target, Exception failure, CancellationToken ct)
+    {
+        if (failure.InnerException is not SinkLossException { Stops: false }) return false;
+        await ReportAsync(Array.FindAll(_partitions, partition => TargetOf(partition) == target), failure, ct);
+        await RecoverAsync(failure, ct);
+        return true;
+    }
+
     /// <summary>Rethrows a failure, unless the sink and its server can go on.</summary>
     public async Task RecoverAsync(Exception failure, CancellationToken ct)
     {
@@ -162,13 +172,9 @@ internal sealed class SinkChecks(
                     Stops.Advance(partition, OffsetOf(positions, $"{partition}") ?? Offset.Zero);
                 }
             }
-            catch (ConnectorException damage) when (damage.InnerException is SinkLossException { Stops: false })
-            {
-                await ReportAsync([.. partitions], damage, ct);
-            }
             catch (Exception failure) when (IsFailure(failure, ct))
             {
-                await StopAsync(partitions.Key, failure, [], ct);
+                if (!await TryStoreDamageAsync(partitions.Key, failure, ct)) await StopAsync(partitions.Key, failure, [], ct);
             }
         }
 

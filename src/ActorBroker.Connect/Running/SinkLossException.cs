@@ -5,7 +5,8 @@ namespace ActorBroker.Connect.Running;
 /// once the operator has accepted the loss.</param>
 internal sealed class SinkLossException(SinkLoss cause, Func<string, bool>? describesTarget = null) : RebuildException
 {
-    /// <summary>False if a check has found damage beside which the target can still be written.</summary>
+    /// <summary>False if a check has found damage beside which the target can still be written. A batch is then delivered again,
+    /// so the loss must make the entry obsolete by which it was found.</summary>
     public bool Stops { get; init; } = true;
 
     public SinkLoss Cause => cause;

@@ -236,7 +236,8 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         var targets = ends.GroupBy(end => Checks.TargetOf(end.Key)).ToArray();
         if (targets is [var only])
         {
-            await Checks.StopAsync(only.Key, failure, ends, ct);
+            if (await Checks.TryStoreDamageAsync(only.Key, failure, ct)) await DeliverAsync(records, ends, ct);
+            else await Checks.StopAsync(only.Key, failure, ends, ct);
             return;
         }
 

@@ -77,7 +77,7 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
         return [.. JsonText.BytesOf(new JsonObject { ["index"] = target }), (byte)'\n', .. JsonText.BytesOf(document), (byte)'\n'];
     }
 
-    private static string IdOf(JsonObject key)
+    public static string IdOf(JsonObject key)
     {
         var text = JsonText.TextOf(key.Count == 1 ? key.GetAt(0).Value ?? key : key)!;
         return Encoding.UTF8.GetByteCount(text) is > 0 and <= IdBytesMax

@@ -52,7 +52,7 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         {
             throw new ConnectorException(
                 $"the index {name} lacks what was written to it: it was deleted or replaced",
-                new SinkLossException(SinkLoss.Replaced, note => note == StateKey));
+                new SinkLossException(SinkLoss.Replaced, note => note == StateKey || LastKeys.IsOf(name, note)));
         }
 
         if (found is null) return false;

@@ -133,6 +133,16 @@ internal sealed class SearchServer(RetryingHttpClient peer)
         Task<JsonObject> PostAsync(string path, JsonObject? body) => QueryAsync(index, path, body, ct);
     }
 
+    /// <summary>Whether the index lacks this document and all others. False if documents cannot be read by their IDs, as through an
+    /// alias of several indexes.</summary>
+    public async Task<bool> IsEmptiedAsync(string index, string id, CancellationToken ct)
+    {
+        var wanted = new JsonObject { ["docs"] = new JsonArray(new JsonObject { ["_index"] = index, ["_id"] = id }) };
+        var response = await SendAsync(HttpMethod.Post, $"_mget?_source_includes={MetadataField}", wanted, ct);
+        return response.Status != 403 && (bool?)Each(response, "docs", 1, "documents are not read")[0]!["found"] == false
+            && !await HasDocumentsAsync(index, "", ct);
+    }
+
     /// <param name="origin">The beginning of their <see cref="DocumentChange.Origin"/>.</param>
     public async Task<bool> HasDocumentsAsync(string index, string origin, CancellationToken ct)
     {

@@ -27,6 +27,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
     private readonly BrokerAdmin _admin;
     private readonly RetryingHttpClient _peer;
     private readonly SearchServer _server;
+    private readonly LastKeys _lastKeys;
     private readonly Dictionary<string, Guid> _topicIds = [];
 
     public SearchSink(ConnectorContext context)
@@ -35,6 +36,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
         // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
         (_server, _offsetsId) = (new SearchServer(_peer), context.Lineage);
+        _lastKeys = new(_server.IsEmptiedAsync);
         Address = context.Settings.Unresolved("to");
         var renamed = context.Settings.Section("rename");
         _masked = [.. context.Settings.List("mask").Select(name => renamed.GetValueOrDefault(name, name))];
@@ -60,7 +62,17 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         List<DocumentChange> whole = [], partial = [];
         HashSet<(string, string)> touched = [];
         Dictionary<string, SearchIndex> indexes = [];
-        foreach (var row in batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(Reserved)))
+        RowChange[] rows = [.. batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(Reserved))];
+        var places = rows.ToLookup(row => new LastKeys.Place(row.Record.TopicPartition, batch.TargetOf(row.Record).ToLowerInvariant()));
+        foreach (var place in places)
+        {
+            // Notes is the state that the sink keeps between batches.
+            var index = new SearchIndex(_server, place.Key.Target, batch.Notes, _masked);
+            if (indexes.TryAdd(place.Key.Target, index)) await index.PrepareAsync(ct);
+            await _lastKeys.BeginAsync(batch.Notes, place.Key, id => place.Any(row => Removes(row, id)), ct);
+        }
+
+        foreach (var row in rows)
         {
             if (await ToChangeAsync(row, batch, indexes, ct) is not { } change) continue;
             if (row.Action == RowAction.Truncate)
@@ -80,6 +92,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
         // A bulk request silently recreates an index that was deleted meanwhile.
         foreach (var index in indexes.Values) await index.RefreshAsync(ct);
+        foreach (var place in places) LastKeys.Store(batch, place.Key, place.Last(), DocumentChange.IdOf(place.Last().Key));
 
         async Task FlushAsync()
         {
@@ -99,6 +112,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
     {
         var index = new SearchIndex(_server, target.Key.ToLowerInvariant(), sinkState, _masked);
         if (index.WasWritten) await index.RefreshAsync(ct);
+        foreach (var partition in target) await _lastKeys.CheckAsync(sinkState, new(partition, target.Key.ToLowerInvariant()), ct);
         return null;
     }
 
@@ -111,6 +125,9 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         _peer.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    private static bool Removes(RowChange row, string id) =>
+        row.Action == RowAction.Truncate || (row.Action == RowAction.Delete && DocumentChange.IdOf(row.Key) == id);
 
     /// <summary>Index names have no upper case, so two topics can meet in one index without a route that merges them.</summary>
     private static void ReportSharedIndexes(SinkBatch batch)
@@ -146,13 +163,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         RowChange row, SinkBatch batch, Dictionary<string, SearchIndex> indexes, CancellationToken ct)
     {
         var name = batch.TargetOf(row.Record).ToLowerInvariant();
-        if (!indexes.TryGetValue(name, out var index))
-        {
-            // Notes is the state that the sink keeps between batches.
-            indexes[name] = index = new(_server, name, batch.Notes, _masked);
-            await index.PrepareAsync(ct);
-        }
-
+        var index = indexes[name];
         if (!_topicIds.TryGetValue(row.Record.Topic, out var id) || row.Action == RowAction.Truncate)
         {
             var topic = (await _admin.DescribeTopicsAsync([row.Record.Topic], ct: ct))[0];

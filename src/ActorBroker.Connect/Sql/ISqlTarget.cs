@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Text;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
@@ -45,6 +47,10 @@ internal interface ISqlTarget : IAsyncDisposable
 
     Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct);
 
+    /// <summary>Evaluates expressions for the row <c>t</c> that has a key. It needs no <see cref="PrepareAsync"/>.</summary>
+    /// <returns>Null if there is no such row.</returns>
+    Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct);
+
     Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct);
 
     /// <summary>Deletes the rows that came from a partition.</summary>
@@ -66,7 +72,7 @@ internal interface ISqlTarget : IAsyncDisposable
 }
 
 /// <param name="Key">The columns of the primary key.</param>
-/// <param name="Columns">This set and the others compare names as the database does.</param>
+/// <param name="Columns">In the table's order. This set and the others compare names as the database does.</param>
 /// <param name="Binary">The columns that can hold bytes.</param>
 internal sealed record TableShape(string[] Key, HashSet<string> Columns, HashSet<string> Binary)
 {
@@ -102,6 +108,13 @@ internal sealed record SqlKey(string[] Names, bool IsExact, string Origin)
 /// <summary>Values by column, with their declared types.</summary>
 internal sealed class SqlRow : Dictionary<string, (JsonNode? Value, DataType? Type)>
 {
+    /// <summary>Declared types for storage, as a <see cref="ChangeColumns"/> header.</summary>
+    public static string TextOf(IEnumerable<KeyValuePair<string, DataType>> types) => Encoding.UTF8.GetString(
+        new ChangeColumns(0, 0, HasKey: true, [.. types.Select(each => new ChangeColumn(0, each.Key, each.Value))]).ToHeader().Value!);
+
+    public static ImmutableDictionary<string, DataType> TypesOf(string text) => ChangeColumns.FromBytes(Encoding.UTF8.GetBytes(text))
+        .Columns.ToImmutableDictionary(column => column.Name, column => column.Type!.AsColumn());
+
     public SqlRow With(JsonObject fields, RowChange of)
     {
         foreach (var (name, value) in fields) this[name] = (value, of.Types.GetValueOrDefault(name));

@@ -84,6 +84,13 @@ internal sealed partial class MySqlTarget : ISqlTarget
     public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
         await RunAsync($"SELECT 1 FROM {Quote(table)} WHERE {Match(key, values)}", ct) is [_, ..];
 
+    public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct)
+    {
+        if (await GrantedAsync(() => _schema.DescribeAsync(table, ct)) is not { } shape) return null;
+        _shape = shape;
+        return (await RunAsync($"SELECT {expressions} FROM {Quote(table)} t WHERE {Match(key, values)}", ct)).FirstOrDefault();
+    }
+
     public async Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
         foreach (var matches in Join(keys.Select(each => $"({Match(key, each)})"), " OR "))

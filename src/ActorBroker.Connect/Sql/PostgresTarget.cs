@@ -43,7 +43,7 @@ internal sealed class PostgresTarget : ISqlTarget
         SELECT attname, (SELECT count(*) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey)),
                (SELECT (typoutput = 'byteaout'::regproc OR typelem = 'bytea'::regtype OR typtype = 'c')::int FROM pg_type t
                 WHERE t.oid = atttypid)
-        FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
+        FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum
         """, ct, Quote(table)), StringComparer.Ordinal);
 
     public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct) =>
@@ -55,6 +55,13 @@ internal sealed class PostgresTarget : ISqlTarget
     public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
         await QueryAsync($"SELECT 1 FROM {Quote(table)} t, {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}", ct, JsonOf([values]))
             is [_, ..];
+
+    public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct)
+    {
+        _columns = await _schema.ColumnsAsync(table, ct);
+        var sql = $"SELECT {expressions} FROM {Quote(table)} t, {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}";
+        return (await QueryAsync(sql, ct, JsonOf([values]))).FirstOrDefault();
+    }
 
     public Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct) =>
         QueryAsync($"DELETE FROM {Quote(table)} t USING {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}", ct, JsonOf(keys));

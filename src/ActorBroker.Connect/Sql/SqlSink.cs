@@ -93,8 +93,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         {
             var (history, next) = (new TableHistory(sinkState, partition, table), (await ReadAsync($"{partition}", ct)).Next);
             history.Check(shape, next, []);
-            if (await history.FindDamageAsync(shape, next, _target, ct) is not { } damage) continue;
-            throw new ConnectorException(damage, new SinkLossException(SinkLoss.Damaged, history.IsLastRow) { Stops = false });
+            await new LastRow(_target, sinkState, partition, table).CheckAsync(shape, next, ct);
         }
 
         var waiting = new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text);
@@ -175,12 +174,8 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 _sourceTypes.Declare(rows, shape, history);
                 if (_target is not PostgresTarget) Array.ConvertAll(rows, new ColumnSpelling(shape).Apply).CopyTo(rows, 0);
                 history.Check(shape, next, rows);
-                if (rows.All(row => row.Action != RowAction.Truncate)
-                    && await history.FindDamageAsync(shape, next, _target, ct) is { } damage)
-                {
-                    batch.Losses.Add((SinkLoss.Damaged, partition.Key, damage));
-                }
-
+                var last = new LastRow(_target, sinkState, partition.Key, table);
+                if (rows.All(row => row.Action != RowAction.Truncate)) await last.CheckAsync(shape, next, ct);
                 history.ClearMissingFields(rows, shape);
                 var waiting = (await ReadAsync(WaitingOf(table), ct)).Text;
                 var writer = new SqlTable(_target, table, [.. history.Columns, .. TableHistory.NamesOf(rows)], rejected, isShared)
@@ -194,7 +189,9 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 if (writer.Waiting?.Count > 0) topicsWaiting[table] = partition.Key.Topic;
                 else topicsWaiting.Remove(table);
                 if (await _target.DescribeAsync(table, ct) is not { } after) continue;
-                history.Store(after, end, [.. rows.Where(row => !rejected.ContainsKey(row.Record.Offset.Value))]);
+                var accepted = Array.FindAll(rows, row => !rejected.ContainsKey(row.Record.Offset.Value));
+                history.Store(after, end, accepted);
+                await last.StoreAsync(after, end, accepted.LastOrDefault(row => row.Record.Offset.Value >= next), ct);
             }
 
             foreach (var row in partition)

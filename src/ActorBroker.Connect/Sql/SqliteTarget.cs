@@ -81,6 +81,14 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         return await Bind(find, key.Names.Select(name => ValueOf(values, name))).ExecuteScalarAsync(ct) is not null;
     }
 
+    public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct)
+    {
+        await PrepareAsync(table, new Dictionary<string, SqlColumn>(), ct);
+        await using var find = new SqliteCommand($"SELECT {expressions} FROM {Quote(table)} t WHERE {MatchSql(key)}", _connection);
+        await using var reader = await Bind(find, key.Names.Select(name => ValueOf(values, name))).ExecuteReaderAsync(ct);
+        return await reader.ReadAsync(ct) ? ValuesOf(reader) : null;
+    }
+
     public async Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
         await using var delete = new SqliteCommand($"DELETE FROM {Quote(table)} WHERE {MatchSql(key)}", _connection);

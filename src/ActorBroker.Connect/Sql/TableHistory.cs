@@ -8,8 +8,6 @@ namespace ActorBroker.Connect.Sql;
 /// altered or restored.</summary>
 internal sealed class TableHistory
 {
-    private const string LastRow = "last row";
-
     private readonly IDictionary<string, string> _sinkState;
     private readonly string _table;
     private readonly string _name;
@@ -41,7 +39,8 @@ internal sealed class TableHistory
         {
             throw new ConnectorException($"the table {_table} lacks what was written to it: it was dropped, "
                 + "or the database is a different one or was restored to an earlier state",
-                new SinkLossException(SinkLoss.Replaced, note => note.EndsWith($" in {_table}", StringComparison.Ordinal)));
+                new SinkLossException(
+                    SinkLoss.Replaced, note => note.EndsWith($" in {_table}", StringComparison.Ordinal) || LastKeys.IsOf(_table, note)));
         }
 
         if (Read("key") is { Count: > 0 } key && !key.SetEquals(shape.Key) && rows.Length > 0
@@ -54,27 +53,10 @@ internal sealed class TableHistory
         if (Columns.FirstOrDefault(name => !shape.Columns.Contains(name) && rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
-                + "add it again, or use the settings pick or rename", new SinkLossException(SinkLoss.Damaged));
+                + "add it again, or use the settings pick or rename and accept the loss",
+                new SinkLossException(SinkLoss.Damaged, note => LastKeys.IsOf(_table, note)));
         }
     }
-
-    /// <summary>Finds damage that stops no write: the table is empty, or lacks a column, although the last change wrote it.</summary>
-    /// <param name="next">The partition's offset as the database has it.</param>
-    /// <returns>The cause of a loss, or null.</returns>
-    public async Task<string?> FindDamageAsync(TableShape? shape, long next, ISqlTarget target, CancellationToken ct)
-    {
-        if (shape is null || Read(LastRow) is not { Count: > 0 } last) return null;
-        if (!_sinkState.TryGetValue(_name, out var written) || written != $"{next}") return null;
-        var quoted = target is MySqlTarget ? MySql.MySqlDatabase.Quote(_table) : Postgres.Database.Quote(_table);
-        return last.FirstOrDefault(name => !shape.Columns.Contains(name)) is { } dropped
-            ? $"column {dropped} of table {_table} was dropped or renamed: add it again"
-            : await target.QueryAsync($"SELECT 1 FROM {quoted} LIMIT 1", ct) is [] ? $"table {_table} was emptied"
-            : null;
-    }
-
-    /// <summary>Whether a note must go for <see cref="FindDamageAsync"/> to report its damage only once.</summary>
-    public bool IsLastRow(string note) =>
-        note.StartsWith(LastRow, StringComparison.Ordinal) && note.EndsWith($" in {_table}", StringComparison.Ordinal);
 
     /// <summary>Sets known fields to null if a change event neither has them nor marks them as unchanged, because such an event carries the
     /// whole row.</summary>
@@ -98,7 +80,6 @@ internal sealed class TableHistory
     {
         _sinkState[_name] = $"{next}";
         Write("key", shape.Key);
-        Write(LastRow, accepted is [.., var row] && IsFullRow(row) ? NamesOf([row]).Where(shape.Columns.Contains) : []);
         Write("columns", Columns.Union(NamesOf(accepted).Where(shape.Columns.Contains)));
         if (accepted.LastOrDefault(IsFullRow) is { } last) Write("fields", _eventFields.Union(last.Fields.Select(field => field.Key)));
     }

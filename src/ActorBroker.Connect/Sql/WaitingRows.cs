@@ -1,8 +1,6 @@
-using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Sql;
@@ -40,9 +38,8 @@ internal sealed class WaitingRows(string? stored)
         var fields = earlier?.Fields ?? [];
         foreach (var (name, value) in row.Fields) fields[name] = JsonNulls.Copy(value, keepsMarks: true);
         var types = (earlier?.Types ?? []).RemoveRange(row.Fields.Select(field => field.Key)).SetItems(row.Types);
-        var header = new ChangeColumns(0, 0, HasKey: true, [.. types.Select(each => new ChangeColumn(0, each.Key, each.Value))]).ToHeader();
         _rows[id] = new(
-            row.Record.Topic, row.Record.Partition, id.Key, JsonText.TextOf(fields)!, Encoding.UTF8.GetString(header.Value!),
+            row.Record.Topic, row.Record.Partition, id.Key, JsonText.TextOf(fields)!, SqlRow.TextOf(types),
             [.. JsonNulls.MarksIn(fields)], [.. row.Unchanged.Where(name => earlier?.Unchanged.Contains(name) != false)]);
         _bytes += JsonSerializer.SerializeToUtf8Bytes(_rows[id], JsonText.Options).Length;
     }
@@ -73,8 +70,7 @@ internal sealed class WaitingRows(string? stored)
             JsonNulls.Mark(fields, Nulls);
             return new(new(new(Topic, Partition), default, 0, [], [], [], default), RowAction.Upsert, key, fields, Unchanged)
             {
-                Types = ChangeColumns.FromBytes(Encoding.UTF8.GetBytes(Types)).Columns
-                    .ToImmutableDictionary(column => column.Name, column => column.Type!.AsColumn()),
+                Types = SqlRow.TypesOf(Types),
             };
         }
     }

@@ -36,6 +36,12 @@ internal interface IKeyedStore : IAsyncDisposable
     /// <param name="partition">If not null, the rows of other partitions do not count.</param>
     Task<bool> HasRowsAsync(string target, TopicPartition? partition, CancellationToken ct);
 
+    /// <summary>A change's key for <see cref="Running.LastKeys"/>; null if its row may expire.</summary>
+    string? LastingKeyOf(StoreChange change);
+
+    /// <summary>Whether the target lacks this key and all others.</summary>
+    Task<bool> IsEmptiedAsync(string target, string key, CancellationToken ct);
+
     /// <summary>Applies upserts and deletes in order, and stores the position with them.</summary>
     /// <param name="needsWholeRows">Whether to refuse an update whose unchanged fields are not stored.</param>
     /// <returns>Null on success. Otherwise the position is unchanged.</returns>

@@ -10,6 +10,8 @@ namespace ActorBroker.Connect.Stores;
 /// The cluster has a copy of the position. If the store's is behind it, the store has lost writes, and the sink reads them again.</remarks>
 internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkConnector, IVerifiable
 {
+    private readonly LastKeys _lastKeys = new(store.IsEmptiedAsync);
+
     public override bool KeepsCurrentRows => true;
 
     internal override bool IsolatesTargets => true;
@@ -36,18 +38,30 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
     {
         foreach (var changes in StoreChange.AllOf(batch, store.TakesOpaqueValues).GroupBy(change => change.Row.Record.TopicPartition))
         {
-            var (partition, targets) = (changes.Key, changes.Select(change => change.Target).Distinct().ToArray());
-            foreach (var target in targets)
+            var (partition, targets) = (changes.Key, changes.ToLookup(change => change.Target));
+            foreach (var target in targets.Select(each => each.Key))
             {
                 batch.Notes[NoteOf(target)] = await store.PrepareAsync(target, Read(batch.Notes, NoteOf(target)), ct);
             }
 
             var writer = await OpenWriterAsync(partition, batch.Notes, ct);
+            foreach (var target in targets)
+            {
+                await _lastKeys.BeginAsync(
+                    batch.Notes, new(partition, target.Key, writer.Next), key => target.Any(change => Removes(change, key)), ct);
+            }
+
             var marked = DecimalKeys.AreIn(changes.Select(change => change.Row), batch.Notes)
                 ? changes.Select(change => change with { Row = change.Row with { HasDecimalKey = true } })
                 : changes;
             await writer.WriteAsync([.. marked], batch, ct);
-            foreach (var target in targets) await store.WriteWaitingAsync(target, ct);
+            foreach (var target in targets)
+            {
+                await store.WriteWaitingAsync(target.Key, ct);
+                var last = target.Last();
+                LastKeys.Store(batch, new(partition, target.Key, changes.Last().Offset + 1), last.Row, store.LastingKeyOf(last));
+            }
+
             batch.Notes.TryAdd(FirstNoteOf(partition), $"{changes.First().Offset}");
             batch.Notes[NoteOf(partition)] = $"{writer.Next}";
         }
@@ -59,7 +73,11 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
         IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
         if (Read(sinkState, NoteOf(target.Key)) is { } known) await store.PrepareAsync(target.Key, known, ct);
-        foreach (var partition in target) await OpenWriterAsync(partition, sinkState, ct);
+        foreach (var partition in target)
+        {
+            await _lastKeys.CheckAsync(sinkState, new(partition, target.Key, (await OpenWriterAsync(partition, sinkState, ct)).Next), ct);
+        }
+
         return await store.WriteWaitingAsync(target.Key, ct);
     }
 
@@ -79,6 +97,9 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
 
     private static long OffsetIn(IDictionary<string, string> sinkState, string name) =>
         long.Parse(Read(sinkState, name) ?? "0", CultureInfo.InvariantCulture);
+
+    private bool Removes(StoreChange change, string key) =>
+        change.Row.Action == RowAction.Truncate || (change.Row.Action == RowAction.Delete && store.LastingKeyOf(change) == key);
 
     /// <exception cref="RewindException">The store has lost writes.</exception>
     private async Task<PartitionWriter> OpenWriterAsync(
