@@ -71,7 +71,7 @@ internal sealed class CellErrors
         var (field, value, reason) = _byRow[last][^1];
         return $"cells could not be stored, and are null in the rows where {column.Name} is not null. The last is {field} at partition "
             + $"{buffer.Partition[last]}, offset {buffer.Offset[last]}: {reason}. " + (value is null
-                ? "Run `actorbroker connect snapshot SOURCE TABLE`"
+                ? "Take a snapshot at the source"
                 : $"Correct the value, or give the column another type in {TableNames.Columns}");
     }
 

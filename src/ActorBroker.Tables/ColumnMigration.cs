@@ -68,7 +68,7 @@ internal sealed class ColumnMigration(TableFolder folder, FileSet files)
             else if (origin.IsRetired && !ColumnEvolution.IsDropped(column.Source))
             {
                 var text = SplitAlarm(column.Source, column.Name);
-                if (isUpsert) alarms.Retired = $"{text}. Write them again, as `actorbroker connect snapshot SOURCE TABLE` does";
+                if (isUpsert) alarms.Retired = $"{text}. Write them again, as a snapshot at the source does";
                 else alarms.Notify(text);
             }
         }

@@ -73,10 +73,14 @@ internal sealed class KeyHistory
         HasSeveralShapes ? $"rows may appear twice, because the keys' format or the topic's partition count has changed. {Remedy}"
         : Incomplete.Count > 0 ? $"the table has missed changes of partition {Incomplete.Min()}: see its dead letters. {Remedy}"
         : Outdated.Count > 0 ? $"the last change of {Outdated.Count} of the keys is a dead letter, so their rows are outdated. "
-            + "Change them again, or run `actorbroker connect snapshot SOURCE TABLE`"
+            + "Change them again, or take a snapshot at the source"
         : null;
 
-    private static string Remedy => "Run `actorbroker connect offsets SOURCE --reset --set truncate-first=on`";
+    /// <summary>Whether only a truncate event ends the <see cref="Alarm"/>.</summary>
+    [JsonIgnore]
+    public bool NeedsTruncate => HasSeveralShapes || Incomplete.Count > 0;
+
+    private static string Remedy => "Reset the source's offsets with truncate-first=on";
 
     private bool HasSeveralShapes => Shapes.Count > (WideSchema == 0 ? 1 : 2);
 

@@ -31,5 +31,6 @@ internal sealed class TableAlarms
         if (Notice is not null && NoticedAtMs == 0) NoticedAtMs = nowMs;
     }
 
-    public IEnumerable<string?> At(long nowMs) => [Cells, Retired, nowMs - NoticedAtMs < NoticeMs ? Notice : null];
+    public IEnumerable<string?> At(long nowMs, bool withNotice) =>
+        [Cells, Retired, withNotice && nowMs - NoticedAtMs < NoticeMs ? Notice : null];
 }

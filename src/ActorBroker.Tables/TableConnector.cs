@@ -40,7 +40,7 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         // A second connector for the topic would let retention delete records that the first one's table still needs.
         if (context.Name != TableNames.ConnectorOf(_topic, _topicId)) throw new ConnectorException($"only {Explanation}");
         await log.CommitAsync([], [], new Dictionary<string, string?>(), 0, ct);
-        await using var run = new TableRun(tableContext, context, log);
+        await using var run = new TableRun(tableContext, context, log, new(Worker));
         while (true)
         {
             if (tableContext.WhyUnusable?.Invoke() is { } problem) throw new ConnectorException(problem);

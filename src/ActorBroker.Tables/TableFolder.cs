@@ -45,5 +45,6 @@ internal sealed class TableFolder(IObjectStore store, string location, Guid writ
 
     private string NameOf(string url) => store.NameOf(url)
         ?? throw new ConnectorException($"the table is at {location}, but this worker's object store is {store.EngineLocation}. Iceberg's "
-            + "paths are absolute: restore broker.object-store.url, or start a new table with `actorbroker connect offsets NAME --reset`");
+            + "paths are absolute: restore broker.object-store.url, or start a new table with "
+            + Connect.Running.KnownLosses.ResetCommand(location.Split('/')[^2]));
 }

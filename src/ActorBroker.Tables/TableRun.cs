@@ -10,7 +10,8 @@ namespace ActorBroker.Tables;
 /// each version.</summary>
 /// <remarks>A commit writes the metadata's URL and the dead letters in one Kafka transaction, so a fenced worker cannot commit.
 /// Records wait in the log until their commit is due, and take no memory meanwhile.</remarks>
-internal sealed class TableRun(TableContext tableContext, ConnectorContext context, ConnectorTransactions log) : IAsyncDisposable
+internal sealed class TableRun(TableContext tableContext, ConnectorContext context, ConnectorTransactions log, TopicSources sources)
+    : IAsyncDisposable
 {
     public const string AlarmEntry = "alarm";
     public static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
@@ -18,7 +19,9 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     /// <summary>The offsets up to which retention may delete are updated only once in this many commit intervals, because that changes the
     /// cluster's metadata.</summary>
     private const int IntervalsPerRelease = 5;
-    private const string LossSuffix = " (the table may differ from its topic)";
+
+    /// <summary>Has the time of the last notice that repeats a known loss. The status leaves it out, so that it can be accepted.</summary>
+    private const string LossNoticeEntry = "loss notice";
     private static readonly TimeSpan MetadataCheckInterval = TimeSpan.FromMinutes(5);
     private readonly StoredTables _stored = new(tableContext.Store, context.Name);
     private readonly RecordCodecs _codecs = new(context.Client);
@@ -33,7 +36,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     private long _batchRecords = 100_000;
     private bool _mayNeedMerge = true;
 
-    private string Rebuild => $"`actorbroker connect offsets {context.Name} --reset` builds a new table";
+    private string Rebuild => $"{KnownLosses.ResetCommand(context.Name)} builds a new table";
 
     private string AheadAlarm =>
         $"the table was ahead of the log, and skips new records at those offsets. After an unclean leader election, {Rebuild}";
@@ -58,8 +61,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         if (_mayNeedMerge) await tableContext.RunLimitedAsync(() => table.MergeAsync(ct), ct);
         if (_mayNeedMerge || (isDue && table.HasExpiredSnapshots(options.SnapshotRetention))) await CommitAsync(table, options, null, ct);
         await _background.StepAsync(table.Folder, table.Version!, options.CleanupDelay);
-        var alarm = AlarmOf(table, options, ends) ?? _background.Alarm
-            ?? table.AlarmOf(part => !part.EndsWith(LossSuffix, StringComparison.Ordinal));
+        var alarm = AlarmOf(table, options, ends) ?? _background.Alarm ?? await AlarmWithRemedyAsync(table, options.Topic, ct);
         await log.CommitAsync([], [], new Dictionary<string, string?> { [AlarmEntry] = alarm }, 0, ct);
         return table.Version != version ? TimeSpan.Zero : options.CommitInterval < Poll ? options.CommitInterval : Poll;
     }
@@ -71,7 +73,20 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     }
 
     /// <summary>The status shows a loss until it is accepted. Queries read only the table, which has it as a notice for a day.</summary>
-    private void Raise(TableState state, string cause, string because) => state.Alarms.Notify(_losses[cause] = because + LossSuffix);
+    private void Raise(TableState state, string cause, string because) =>
+        state.Alarms.Notify(_losses[cause] = $"{because} (the table may differ from its topic)");
+
+    /// <summary>Adds the commands for the topic's source, which the table does not know.</summary>
+    private async Task<string?> AlarmWithRemedyAsync(TableWriter table, string topic, CancellationToken ct)
+    {
+        var (keys, alarms) = (table.State.Keys, table.State.Alarms);
+        var alarm = table.AlarmOf(withNotice: log.Positions.GetValueOrDefault(LossNoticeEntry) != $"{alarms.NoticedAtMs}");
+        if ((keys.Alarm ?? alarms.Cells ?? alarms.Retired) is null) return alarm;
+        if (await sources.FindAsync([topic], ct) is not [var first, ..] tables) return alarm;
+        return $"{alarm}. To read the source again, run " + (keys.NeedsTruncate
+            ? $"`actorbroker connect offsets {first.Connector} --reset --set truncate-first=on`"
+            : KnownLosses.SnapshotCommands(tables));
+    }
 
     private bool HasPassed(long? since, TimeSpan time) => since is null || context.Clock.GetElapsedTime(since.Value) >= time;
 
@@ -192,6 +207,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
                 : table.Metadata.Layout.Partitioning,
         };
         foreach (var (cause, text) in _losses) entries[KnownLosses.NameOf(cause, options.Topic)] = text;
+        if (_losses.ContainsValue(table.State.Alarms.Notice!)) entries[LossNoticeEntry] = $"{table.State.Alarms.NoticedAtMs}";
         _losses.Clear();
         await log.CommitAsync([], batch?.Rejections ?? [], entries, batch?.Accepted ?? 0, ct);
         _mayNeedMerge = true;
