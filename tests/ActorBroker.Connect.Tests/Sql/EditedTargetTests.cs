@@ -17,7 +17,7 @@ public sealed class EditedTargetTests(PostgresServer server, SharedHarness share
 
         await capture.RunAsync(sql);
 
-        await user.FollowAsync(alarm);
+        await user.FollowAllAsync(alarm, () => capture.RunAsync("TRUNCATE copy"));
         await user.ExpectEqualAsync(rows);
     }
 

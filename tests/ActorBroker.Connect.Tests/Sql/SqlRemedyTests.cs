@@ -1,4 +1,3 @@
-using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Messages;
@@ -86,7 +85,7 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
     }
 
     [Fact]
-    public async Task A_column_that_is_dropped_and_added_again_is_an_alarm_until_a_reset()
+    public async Task A_column_that_is_dropped_and_added_again_is_an_alarm_until_the_table_is_rebuilt()
     {
         var copy = await CreateAsync("sqlite");
         await using var sink = await StartAsync(copy);
@@ -98,8 +97,64 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
 
         var status = await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 2, Lag.Alarm: not null });
         Assert.Contains("column v", status.Lag!.Alarm, StringComparison.Ordinal);
-        await sink.ResetAsync();
+        await sink.FollowAllAsync("column v", () => copy.RunAsync($"DELETE FROM {copy.Name}"));
         await sink.ExpectCopiedAsync(2);
+    }
+
+    [SkippableTheory]
+    [InlineData("sqlite", "late", ""), InlineData("postgres", "late", ""), InlineData("mariadb", "v", "AFTER id")]
+    [InlineData("sqlite", "v", "DEFAULT 7"), InlineData("postgres", "v", "DEFAULT 7"), InlineData("mysql", "v", "DEFAULT 7")]
+    public async Task A_column_that_is_replaced_between_two_checks_is_a_loss(string kind, string column, string options)
+    {
+        var copy = await CreateAsync(kind);
+        await using var sink = await StartAsync(copy);
+        await Harness.ProduceAsync(copy.Name, Change(2, """{"v":2,"late":2}"""));
+        await sink.ExpectCopiedAsync(2);
+        await sink.RunAsync("pause");
+
+        await copy.RunAsync($"ALTER TABLE {copy.Name} DROP {column}; ALTER TABLE {copy.Name} ADD {column} bigint {options}");
+        await Harness.ProduceAsync(copy.Name, Change(3, """{"v":3,"late":3}"""));
+        await sink.RunAsync("resume");
+
+        Assert.NotNull((await sink.StatusAsync(status => status is { Records: 1, Lag.Amount: 0 })).Lag!.Alarm);
+        await sink.FollowAllAsync($"column {column}", () => copy.RunAsync($"DELETE FROM {copy.Name}"));
+        await sink.ExpectCopiedAsync(3);
+    }
+
+    [Fact]
+    public async Task A_dropped_column_can_be_left_out_with_pick()
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy);
+        await copy.RunAsync($"ALTER TABLE {copy.Name} DROP v");
+        await Harness.ProduceAsync(copy.Name, Change(2, """{"v":1,"w":1}"""));
+        await sink.ExpectAsync("settings pick");
+
+        await sink.RunAsync("accept", "--set", "pick=id,w");
+
+        await sink.ExpectCopiedAsync(2);
+    }
+
+    [Fact]
+    public async Task A_reset_keeps_the_loss_of_a_recreated_topic_while_a_table_of_its_route_has_rows()
+    {
+        var copy = await CreateAsync("sqlite");
+        await Harness.ProduceAsync(copy.Name, Change(1, One));
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To, "route=part{field:v}");
+        await sink.ExpectCopiedAsync(1);
+        await sink.RunAsync("pause");
+        await Harness.Client.Admin.DeleteTopicAsync(copy.Name);
+        await Harness.ProduceAsync(copy.Name, Change(2, """{"v":2}"""));
+        await sink.TryAsync("resume");
+
+        for (var round = 0; round < 2; round++)
+        {
+            await sink.FollowAllAsync("created again", () => copy.RunAsync("DROP TABLE IF EXISTS part2"));
+            Assert.NotNull((await sink.StatusAsync(status => status is { Records: 1, Lag.Amount: 0 })).Lag!.Alarm);
+        }
+
+        await sink.FollowAllAsync("created again", () => copy.RunAsync("DROP TABLE part1; DROP TABLE part2"));
+        await sink.ExpectCopiedAsync(1);
     }
 
     [SkippableFact]
@@ -177,7 +232,7 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await Harness.ProduceAsync(copy.Name, Change(2, One), Change(3, One));
 
         await sink.StatusAsync(status => status is { State: ConnectorState.Running, Records: 1, Lag.Alarm: not null });
-        await sink.ResetAsync();
+        await sink.FollowAllAsync("has lost records", () => copy.RunAsync($"DELETE FROM {copy.Name}"));
         await sink.ExpectCopiedAsync(3);
     }
 
@@ -195,13 +250,11 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await copy.RunAsync("UPDATE t SET id = 3 WHERE id = 1");
         await Harness.Client.Admin.DeleteRecordsAsync(partition, (await Harness.ReadAsync(partition.Topic, 5))[^1].Offset);
         await sink.TryAsync("resume");
-        await sink.ExpectAsync("connect snapshot SOURCE TABLE");
 
-        await copy.RunAsync("TRUNCATE copied");
-        await sink.ResetAsync();
-        (await CliRun.OfAsync("connect", "snapshot", source, "public.t", "-b", Harness.Node.Bootstrap, "--timeout", "90")).Ok();
+        await sink.FollowAllAsync("deleted before they were read", () => copy.RunAsync("TRUNCATE copied"));
 
         await Eventually.GetAsync(() => copy.RunAsync("SELECT id FROM copied ORDER BY id"), ids => ids == "2\n3", ConnectHarness.TimeLimit);
+        await sink.ExpectHealthyAsync();
         await Harness.Catalog.PutAsync(capture with { Goal = ConnectorGoal.Delete });
     }
 

@@ -107,6 +107,75 @@ public sealed class EverySinkTests(
         await sink.ExpectCopiedAsync(2);
     }
 
+    [SkippableTheory, MemberData(nameof(Sinks))]
+    public async Task A_reset_ends_a_loss_only_if_the_target_was_emptied(string kind)
+    {
+        var copy = await CopyAsync(kind);
+        await Harness.ProduceAsync(copy.Name, Change(1, "{}"), Change(1, "null"));
+        await using var sink = await (copy with { Settings = [.. copy.Settings, "tasks=2"] }).StartAsync(Harness);
+        await sink.ExpectAsync("dead letter");
+        await Harness.Client.Admin.DeleteRecordsAsync(new(copy.Name, 0), new(2));
+
+        await sink.ResetAsync();
+
+        Assert.NotNull((await sink.StatusAsync(status => status is { State: ConnectorState.Running, Lag: not null })).Lag!.Alarm);
+        await sink.FollowAllAsync("dead letter", () => kind == "opensearch" ? copy.DropAsync() : copy.DeleteAsync(1));
+        await Harness.ProduceAsync(copy.Name, Change(2, "{}"));
+        await sink.ExpectCopiedAsync(1);
+    }
+
+    [SkippableTheory]
+    [InlineData("sqlite", true), InlineData("redis", false), InlineData("redis", true), InlineData("mongodb-sink", false)]
+    [InlineData("mongodb-sink", true), InlineData("opensearch", false), InlineData("opensearch", true)]
+    public async Task An_emptied_target_is_a_loss_until_it_is_rebuilt(string kind, bool isWrittenAgain)
+    {
+        var copy = await CopyAsync(kind);
+        await using var sink = await StartTwoAsync(copy);
+
+        await copy.DeleteAsync(1);
+        if (isWrittenAgain) await Harness.ProduceAsync(copy.Name, Change(2, "{}"));
+
+        await sink.ExpectAsync("emptied");
+        Assert.Equal(1, (await sink.VerifyAsync()).Sum(each => each.Different));
+        await sink.FollowAllAsync("emptied", () => kind == "opensearch" ? copy.DropAsync() : copy.DeleteAsync(2));
+        await sink.ExpectCopiedAsync(isWrittenAgain ? 3 : 2);
+    }
+
+    [SkippableTheory, InlineData("sqlite"), InlineData("redis"), InlineData("mongodb-sink"), InlineData("opensearch")]
+    public async Task A_target_that_the_sink_emptied_just_before_a_crash_is_no_loss(string kind)
+    {
+        var copy = await CopyAsync(kind);
+        await using var sink = await StartTwoAsync(copy);
+        var connector = (await Harness.Catalog.ListAsync())[copy.Name];
+        var committed = await Harness.Catalog.ReadPositionsAsync(connector, waitsForTransactions: true);
+        await Harness.ProduceAsync(copy.Name, Row(1, null));
+        await sink.ExpectCopiedAsync(1);
+
+        await sink.RunAsync("pause");
+        foreach (var (name, value) in committed) await Harness.Catalog.PositionsOf(connector).WriteAsync(name, value, default);
+        await sink.RunAsync("resume");
+
+        await sink.ExpectCopiedAsync(1);
+    }
+
+    [SkippableTheory]
+    [InlineData("name its primary", "--replicaof"), InlineData("use a server without it", "--cluster-enabled")]
+    public async Task A_Redis_replica_or_cluster_is_refused_until_the_sink_gets_another_server(string remedy, string option)
+    {
+        var copy = await CopyAsync("redis");
+        await using var other = new RedisServer(option == "--replicaof"
+            ? [option, "127.0.0.1", $"{stores.Redis.Port}"]
+            : [option, "yes", "--cluster-port", $"{MultiNode.Support.FreePorts.Take()}"]);
+        await other.StartAsync();
+        await Harness.ProduceAsync(copy.Name, Change(1, "{}"));
+        await using var sink = await (copy with { Settings = [$"to={other.Url}"] }).StartAsync(Harness);
+        await sink.ExpectAsync(remedy);
+
+        await sink.RunAsync("restart", "--set", copy.Settings[0]);
+
+        await sink.ExpectCopiedAsync(1);
+    }
+
     [SkippableTheory]
     [InlineData("sqlite"), InlineData("postgres"), InlineData("mariadb"), InlineData("mongodb-sink"), InlineData("opensearch")]
     public async Task A_busy_sink_notices_a_dropped_target_and_goes_on_with_the_others(string kind)
@@ -164,7 +233,7 @@ public sealed class EverySinkTests(
         await stores.Redis.RunAsync("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
 
         await sink.StatusAsync(status => status is { State: ConnectorState.Running, Lag.Alarm: not null });
-        await sink.ResetAsync();
+        await sink.FollowAllAsync("has evicted keys", () => stores.Redis.RunAsync("FLUSHALL"));
         await sink.ExpectCopiedAsync(2);
     }
 

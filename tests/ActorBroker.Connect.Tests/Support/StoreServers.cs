@@ -40,7 +40,7 @@ public sealed class StoreServers : IAsyncLifetime, ICollectionFixture<StoreServe
 
 /// <summary>Redis on loopback, started on first use. It saves only when it is told to, and requires a client certificate with
 /// TLS.</summary>
-internal sealed class RedisServer : IAsyncDisposable
+internal sealed class RedisServer(params string[] options) : IAsyncDisposable
 {
     private static readonly ClientProgram Program = new(
         "Redis", "apt-get install -y redis-server", () => Task.FromResult(File.Exists("/usr/bin/redis-server")));
@@ -64,6 +64,7 @@ internal sealed class RedisServer : IAsyncDisposable
         [
             "--bind", "127.0.0.1", "--port", $"{Port}", "--dir", Folder, "--save", "", "--tls-port", $"{TlsPort}",
             "--tls-cert-file", $"{Folder}/both.pem", "--tls-key-file", $"{Folder}/both.pem", "--tls-ca-cert-file", $"{Folder}/both.pem",
+            .. options,
         ]);
         await AwaitAsync("PONG", "PING");
     }
