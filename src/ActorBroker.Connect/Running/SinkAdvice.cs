@@ -5,17 +5,17 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Words the commands that rebuild a sink's target, with the names of the sink and of its topics' sources.</summary>
 internal sealed class SinkAdvice(TopicSources sources, SinkConnector sink, string name)
 {
-    /// <param name="includesTopic">See <see cref="RebuildException.IncludesTopic"/>.</param>
-    public async Task<string> RebuildAsync(TopicPartition[] partitions, bool includesTopic, CancellationToken ct)
+    /// <param name="obsoleteTopic">See <see cref="RebuildException.ObsoleteTopic"/>.</param>
+    public async Task<string> RebuildAsync(TopicPartition[] partitions, string? obsoleteTopic, CancellationToken ct)
     {
         string[] topics = [.. partitions.Select(each => each.Topic).Distinct()];
         var refill = await sources.FindAsync(topics, ct) is [_, ..] tables
             ? $"run {KnownLosses.SnapshotCommands(tables)}"
             : "have its producer send all rows again";
         var reset = KnownLosses.ResetCommand(name);
-        if (includesTopic)
+        if (obsoleteTopic is not null)
         {
-            return $"Then run {string.Join(", ", topics.Select(topic => $"`actorbroker topics delete {topic}`"))}, which has the old keys; "
+            return $"Then run `actorbroker topics delete {obsoleteTopic}`, which has the old keys; "
                 + $"{refill}; and run {reset}. The topic's other sinks need a reset too";
         }
 

@@ -200,7 +200,7 @@ internal sealed class SinkChecks(
     private async Task<Exception> ReportAsync(TopicPartition[] partitions, Exception failure, CancellationToken ct)
     {
         if (failure.InnerException is not RebuildException remedy) return failure;
-        failure = new ConnectorException($"{failure.Message}. {await _advice.RebuildAsync(partitions, remedy.IncludesTopic, ct)}", failure);
+        failure = new ConnectorException($"{failure.Message}. {await _advice.RebuildAsync(partitions, remedy.ObsoleteTopic, ct)}", failure);
         if (remedy is not SinkLossException loss || partitions is []) return failure;
 
         // A mistaken change of the address must not leave a loss behind when it is undone.

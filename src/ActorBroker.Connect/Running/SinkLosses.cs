@@ -67,7 +67,8 @@ internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dicti
     {
         foreach (var (cause, partition, because) in batch.Losses)
         {
-            Raise(cause, partition, $"{because}. {await advice.RebuildAsync([partition], includesTopic: cause == SinkLoss.Moved, ct)}");
+            var obsoleteTopic = cause == SinkLoss.Moved ? partition.Topic : null;
+            Raise(cause, partition, $"{because}. {await advice.RebuildAsync([partition], obsoleteTopic, ct)}");
         }
 
         // A topic that is read again has come back with its records.
@@ -85,7 +86,7 @@ internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dicti
             lost[record.TopicPartition] = record.Offset + 1;
             Raise(SinkLoss.Rejected, record.TopicPartition,
                 $"a change became a dead letter: correct the cause that {common.DeadLetterTopic} names. "
-                + await advice.RebuildAsync([record.TopicPartition], includesTopic: false, ct));
+                + await advice.RebuildAsync([record.TopicPartition], obsoleteTopic: null, ct));
         }
 
         foreach (var record in lost.Count > 0 ? batch.Records : [])

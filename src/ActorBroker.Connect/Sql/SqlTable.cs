@@ -101,7 +101,7 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         throw row.IsDatabaseChange || (row.Types.Count > 0 && row.Record.Key is not null && !key.All(row.Key.ContainsKey))
             ? new ConnectorException(
                 $"{keys}: if a column was renamed, set rename.NEW=OLD. If the key has changed, rebuild the table {table}: drop it",
-                new RebuildException { IncludesTopic = true })
+                new RebuildException { ObsoleteTopic = row.Record.Topic })
             : new DataException(keys);
     }
 

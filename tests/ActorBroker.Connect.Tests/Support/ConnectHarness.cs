@@ -45,7 +45,8 @@ internal sealed class ConnectHarness : IAsyncDisposable
 
     public string Folder => _folder.Path;
 
-    public static async Task<ConnectHarness> StartAsync(Func<ConnectOptions, ConnectOptions>? change = null, BrokerNodeOptions? broker = null)
+    public static async Task<ConnectHarness> StartAsync(
+        Func<ConnectOptions, ConnectOptions>? change = null, BrokerNodeOptions? broker = null)
     {
         var node = await BrokerNode.StartAsync(broker);
         var harness = new ConnectHarness(node.Bootstrap) { _node = node };
