@@ -11,19 +11,19 @@ internal sealed class LastKeys(Func<string, string, CancellationToken, Task<bool
     /// <summary>A key is stored with every commit of the offsets.</summary>
     public const int KeyLengthMax = 2000;
 
-    private readonly HashSet<string> _settled = [];
+    private readonly HashSet<string> _checkedSinceWrite = [];
 
     /// <summary>Checks a target between batches.</summary>
     public async Task CheckAsync(IDictionary<string, string> sinkState, Place place, CancellationToken ct)
     {
-        if (!_settled.Add(place.Note) && await FindLostAsync(sinkState, place, ct) is not null) throw Emptied(place);
+        if (!_checkedSinceWrite.Add(place.Note) && await FindLostAsync(sinkState, place, ct) is not null) throw Emptied(place);
     }
 
     /// <summary>Checks a target before it is written.</summary>
     /// <param name="removes">Tells whether the batch deletes or truncates a key.</param>
     public async Task BeginAsync(IDictionary<string, string> sinkState, Place place, Func<string, bool> removes, CancellationToken ct)
     {
-        _settled.Remove(place.Note);
+        _checkedSinceWrite.Remove(place.Note);
         if (await FindLostAsync(sinkState, place, ct) is { } key && !removes(key)) throw Emptied(place);
     }
 
