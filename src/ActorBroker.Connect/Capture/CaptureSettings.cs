@@ -31,6 +31,11 @@ internal class CaptureSettings
             throw settings.Wrong("tombstones", "cannot be combined with format=after or compact, whose deletes are tombstones");
         }
 
+        if (Outbox is not null && OutboxRouter.MaskedColumn is { } needed)
+        {
+            throw new ConnectorException($"the setting mask names {needed}, which the outbox needs");
+        }
+
         Masked = settings.List("mask");
         TextColumns = [.. settings.List("text-columns"), .. Masked];
     }

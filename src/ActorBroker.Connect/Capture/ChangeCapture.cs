@@ -12,6 +12,10 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public MovedRows Moves => field ??= new(new(Context.Settings), Records, Alarms);
 
+    public MaskedColumns Masks => field ??= new(Settings.Masked, History);
+
+    public TableAdmission Admission => field ??= new(this);
+
     public TimeProvider Clock => Context.Clock;
 
     public void Add(in Change change)
@@ -70,7 +74,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     {
         var at = Progress[table];
         if (at.Shape == shape) return false;
-        Records.ThrowIfMaskedColumnRenamed(table, at.Shape);
+        Masks.ThrowIfRenamed(table, at.Shape);
         var repeats = RepeatsSnapshots(table);
         Progress[table] = at with { Shape = shape, After = null, IsDone = at.IsDone && !repeats, IsRepeated = at.IsRepeated || at.IsDone };
         return repeats;

@@ -15,6 +15,7 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
     private readonly Transforms _transforms = new(context.Settings);
     private readonly JsonChangeWriter _json = new(dialect, settings.IsTyped);
     private readonly ConditionalWeakTable<SourceTable, Target> _targets = [];
+    private SchemaEncoding? _schemas;
 
     /// <summary>The captured tables.</summary>
     public SourceTable[] Tables { get; set; } = [];
@@ -23,7 +24,9 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
 
     public bool MovesRowsBetweenTopics => _transforms is { MovesRows: true, RoutesByField: true };
 
-    public string TopicOf(SourceTable table) => RouteTemplate.Escape($"{context.Name}.{table}");
+    public string TopicOf(SourceTable table) => TopicOf(table.ToString());
+
+    public string TopicOf(string table) => RouteTemplate.TopicOf(context.Name, table);
 
     /// <summary>The other tables whose records a route sends to the topic of this one.</summary>
     public IEnumerable<SourceTable> TablesSharingTopic(SourceTable table)
@@ -53,21 +56,32 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
             : null;
     }
 
-    /// <summary>Stops the connector before a masked column appears unmasked under a new name.</summary>
-    /// <param name="shape">The table's previous column names and types.</param>
-    public void ThrowIfMaskedColumnRenamed(SourceTable table, string shape)
+    /// <summary>Registers the schemas that the table's records would have.</summary>
+    /// <param name="target">Their topic, if the route depends on a field.</param>
+    /// <returns>Null unless the registry refuses one.</returns>
+    public async Task<TableProblem?> RefusalAsync(SourceTable table, string target, CancellationToken ct)
     {
-        if (settings.Masked.Count == 0) return;
-        string[] names = [.. table.Columns.Select(column => column.Name)];
-        string[] gone = [.. settings.Masked.Where(HadColumn).Except(names)], added = [.. names.Where(name => !HadColumn(name))];
-        if (added.Count(settings.Masked.Contains) < Math.Min(gone.Length, added.Length))
-        {
-            throw new ConnectorException(
-                $"{table} has lost the masked column {string.Join(", ", gone)}, and has {string.Join(", ", added)} "
-                + "now: add its new name to the setting mask; if it was dropped, take it out there");
-        }
+        if (settings.Format is not { } format) return null;
+        var batch = new SourceBatch();
+        Add(batch, new(table, default, "r", After: new string?[table.Columns.Length]), []);
+        var (first, (key, value)) = (batch.Records[0], batch.Details[0]);
+        var record = new TransformRecord(first.Topic, null, null, first.Headers) { TypedKey = key, TypedValue = value, IsRouted = true };
+        _transforms.Apply(ref record);
+        if (_transforms.RouteFieldsOf(first.Topic) is []) target = record.Topic;
+        return await RegisterAsync("key", record.TypedKey) ?? await RegisterAsync("value", record.TypedValue);
 
-        bool HadColumn(string name) => $" {shape}".Contains($" {name}:", StringComparison.Ordinal);
+        async Task<TableProblem?> RegisterAsync(string part, TypedValue? typed)
+        {
+            try
+            {
+                if (typed is { } sample) await (_schemas ??= new(context.Client, format)).EncodeAsync(target, part, sample, ct);
+                return null;
+            }
+            catch (ConnectorException failure) when (TableProblem.OfRefusal(failure, target) is { } problem)
+            {
+                return problem;
+            }
+        }
     }
 
     /// <param name="move">For the delete of a row that has left the filter or its route: where it was.</param>

@@ -12,21 +12,26 @@ internal sealed class OutboxRouter(ConnectorSettings settings)
     private readonly string _key = settings.OptionalText("outbox-key") ?? "aggregateid";
     private readonly string _payload = settings.OptionalText("outbox-payload") ?? "payload";
     private readonly IReadOnlyList<string> _masked = settings.List("mask");
+    private readonly bool _hidesFields = settings.List("mask").Count + settings.List("pick").Count > 0;
 
-    public string? ProblemWith(SourceTable table)
-    {
-        string[] needed = [_key, _payload, .. _topic.Fields];
-        if (needed.FirstOrDefault(_masked.Contains) is { } masked) return $"the setting mask names {masked}, which the outbox needs";
-        return Array.FindAll(needed, name => table.IndexOf(name) < 0) is [_, ..] missing
+    /// <summary>A column that the events need, and the setting <c>mask</c> names.</summary>
+    public string? MaskedColumn => Needed.FirstOrDefault(_masked.Contains);
+
+    private string[] Needed => field ??= [_key, _payload, .. _topic.Fields];
+
+    public string? ProblemWith(SourceTable table) =>
+        Array.FindAll(Needed, name => table.IndexOf(name) < 0) is [_, ..] missing
             ? $"the outbox {table} has no column {string.Join(", ", missing)} (set outbox-key, outbox-payload and outbox-topic)"
             : null;
-    }
 
     /// <param name="topic">The topic that the table would have if it were not an outbox.</param>
     public void Add(SourceBatch batch, SourceTable table, string topic, string?[] row)
     {
         var (key, payload) = (table.IndexOf(_key), table.IndexOf(_payload));
         var problem = ProblemWith(table) ?? _topic.Fill(ref topic, name => row[table.IndexOf(name)]);
+
+        // A dead letter would have a renamed payload in a header, where no field rule reaches it.
+        if (payload < 0 && _hidesFields) throw new TableProblemException($"{table}", new(problem!));
         RecordHeader[] headers = [.. Enumerable.Range(0, row.Length)
             .Where(place => place != key && place != payload && row[place] is not null && !_masked.Contains(table.Columns[place].Name))
             .Select(place => new RecordHeader(table.Columns[place].Name, BytesOf(place)))];

@@ -27,18 +27,22 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         progress[Skipped] = problems.Count == 0 ? null : $"not captured: {string.Join("; ", problems.Take(ListedMax))}";
 
     /// <param name="cause">One word. A table has one loss for each cause.</param>
-    public void Raise(SourceTable table, string cause, string because) => progress[KnownLosses.NameOf(cause, $"{table}")] ??=
-        $"the copy of {table} may differ, because {because}: {Command(table)} truncates it and reads it again";
+    public void Raise(SourceTable table, string cause, string because) => Raise(table, cause, because,
+        $"the copy of {table} may differ, because {because}: {Command(table)} truncates it and reads it again");
 
     /// <summary>The same for a cause that concerns every table. All get one text, which the status shows once.</summary>
     public void RaiseForAll(IEnumerable<SourceTable> tables, string cause, string because)
     {
         foreach (var table in tables)
         {
-            progress[KnownLosses.NameOf(cause, $"{table}")] ??= $"the copies of {table.Schema}.* may differ, because {because}: "
-                + $"{KnownLosses.SnapshotCommand(connector, $"{table.Schema}.*")} truncates them and reads them again";
+            Raise(table, cause, because, $"the copies of {table.Schema}.* may differ, because {because}: "
+                + $"{KnownLosses.SnapshotCommand(connector, $"{table.Schema}.*")} truncates them and reads them again");
         }
     }
+
+    /// <summary>The subject of this loss is no table, because no snapshot ends it.</summary>
+    public void RaiseLostEvents(string because) => progress[KnownLosses.NameOf("events", "outbox")] ??=
+        $"events of the outbox may be missing, because {because}: correct the cause, and insert them into the outbox again";
 
     /// <summary>Raises a loss if the table's topic has rows from before a reset. A first snapshot with a truncate event ends it.</summary>
     public void RaiseIfInherited(SourceTable table)
@@ -87,7 +91,7 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         Array.ForEach(captured, RaiseIfInherited);
         var retired = progress.NamesAfter(SnapshotPosition.Prefix).Except(captured.Select(table => $"{table}"))
             .Where(name => SnapshotPosition.Parse(progress[SnapshotPosition.Prefix + name]).Id == 0)
-            .SelectMany(name => (string[])[name, RouteTemplate.Escape($"{connector}.{name}")]).ToHashSet();
+            .SelectMany(name => (string[])[name, records.TopicOf(name)]).ToHashSet();
         foreach (var name in LossesOf(retired.Contains).Where(name => !name.StartsWith(Dropped, StringComparison.Ordinal)))
         {
             progress[name] = null;
@@ -104,6 +108,12 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     }
 
     public string Command(SourceTable table) => KnownLosses.SnapshotCommand(connector, $"{table}");
+
+    private void Raise(SourceTable table, string cause, string because, string alarm)
+    {
+        if (table.IsOutbox) RaiseLostEvents(because);
+        else progress[KnownLosses.NameOf(cause, $"{table}")] ??= alarm;
+    }
 
     private List<string> LossesOf(SourceTable table)
     {

@@ -13,6 +13,9 @@ internal sealed record SnapshotPosition(
 {
     public const string Prefix = "snapshot ";
 
+    /// <summary>The shape of a table that is known only from its topic, and so by its escaped name.</summary>
+    public const string UnknownShape = "unknown";
+
     /// <summary>Null unless a requested snapshot is in progress.</summary>
     public IncrementalPosition? Incremental { get; init; }
 

@@ -19,7 +19,11 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     private readonly SourceProgress _progress = capture.Progress;
     private readonly Dictionary<string, CollectionLayout?> _known = [];
     private readonly TopicClaims _claims = new(capture.Records);
-    private readonly List<string> _skipped = [];
+    private readonly Dictionary<string, TableCandidate> _candidates = [];
+
+    /// <summary>The problems of the collections whose records cannot be published.</summary>
+    private readonly Dictionary<string, string> _refused = [];
+    private bool _hasDecided;
 
     public IEnumerable<CollectionLayout> All => _known.Values.OfType<CollectionLayout>();
 
@@ -36,30 +40,56 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     {
         if (_known.TryGetValue(name, out var known)) return known;
         if (!settings.Selects(name)) return _known[name] = null;
-        var table = new SourceTable(1, settings.Database, name);
-
-        // Columns are numbered as they appear, so after an offset reset the collection counts as another table.
-        var isNew = _progress[table].Id == 0;
-        var id = isNew ? XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.Lineage} {table}")) | 1 : _progress[table].Id;
-        var layout = new CollectionLayout(
-            settings, table with { Id = id }, capture.Records.TopicOf(table), _progress[CollectionLayout.Prefix + table]);
+        var layout = LayoutOf(name);
+        var (table, isNew) = (layout.Table, _progress[layout.Table].Id == 0);
         var hasReturned = TryForgetEscaped(table);
-        var collision = hasReturned ? null : _claims.Claim(table);
-        if ((capture.Records.ProblemWith(layout.Table) ?? (isNew ? collision : null)) is { } problem)
+        var collision = hasReturned ? null : _claims.Claim($"{table}");
+        var problem = capture.Records.ProblemWith(table) ?? (isNew ? collision : null) ?? _refused.GetValueOrDefault(name);
+        _candidates[name] = new(table, settings.Named.Any(each => settings.Matches(each, name)), problem);
+        if (problem is not null)
         {
-            _skipped.Add($"{problem}, or add {table} to exclude-tables");
-            if (!isNew || _progress[StreamPosition.Name] is null) throw new ConnectorException(_skipped[^1]);
-            capture.Alarms.SetSkipped(_skipped);
+            if (_hasDecided) Decide();
             return _known[name] = null;
         }
 
         var isStale = hasReturned || (settings.TruncatesFirst && !isEmpty);
-        if (isNew) _progress[table] = new(IsDone: !hasReturned && (isEmpty || !settings.SnapshotsFirst), Id: id) { IsStale = isStale };
+        var hasGap = hasReturned || capture.Admission.StoredProblemOf(table) is not null;
+        if (isNew) _progress[table] = new(IsDone: !hasGap && (isEmpty || !settings.SnapshotsFirst), Id: table.Id) { IsStale = isStale };
         (_known[name], HasNew) = (layout, true);
         capture.Records.Tables = [.. All.Select(each => each.Table)];
         capture.Alarms.RaiseIfInherited(table);
         RecordShape(layout.Table);
         return layout;
+    }
+
+    /// <summary>Tests the collections whose records could not be published, and captures those again whose problem has ended.</summary>
+    public async Task CheckRefusedAsync(CancellationToken ct)
+    {
+        var tables = capture.Admission.LeftOut.Union(capture.Admission.Failed);
+        foreach (var name in tables.Select(each => each[(settings.Database.Length + 1)..]))
+        {
+            if (settings.Selects(name) && await capture.Admission.ProblemOfRecordsAsync(LayoutOf(name).Table, ct) is { } problem)
+            {
+                _refused[name] = problem;
+            }
+            else if (!_refused.Remove(name))
+            {
+                continue;
+            }
+
+            if (!_hasDecided) continue;
+            _known.Remove(name);
+            if (Find(name, isEmpty: false) is not null) Decide();
+        }
+    }
+
+    /// <summary>Applies the <see cref="TableAdmission"/> to the collections that were found. Call it once the existing ones are.</summary>
+    public void Decide()
+    {
+        // A collection that was dropped since can still be in the change stream.
+        foreach (var name in _refused.Keys.Except(_candidates.Keys).ToList()) Find(name);
+        capture.Admission.Decide([.. _candidates.Values], [], hasPosition: _hasDecided || _progress[StreamPosition.Name] is not null);
+        _hasDecided = true;
     }
 
     /// <summary>Unlike <see cref="Find"/>, this begins no capture.</summary>
@@ -135,6 +165,15 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
             if (_progress[PartitionsPrefix + table] is { } before && before != count) capture.Invalidate(table);
             _progress[PartitionsPrefix + table] = count;
         }
+    }
+
+    private CollectionLayout LayoutOf(string name)
+    {
+        // Columns are numbered as they appear, so after an offset reset the collection counts as another table.
+        var table = new SourceTable(1, settings.Database, name);
+        var id = _progress[table].Id is not 0 and var known ? known
+            : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.Lineage} {table}")) | 1;
+        return new(settings, table with { Id = id }, capture.Records.TopicOf(table), _progress[CollectionLayout.Prefix + table]);
     }
 
     /// <summary>Hands the topic of a collection from <see cref="AddDropped"/> to the one that has returned under its real name.</summary>

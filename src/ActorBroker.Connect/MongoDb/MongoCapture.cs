@@ -59,6 +59,7 @@ internal sealed class MongoCapture(
 
             if (collections.HasNew || clock.GetElapsedTime(checkedAt) >= heartbeat)
             {
+                await collections.CheckRefusedAsync(ct);
                 await collections.CheckPartitionsAsync(ct);
                 if (images.IsOn) await images.ReviewAsync(_position, ct);
                 checkedAt = clock.GetTimestamp();

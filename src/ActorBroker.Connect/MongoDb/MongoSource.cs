@@ -19,6 +19,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     private readonly ConnectorContext _context;
     private readonly MongoConnection _mongo;
     private readonly MongoSettings _settings;
+    private SourceProgress? _lastAttempt;
 
     public MongoSource(ConnectorContext context)
     {
@@ -37,6 +38,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         var (capture, stored) = (Open(positions), StreamPosition.Read(positions));
         using var records = capture.Records;
         ThrowIfKeysChanged(capture.Progress, stored is not null);
+        KeepRefusedFields(capture);
         var primary = await CheckServerAsync(ct);
         var now = StreamPosition.LastWriteOf(primary, isMajority: true);
         var position = stored ?? new(now) { Start = now };
@@ -98,6 +100,17 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         new(_context, _settings, new(_context, _settings, new MongoDialect()), new(offsets));
 
     private OplogStream OpenStream() => new(_mongo, _settings);
+
+    /// <summary>Only the discarded batch has the types that the registry refused, and a collection stays out until those fit.</summary>
+    private void KeepRefusedFields(ChangeCapture capture)
+    {
+        foreach (var name in capture.Admission.Failed.Select(table => CollectionLayout.Prefix + table))
+        {
+            capture.Progress[name] = _lastAttempt![name];
+        }
+
+        _lastAttempt = capture.Progress;
+    }
 
     private void ThrowIfKeysChanged(SourceProgress progress, bool hasStarted)
     {
@@ -175,7 +188,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         }
 
         HashSet<string> replaced = [];
-        capture.Alarms.SetSkipped([]);
+        await collections.CheckRefusedAsync(ct);
         foreach (var name in stored.Order(StringComparer.Ordinal).Union(uuids.Keys.Order(StringComparer.Ordinal)))
         {
             var (table, layout) = (new SourceTable(1, _settings.Database, name), collections.Find(name, isEmpty: false));
@@ -201,6 +214,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
             foreach (var document in sample.Documents) collections.Fit(layout, document);
         }
 
+        collections.Decide();
         await FindDroppedAsync(capture, collections, ct);
         return replaced;
     }
@@ -232,7 +246,8 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
             progress[RequestPrefix + pattern] = token;
             if (isFirstStart) continue;
             SourceTable[] tables = [.. collections.All.Select(each => each.Table).Where(table => _settings.Matches(pattern, table.Name))];
-            if (tables is []) throw new ConnectorException($"{pattern} is not a collection that the connector captures");
+            var isLeftOut = capture.Admission.LeftOut.Exists(table => _settings.Matches(pattern, table[(_settings.Database.Length + 1)..]));
+            if (tables is [] && !isLeftOut) throw new ConnectorException($"{pattern} is not a collection that the connector captures");
             foreach (var table in tables)
             {
                 collections.Reread(table);

@@ -18,7 +18,9 @@ internal sealed class MongoVerifier(
     protected override async Task<SourceTable[]> TablesAsync(CancellationToken ct)
     {
         var offsets = await CatchUpAsync(_ => true, ct);
-        var names = new SourceProgress(offsets).NamesAfter($"{SnapshotPosition.Prefix}{settings.Database}.").Where(settings.Selects);
+        var progress = new SourceProgress(offsets);
+        var names = progress.NamesAfter($"{SnapshotPosition.Prefix}{settings.Database}.").Where(settings.Selects)
+            .Except(progress.NamesAfter($"{TableAdmission.LeftOutPrefix}{settings.Database}."));
         return _records.Tables = [.. names.Order(StringComparer.Ordinal).Select(name => LayoutOf(name, offsets).Table)];
     }
 

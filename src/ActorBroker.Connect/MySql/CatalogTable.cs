@@ -31,7 +31,7 @@ internal sealed record CatalogTable(TableName Name, CatalogColumn[] Columns, int
             SELECT COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, COALESCE(NUMERIC_PRECISION, 0), COALESCE(NUMERIC_SCALE, 0), COLUMN_KEY
             FROM information_schema.COLUMNS {Where} ORDER BY ORDINAL_POSITION
             """, ct, name.Database, name.Table);
-        var columns = rows.ConvertAll(ColumnOf);
+        var columns = rows.ConvertAll(row => ColumnOf(name, row));
         var indexes = await database.QueryAsync($"""
             SELECT INDEX_NAME, COLUMN_NAME, SUB_PART IS NULL AND COLLATION = 'A' FROM information_schema.STATISTICS
             {Where} AND NON_UNIQUE = 0 ORDER BY INDEX_NAME <> 'PRIMARY', SEQ_IN_INDEX
@@ -89,7 +89,7 @@ internal sealed record CatalogTable(TableName Name, CatalogColumn[] Columns, int
         }
     }
 
-    private static CatalogColumn ColumnOf(string?[] row)
+    private static CatalogColumn ColumnOf(TableName table, string?[] row)
     {
         var (name, type, full) = (row[0]!, row[1]!, row[2]!);
         var isUnsigned = full.Contains(" unsigned", StringComparison.Ordinal);
@@ -98,7 +98,7 @@ internal sealed record CatalogTable(TableName Name, CatalogColumn[] Columns, int
             : type is "enum" or "set" ? null
             : full.Contains("COMPRESSED", StringComparison.Ordinal) ? "is COMPRESSED (MODIFY it without that word)"
             : full.Contains("/* mariadb-5.3 */", StringComparison.Ordinal)
-                ? "has an old temporal format (SET GLOBAL mysql56_temporal_format = ON, and ALTER TABLE … FORCE)"
+                ? $"has an old temporal format (SET GLOBAL mysql56_temporal_format = ON; ALTER TABLE {table.Sql} FORCE)"
                 : null;
         return new(new(name, format ?? new(ValueKind.Text), row[5] == "PRI"), type, problem);
     }

@@ -69,7 +69,9 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
             .Select(column => new RowColumn(column.Name, ColumnFormat.Of(column), column.IsKey));
         definition = capture.Store(definition.With([.. columns], out var isExpected));
         var table = definition.ToSource(capture.Settings);
-        if (capture.Records.ProblemWith(table) is { } problem)
+
+        // The events of an outbox that lacks a column become dead letters.
+        if (!table.IsOutbox && capture.Records.ProblemWith(table) is { } problem)
         {
             _maps[id] = new(bytes, map with { Problem = problem }, null, null);
             return;

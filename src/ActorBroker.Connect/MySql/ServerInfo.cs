@@ -79,11 +79,12 @@ internal sealed record ServerInfo(bool IsMariaDb, Version Version, string Accoun
     }
 
     /// <summary>For a connector that has a position, a server that leaves changes out of its binlog is a loss.</summary>
-    public async Task ThrowIfUnloggedAsync(MySqlDatabase database, MySqlSettings settings, CancellationToken ct)
+    /// <returns>The filters that the settings accept.</returns>
+    public async Task<BinlogFilters> ThrowIfUnloggedAsync(MySqlDatabase database, MySqlSettings settings, CancellationToken ct)
     {
-        var problem = await UnloggedAsync(database, ct) is [_, ..] problems ? string.Join("; ", problems)
-            : (await FiltersAsync(database, ct)).RefusalFor(settings);
-        if (problem is not null) throw new LostChangesException(problem);
+        if (await UnloggedAsync(database, ct) is [_, ..] problems) throw new LostChangesException(string.Join("; ", problems));
+        var filters = await FiltersAsync(database, ct);
+        return filters.RefusalFor(settings) is { } refusal ? throw new LostChangesException(refusal) : filters;
     }
 
     /// <returns>The problems with which a change can leave no trace among the GTIDs of the binlog, each with its fix.</returns>

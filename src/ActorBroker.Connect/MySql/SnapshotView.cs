@@ -1,4 +1,5 @@
 using ActorBroker.Connect.MySql.Binlog;
+using ActorBroker.Connect.Running;
 using MySqlConnector;
 
 namespace ActorBroker.Connect.MySql;
@@ -20,6 +21,25 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
 
     /// <summary>In MySQL, the transactions that are surely in the view; see <see cref="SnapshotWindow"/>.</summary>
     public GtidSet? Before { get; private set; }
+
+    /// <summary>Tests the privilege for holding a table's writers. With it, they may wait for a moment.</summary>
+    /// <returns>Null if the user has it.</returns>
+    public static async Task<TableProblem?> LockProblemAsync(MySqlCapture capture, TableName table, CancellationToken ct)
+    {
+        await using var session = new MySqlDatabase(capture.Settings.Address);
+        try
+        {
+            await session.QueryAsync(PauseSql([table]), ct);
+            return null;
+        }
+        catch (MySqlException failure) when (IsTransient(failure) || failure.ErrorCode == MySqlErrorCode.DatabaseAccessDenied)
+        {
+            return IsTransient(failure) ? null : new(
+                $"{table} has no key and is written all the time, so its snapshot must hold its writers for a moment (add a primary key, "
+                + $"or GRANT LOCK TABLES ON {MySqlDatabase.Quote(table.Database)}.* TO {capture.Server.Account})",
+                TableProblem.Lock);
+        }
+    }
 
     /// <param name="paused">Tables whose writers wait while the view is created.</param>
     /// <returns>False if a table is being altered or was dropped.</returns>
@@ -46,8 +66,7 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
             foreach (var table in tables) Tables.Add(await CatalogTable.ReadAsync(capture.Database, table, ct));
             return true;
         }
-        catch (MySqlException busy) when (busy.ErrorCode is MySqlErrorCode.LockWaitTimeout or MySqlErrorCode.LockDeadlock
-            or MySqlErrorCode.NoSuchTable or MySqlErrorCode.UnknownDatabase or MySqlErrorCode.TableDefinitionChanged)
+        catch (MySqlException busy) when (IsTransient(busy))
         {
             return false;
         }
@@ -60,17 +79,27 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Session.DisposeAsync();
 
+    private static bool IsTransient(MySqlException failure) => failure.ErrorCode is MySqlErrorCode.LockWaitTimeout
+        or MySqlErrorCode.LockDeadlock or MySqlErrorCode.NoSuchTable or MySqlErrorCode.UnknownDatabase
+        or MySqlErrorCode.TableDefinitionChanged;
+
+    private static string PauseSql(List<TableName> tables) =>
+        $"{ShortWaits}; LOCK TABLES {string.Join(", ", tables.Select(table => $"{table.Sql} READ"))}";
+
     private async Task PauseAsync(MySqlDatabase session, List<TableName> tables, CancellationToken ct)
     {
         try
         {
-            await session.QueryAsync($"{ShortWaits}; LOCK TABLES {string.Join(", ", tables.Select(table => $"{table.Sql} READ"))}", ct);
+            await session.QueryAsync(PauseSql(tables), ct);
         }
         catch (MySqlException denied) when (denied.ErrorCode == MySqlErrorCode.DatabaseAccessDenied)
         {
-            throw new ConnectorException($"{tables[0]} has no key and is written all the time, so its snapshot must hold its writers for a "
-                + "moment: add a primary key, or "
-                + $"GRANT LOCK TABLES ON {MySqlDatabase.Quote(tables[0].Database)}.* TO {capture.Server.Account}");
+            foreach (var table in tables)
+            {
+                if (await LockProblemAsync(capture, table, ct) is { } problem) throw new TableProblemException($"{table}", problem);
+            }
+
+            throw;
         }
     }
 }

@@ -25,6 +25,7 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             if (capture.DefinitionOf(name)?.ToSource(_settings) is not { } copied) continue;
             if (_settings.UnreadableChanges == "snapshot" || _progress[copied] is { IsStale: true, IsDone: false })
             {
+                if (copied.IsOutbox) capture.Alarms.RaiseLostEvents(why);
                 capture.ReadAgain(copied);
                 plan.IsOutdated = true;
                 continue;

@@ -13,14 +13,9 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
 
-    /// <summary>The topics that the connector wrote before a reset.</summary>
-    private readonly HashSet<string> _inherited = [.. capture.Progress.NamesAfter(WrittenTopics.InheritedPrefix)];
-
     /// <summary>The tables that have passed the checks since they were last altered.</summary>
     private readonly Dictionary<TableName, (CatalogTable Table, bool HasCascade)> _checked = [];
-
-    /// <summary>The selected tables that cannot be captured, each with its problem.</summary>
-    private readonly Dictionary<TableName, string> _skipped = [];
+    private List<TableName> _leftOut = [];
 
     public SourceTable[] Tables => capture.Records.Tables;
 
@@ -35,32 +30,28 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         IsOutdated = true;
     }
 
-    /// <summary>Once the connector has started, a table with a problem is skipped with an alarm. It is truncated and read again when the
-    /// problem is gone.</summary>
+    /// <summary>Checks the server, and lets the <see cref="TableAdmission"/> choose among the selected tables.</summary>
     /// <exception cref="ConnectorException">Names everything that is missing, each with the statement that fixes it.</exception>
     public async Task CheckAsync(CancellationToken ct)
     {
         IsOutdated = false;
         var server = await ServerInfo.ReadAsync(capture.Database, ct);
-        if (_progress.Gtids is not null) await server.ThrowIfUnloggedAsync(capture.Database, _settings, ct);
+        var filters = _progress.Gtids is null ? null : await server.ThrowIfUnloggedAsync(capture.Database, _settings, ct);
         ThrowIfAny(await server.ProblemsAsync(capture.Database, ct));
         foreach (var name in capture.Defined.Where(name => !_settings.IsSelected(name))) capture.Retire(name);
         capture.Gaps.Check(server);
-        var (listed, filters) = (await ListAsync(ct), await server.FiltersAsync(capture.Database, ct));
-        var tables = await SelectAsync(listed, filters, ct);
+        filters ??= await server.FiltersAsync(capture.Database, ct);
+        var listed = await ListAsync(ct);
+        var candidates = await capture.Admission.ExamineAsync(await CandidatesAsync(listed, filters, ct), ct);
         var missing = PublishedNames().Except(listed.Select(each => $"{each.Name}")).Where(IsSelected).ToList();
-        List<string> skipped = [.. Unmatched(listed.ConvertAll(each => each.Name), missing), .. _skipped.Values];
-        if (_progress.Gtids is null && filters.RefusalFor(_settings) is { } refusal) ThrowIfAny([refusal, .. skipped]);
-
-        // A stop keeps every change. That is better if no other table waits, and necessary for an outbox, whose rows do not stay.
-        var stops = _skipped.Keys.Any(name => _settings.IsOutbox(name)
-            || (tables.Count == 0 && (_settings.IsNamed(name) || capture.DefinitionOf(name) is not null)));
-        if (stops || (_progress.Gtids is null && _inherited.Count == 0)) ThrowIfAny(skipped);
-        foreach (var name in _skipped.Keys) capture.Retire(name);
-        capture.Alarms.SetSkipped(skipped);
-        capture.Records.Tables = [.. tables];
+        var unmatched = Unmatched(listed.ConvertAll(each => each.Name), missing);
+        if (filters.RefusalFor(_settings) is { } refusal) ThrowIfAny([refusal, .. unmatched, .. TableAdmission.ProblemsOf(candidates)]);
+        capture.Records.Tables = capture.Admission.Decide(candidates, unmatched, hasPosition: _progress.Gtids is not null);
+        _leftOut = [.. candidates.Select(each => TableName.Of(each.Table)).Except(Tables.Select(TableName.Of))];
+        _leftOut.ForEach(capture.Retire);
         capture.Alarms.Retain(Tables, missing);
-        capture.Hidden.Update(filters, tables.FindAll(table => _checked[_settings.Fold(TableName.Of(table))].HasCascade));
+        var cascading = Tables.Where(table => _checked.GetValueOrDefault(_settings.Fold(TableName.Of(table))).HasCascade);
+        capture.Hidden.Update(filters, [.. cascading]);
         Array.ForEach(Tables, ApplyChangedSettings);
         await DetectAddedPartitionsAsync(ct);
     }
@@ -71,7 +62,8 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         var known = Tables.Select(table => RouteTemplate.Escape($"{table}")).ToHashSet();
         var names = await PreviouslyCapturedTables.FindTablesAsync(
             capture.Context, name => !known.Contains(name) && IsSelected(name), includesEmpty: _settings.TruncatesFirst, ct);
-        foreach (var name in names) _progress[SnapshotPosition.Prefix + name] = new SnapshotPosition(Shape: "unknown").ToString();
+        var position = new SnapshotPosition(Shape: SnapshotPosition.UnknownShape).ToString();
+        foreach (var name in names) _progress[SnapshotPosition.Prefix + name] = position;
         capture.Alarms.Retain(Tables, names);
     }
 
@@ -85,7 +77,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             _progress[RequestOffset + name] = token;
             if (_progress.Gtids is null) continue;
             var tables = Array.FindAll(Tables, table => _settings.Matches(name, TableName.Of(table)));
-            if (tables.Length == 0 && !_skipped.Keys.Any(table => _settings.Matches(name, table)))
+            if (tables.Length == 0 && !_leftOut.Exists(table => _settings.Matches(name, table)))
             {
                 throw new ConnectorException($"snapshot-request.{name} names no captured table: there are {string.Join(", ", Tables)}");
             }
@@ -100,8 +92,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     }
 
     /// <summary>The table with the columns of the catalog, and the ID 0 if it has no definition yet.</summary>
-    public SourceTable Describe(CatalogTable table) => table
-        .Redefine(capture.DefinitionOf(table.Name) ?? new(table.Name.Database, table.Name.Table, 0, [], []), out _).ToSource(_settings);
+    public SourceTable Describe(CatalogTable table) => table.Redefine(DefinitionOf(table.Name), out _).ToSource(_settings);
 
     [GeneratedRegex(@"(?m)^  CONSTRAINT .* FOREIGN KEY .* ON (DELETE|UPDATE) (CASCADE|SET NULL)")]
     private static partial Regex Cascade();
@@ -111,35 +102,31 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
     }
 
-    /// <returns>The tables that are not skipped.</returns>
-    private async Task<List<SourceTable>> SelectAsync(List<(TableName, string?)> listed, BinlogFilters filters, CancellationToken ct)
+    private async Task<List<TableCandidate>> CandidatesAsync(
+        List<(TableName Name, string? Problem)> listed, BinlogFilters filters, CancellationToken ct)
     {
-        _skipped.Clear();
-        List<SourceTable> tables = [];
-        var published = PublishedNames().ToHashSet();
-        var topics = listed.Select(each => $"{each.Item1}").Union(published).ToLookup(TopicOf);
-        foreach (var (name, storage) in listed)
+        List<TableCandidate> candidates = [];
+
+        // The binlog can have a table that the catalog no longer has.
+        var failed = capture.Defined.IntersectBy(capture.Admission.Failed, name => $"{name}").ToList();
+        foreach (var (name, storage) in listed.UnionBy(failed.Select(name => (name, (string?)null)), each => each.Item1))
         {
-            var problem = filters.ProblemWith(name) ?? storage ?? CollisionOf($"{name}") ?? await ExamineAsync(name, ct);
-            var table = _checked.TryGetValue(_settings.Fold(name), out var found) ? Describe(found.Table) : null;
-            problem ??= table is null ? null : capture.Records.ProblemWith(table);
-            if (problem is null) tables.AddRange(table is null ? [] : [table]);
-            else _skipped[name] = _settings.IsNamed(name) ? problem : $"{problem}, or add {name} to exclude-tables";
+            var unlogged = filters.ProblemWith(name);
+            var problem = unlogged ?? storage ?? await ExamineAsync(name, ct);
+            if (!_checked.TryGetValue(_settings.Fold(name), out var found) && problem is null && !failed.Contains(name)) continue;
+            var table = found.Table is null ? DefinitionOf(name).ToSource(_settings) : Describe(found.Table);
+            if (!table.HasKey && capture.Admission.StoredProblemOf(table)?.Cause == TableProblem.Lock)
+            {
+                problem ??= (await SnapshotView.LockProblemAsync(capture, name, ct))?.Text;
+            }
+
+            candidates.Add(new(table, _settings.IsNamed(name), problem, IsLogged: unlogged is null));
         }
 
-        return tables;
-
-        // Topic names that differ only in dots and underscores collide. The table that has the topic keeps it.
-        static string TopicOf(string name) => RouteTemplate.Escape(name).Replace('.', '_');
-
-        string? CollisionOf(string name) => published.Contains(name) || IsInherited(name)
-            || topics[TopicOf(name)].FirstOrDefault(other => other != name) is not { } owner
-            ? null
-            : $"{name} would share the topic of {owner}: rename it";
+        return candidates;
     }
 
-    private bool IsInherited(string name) =>
-        _inherited.Count > 0 && _inherited.Contains(RouteTemplate.Escape($"{capture.Context.Name}.{name}"));
+    private TableDefinition DefinitionOf(TableName name) => capture.DefinitionOf(name) ?? new(name.Database, name.Table, 0, [], []);
 
     private IEnumerable<string> PublishedNames() => _progress.NamesAfter(SnapshotPosition.Prefix)
         .Where(name => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Shape.Length > 0);
@@ -167,8 +154,8 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')
             {(isNarrow ? $"AND TABLE_SCHEMA IN ({string.Join(", ", databases.Select(_ => "?"))})" : "")} ORDER BY 1, 2
             """, ct, isNarrow ? databases : []);
-        _settings.Established.UnionWith(
-            rows.Select(row => new TableName(row[0]!, row[1]!)).Where(name => IsInherited($"{name}")).Select(_settings.Fold));
+        _settings.Established.UnionWith(rows.Select(row => new TableName(row[0]!, row[1]!))
+            .Where(name => capture.Admission.IsInherited($"{name}")).Select(_settings.Fold));
         return
         [
             .. from row in rows

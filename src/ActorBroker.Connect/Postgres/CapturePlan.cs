@@ -1,5 +1,6 @@
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Running;
+using static ActorBroker.Connect.Capture.SnapshotPosition;
 
 namespace ActorBroker.Connect.Postgres;
 
@@ -8,9 +9,7 @@ namespace ActorBroker.Connect.Postgres;
 /// published.</remarks>
 internal sealed class CapturePlan(CaptureContext capture)
 {
-    /// <summary>A placeholder for the shape of a table that is known only from its topic.</summary>
-    private const string UnknownShape = "unknown";
-    private readonly SourceCheck _check = new(capture.Database, capture.Settings, capture.Publication, capture.Records, capture.Alarms);
+    private readonly SourceCheck _check = new(capture.Database, capture.Settings, capture.Publication, capture.Admission);
     private readonly SourceSettings _settings = capture.Settings;
     private readonly WalProgress _progress = capture.Progress;
 
@@ -32,11 +31,14 @@ internal sealed class CapturePlan(CaptureContext capture)
         {
             // A table that appears or is replaced later may have had changes before it was noticed, so it is always read.
             var before = _progress[table];
+            var hasGap = before.Shape.Length > 0 && _progress.Next is not null;
+            if (hasGap && table.IsOutbox) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
             _progress[PublishedColumns.Prefix + table] = null;
             if (!_settings.SnapshotsFirst && (_progress.Next is null || (before.Id == 0 && !table.IsMatched)))
             {
                 var layout = await capture.LayoutAsync(capture.Database, table, ct);
                 _progress[table] = new(IsDone: true, Id: table.Id, Shape: table.Shape, Layout: layout);
+                if (hasGap && !table.IsOutbox) capture.Invalidate(table);
                 continue;
             }
 
@@ -119,7 +121,7 @@ internal sealed class CapturePlan(CaptureContext capture)
 
         _progress.Retain(SnapshotPosition.Prefix, captured.Concat(retired));
         _progress.Retain(PublishedColumns.Prefix, captured);
-        capture.Alarms.Retain(Tables, retired.FindAll(name => IsSelected(name) && !_check.Skipped.Contains(name)));
+        capture.Alarms.Retain(Tables, [.. retired.Where(IsSelected).Except(capture.Admission.LeftOut)]);
     }
 
     private bool IsSelected(string name) =>
@@ -141,7 +143,7 @@ internal sealed class CapturePlan(CaptureContext capture)
             var tables = Tables.Where(table => name == $"{table}").ToList();
             if (tables.Count == 0) tables = [.. Tables.IntersectBy(named.Select(table => table.Id), table => table.Id)];
             if (tables.Count == 0) tables = [.. Tables.Where(table => name == $"{table.Schema}.*")];
-            if (tables.Count == 0)
+            if (tables.Count == 0 && !named.Select(table => $"{table}").Append(name).Intersect(capture.Admission.LeftOut).Any())
             {
                 throw new ConnectorException($"snapshot-request.{name} names no captured table: there are {string.Join(", ", Tables)}");
             }

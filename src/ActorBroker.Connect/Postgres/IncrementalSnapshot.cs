@@ -47,7 +47,7 @@ internal sealed class IncrementalSnapshot(CaptureContext capture, SourceTable[] 
         (var chunk, _chunk) = (_chunk!, null);
         if (chunk.IsStale) return;
         var (at, origin) = (capture.Progress[chunk.Table], capture.SnapshotAt(capture.Progress.Next!.Value));
-        capture.Records.ThrowIfMaskedColumnRenamed(chunk.Table, at.Shape);
+        capture.Masks.ThrowIfRenamed(chunk.Table, at.Shape);
         foreach (var row in chunk.Rows.Values) capture.Add(new(chunk.Table, origin, "r", After: row));
         capture.Progress[chunk.Table] = capture.Progress[chunk.Table] with { Incremental = chunk.Next };
         if (chunk.Next is not null) return;

@@ -66,7 +66,7 @@ internal sealed class Snapshot(CaptureContext capture) : IAsyncDisposable
         new LayoutChangeDetector(capture).RecordDroppedPartitions(table, layout);
         var at = _progress[table];
         var before = at.Layout ?? layout;
-        capture.Records.ThrowIfMaskedColumnRenamed(table, at.Shape);
+        capture.Masks.ThrowIfRenamed(table, at.Shape);
 
         // An alteration can rewrite the field of a route, and a snapshot does not know the rows' earlier topics.
         var isStale = at.IsStale || (capture.Moves.CanChangeRoute(table) && !layout.ReadsSameAs(before));

@@ -3,13 +3,10 @@ using ActorBroker.Connect.Capture;
 namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Checks the prerequisites of a capture before anything is set up, and again with every heartbeat.</summary>
-internal sealed class SourceCheck(
-    Database database, SourceSettings settings, Publication publication, ChangeRecords records, SourceAlarms alarms)
+internal sealed class SourceCheck(Database database, SourceSettings settings, Publication publication, TableAdmission admission)
 {
     /// <summary>The first version whose pgoutput forwards logical messages, which heartbeats need.</summary>
     private const int VersionMin = 14;
-    /// <summary>The tables that the last run left out because of a problem.</summary>
-    public HashSet<string> Skipped { get; private set; } = [];
 
     /// <returns>The tables to capture. One table's problem raises an alarm, and does not stop the others.</returns>
     /// <exception cref="ConnectorException">Names everything that is missing, each with the statement that fixes it.</exception>
@@ -17,43 +14,31 @@ internal sealed class SourceCheck(
     {
         var creator = await publication.CreatorAsync(ct);
         var problems = await CheckServerAsync(creator, ct);
-        var skipped = progress.Next is null ? problems : [];
+        List<string> unmatched = [];
         var (selected, missing) = await new TableSelection(database, settings).FindAllAsync(ct);
         foreach (var name in missing)
         {
             var pattern = new TablePattern(name);
             var isDropped = selected is not [] && progress.NamesAfter(SnapshotPosition.Prefix).Exists(pattern.Matches);
-            (pattern.HasWildcard || isDropped ? skipped : problems).Add($"there is no table {name} (a name with capitals or blanks "
+            (pattern.HasWildcard || isDropped ? unmatched : problems).Add($"there is no table {name} (a name with capitals or blanks "
                 + "needs double quotes; one that was dropped or renamed has to leave the setting tables)");
         }
 
         var mayPublish = creator is Publication.Creator.None or Publication.Creator.ThisConnector;
         var found = await TableCheck.RunAsync(database, selected, settings.Publication, mayPublish, ct);
         var types = new TypeCatalog(database, settings);
-        List<SourceTable> tables = [];
-        foreach (var each in selected) tables.Add(await each.DescribeAsync(database, settings.Publication, types, ct));
-        var claims = new TopicClaims(records);
-        List<(SourceTable Table, string Problem)> unfit = [];
-        foreach (var table in tables.OrderBy(table => progress[table].Shape.Length == 0))
+        List<TableCandidate> candidates = [];
+        foreach (var table in selected)
         {
-            var collision = claims.Claim(table);
-            var problem = found.Contains(table.Id) ? string.Join("; ", found[table.Id]) : records.ProblemWith(table) ?? collision;
-            if (problem is not null) unfit.Add((table, table.IsMatched ? $"{problem}, or add {table} to exclude-tables" : problem));
+            var (problem, isLogged) = found.GetValueOrDefault(table.Id);
+            if (table.IsOutbox && problem is not null) isLogged &= await publication.UnpublishedAsync([table], ct) is [];
+            candidates.Add(new(await table.DescribeAsync(database, settings.Publication, types, ct), !table.IsMatched, problem, isLogged));
         }
 
-        tables = [.. tables.Except(unfit.Select(each => each.Table))];
-        foreach (var (table, problem) in unfit)
-        {
-            // A table that is left out returns with a snapshot. Waiting for it loses no change, unless the server does not log them.
-            var waits = table.IsOutbox || ((tables.Count == 0 || !settings.RepeatsSnapshots) && !TableCheck.IsUnlogged(problem));
-            var stops = progress[table].Id != 0 ? waits : !table.IsMatched && progress[table].Shape.Length == 0;
-            (stops ? problems : skipped).Add(problem);
-        }
-
-        if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
-        alarms.SetSkipped(skipped);
-        Skipped = [.. unfit.Select(each => $"{each.Table}")];
-        return [.. tables];
+        candidates = await admission.ExamineAsync(candidates, ct);
+        return problems.Count == 0
+            ? admission.Decide(candidates, unmatched, hasPosition: progress.Next is not null)
+            : throw new ConnectorException(string.Join("; ", problems.Concat(unmatched).Concat(TableAdmission.ProblemsOf(candidates))));
     }
 
     private async Task<List<string>> CheckServerAsync(Publication.Creator creator, CancellationToken ct)

@@ -39,7 +39,10 @@ internal static class TableCheck
                 AND i.indexrelid IN (SELECT relid FROM pg_partition_ancestors(x.indexrelid))) THEN format(
                 'the replica identity of partition %s is not the key of %s (ALTER TABLE %1$s REPLICA IDENTITY FULL)', p.oid::regclass, t)
             END, '; ')
-         FROM pg_class p WHERE p.oid = ANY (leaves)),
+         FROM pg_class p WHERE p.oid = ANY (leaves))
+        """;
+
+    private const string UnloggedSql = """
         (SELECT string_agg(format('changes of %s are not logged (ALTER TABLE %1$s SET LOGGED)', p.oid::regclass), '; ')
          FROM pg_class p WHERE p.oid = ANY (leaves) AND p.relpersistence <> 'p')
         """;
@@ -65,22 +68,21 @@ internal static class TableCheck
                  '(as the owner: CREATE PUBLICATION %I FOR TABLE %1$s, ... WITH (publish_via_partition_root))', t, $2) END
         """;
 
-    public static bool IsUnlogged(string problem) => problem.Contains(" SET LOGGED)", StringComparison.Ordinal);
-
     /// <param name="mayPublish">Whether the connector may add tables to the publication.</param>
-    /// <returns>The problems by table ID.</returns>
-    public static async Task<ILookup<uint, string>> RunAsync(
+    /// <returns>By table ID, the problems or null, and whether the WAL has its changes.</returns>
+    public static async Task<Dictionary<uint, (string? Problem, bool IsLogged)>> RunAsync(
         Database database, SourceTable[] tables, string publication, bool mayPublish, CancellationToken ct)
     {
         var rows = await database.QueryAsync($"""
-            SELECT c.oid, {KeySql}, {PartitionsSql}, {PrivilegesSql}, {PublicationSql}
+            SELECT c.oid, {UnloggedSql}, {KeySql}, {PartitionsSql}, {PrivilegesSql}, {PublicationSql}
             FROM (SELECT $2::name) typed, pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN {TableSql.KeyIndexSql}
             LEFT JOIN {Publication.EntrySql(await database.VersionAsync(ct))}, format('%I.%I', nspname, relname) t,
             LATERAL (SELECT CASE WHEN relkind = 'p' THEN ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid) WHERE isleaf)
                                  ELSE ARRAY[c.oid] END AS leaves) tree
             WHERE c.oid = ANY ($1::oid[])
             """, ct, Database.ArrayOf(tables.Select(table => table.Id)), publication, $"{mayPublish}");
-        return rows.SelectMany(row => row[1..].OfType<string>(), (row, problem) => (Id: Database.IdOf(row[0]), problem))
-            .ToLookup(found => found.Id, found => found.problem);
+        return rows.ToDictionary(
+            row => Database.IdOf(row[0]),
+            row => (string.Join("; ", row[1..].OfType<string>()) is [_, ..] problems ? problems : null, row[1] is null));
     }
 }

@@ -14,12 +14,33 @@ internal sealed class SourceRun(
     private readonly List<Record> _records = [];
     private readonly HashSet<string> _compacted = [];
     private readonly HashSet<(string Topic, string Target)> _routes = [];
+
+    /// <summary>The <see cref="TableProblem"/>s since the last commit.</summary>
+    private readonly Dictionary<string, string> _problems = [];
     private (string Topic, string Target) _lastWritten;
 
     /// <summary>Names the offset that is set when a change of the table with this topic becomes a dead letter.</summary>
     public static string RejectionAlarmOf(string topic) => KnownLosses.NameOf("rejected", topic);
 
     public async Task RunAsync(CancellationToken ct)
+    {
+        while (true)
+        {
+            try
+            {
+                await ReadAsync(ct);
+                return;
+            }
+            catch (TableProblemException failure) when (!_problems.ContainsKey(TableProblem.Prefix + failure.Table))
+            {
+                _problems[TableProblem.Prefix + failure.Table] = failure.Problem.ToString();
+                _records.Clear();
+                _routes.Clear();
+            }
+        }
+    }
+
+    private async Task ReadAsync(CancellationToken ct)
     {
         foreach (var name in transactions.Positions.Keys.Where(_ => transforms.RoutesByField))
         {
@@ -30,7 +51,7 @@ internal sealed class SourceRun(
             .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
         var inherited = source.StoresLosses ? await ReviewWrittenAsync(targets, ct) : [];
-        var positions = transactions.Positions.SetItems(inherited);
+        var positions = transactions.Positions.SetItems(inherited).SetItems(_problems);
         if (source.CreatesResources) positions = await resources.AddToAsync(positions, ct);
         await foreach (var batch in source.ReadAsync(positions, ct))
         {
@@ -44,8 +65,7 @@ internal sealed class SourceRun(
             {
                 var rejected = batch.Rejections.Count;
                 await TransformAsync(batch, batch.Records[i], batch.Details[i], ct);
-                if (batch.Rejections.Count == rejected || batch.Details[i].Table is not { } table) continue;
-                RaiseAlarm(batch, batch.Records[i].Topic, table);
+                if (batch.Rejections.Count > rejected) RaiseAlarm(batch, batch.Records[i].Topic, batch.Details[i]);
             }
 
             foreach (var (name, value) in inherited) batch.Positions.TryAdd(name, value);
@@ -53,6 +73,7 @@ internal sealed class SourceRun(
             await written.StoreAsync(ct);
             await transactions.CommitAsync(_records, batch.Rejections, batch.Positions, _records.Count + batch.RecordsWrittenDirectly, ct);
             _records.Clear();
+            _problems.Clear();
         }
     }
 
@@ -83,9 +104,19 @@ internal sealed class SourceRun(
 
     private string TopicOf(string table) => RouteTemplate.TopicOf(written.Connector, table);
 
-    private void RaiseAlarm(SourceBatch batch, string topic, string table) => batch.Positions[RejectionAlarmOf(topic)] =
-        $"{topic} lacks a value or a change that became a dead letter: correct the cause, and run "
-        + KnownLosses.SnapshotCommand(written.Connector, table);
+    private void RaiseAlarm(SourceBatch batch, string topic, RecordDetails details)
+    {
+        if (details.Table is { } table)
+        {
+            batch.Positions[RejectionAlarmOf(topic)] = $"{topic} lacks a value or a change that became a dead letter: correct the cause, "
+                + $"and run {KnownLosses.SnapshotCommand(written.Connector, table)}";
+        }
+        else if (source.StoresLosses && !details.IsMetadata)
+        {
+            batch.Positions[RejectionAlarmOf("outbox")] =
+                "events of the outbox became dead letters: correct the cause, and insert them into the outbox again";
+        }
+    }
 
     private static void Reject(SourceBatch batch, in TransformRecord record, string problem) => batch.Rejections.Add(new Rejection(
         record.TypedKey is { } key ? RowJson.ToBytes(key.Type, key.Value) : record.Key,
@@ -165,6 +196,10 @@ internal sealed class SourceRun(
         {
             if (changed.TypedKey is { } key) changed.Key = await source.Schemas!.EncodeAsync(topic, "key", key, ct);
             if (changed.TypedValue is { } value) changed.Value = await source.Schemas!.EncodeAsync(topic, "value", value, ct);
+        }
+        catch (ConnectorException failure) when (details.Table is { } table && TableProblem.OfRefusal(failure, topic) is { } problem)
+        {
+            throw new TableProblemException(table, problem);
         }
         catch (FormatException mismatch)
         {

@@ -1,5 +1,6 @@
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.MongoDb;
+using ActorBroker.Connect.Tests.Capture;
 using MongoDB.Bson;
 using MongoDB.Driver;
 
@@ -100,6 +101,25 @@ public sealed class MongoLossTests(StoreServers servers, SharedHarness shared) :
         var catalog = shared.Harness.Catalog;
         var offsets = await catalog.ReadPositionsAsync((await catalog.ListAsync())[_connector!.Name], waitsForTransactions: true);
         Assert.Equal(StreamPosition.TimeOf(session.OperationTime), StreamPosition.Read(offsets)!.LastEvent);
+    }
+
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_collection_whose_schema_is_refused_is_left_out_until_the_registry_accepts_it(bool relaxes)
+    {
+        await StartAsync("t", "1, v: 1", "encoding=avro", "format=after");
+
+        await _database.InsertAsync("t", "{ _id: 2, v: 'text' }");
+        await _database.InsertAsync("u", "{ _id: 2 }");
+
+        await User.ExpectAsync("not captured");
+        await User.RunAsync("snapshot", "t");
+        await shared.Harness.ReadAsync($"{_connector!.Name}.{_connector.Name}.u", 2);
+        Assert.Single(await shared.Harness.ReadAsync($"{_connector.Name}.{_connector.Name}.t", 1));
+        Assert.Equal(1, (await User.TryAsync("verify")).ExitCode);
+        await (relaxes ? SubjectRemedy.FollowAsync(shared.Harness, User) : User.RunAsync("restart", "--set", "exclude-tables=t"));
+        await User.ExpectEqualAsync(relaxes ? [2, 2] : [2]);
     }
 
     private async Task StartAsync(string collection, string id, params string[] settings)

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.MySql;
+using ActorBroker.Connect.MySql.Binlog;
 using ActorBroker.Connect.Tests.Postgres;
 
 namespace ActorBroker.Connect.Tests.MySql;
@@ -14,10 +16,21 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
 
     public ConnectorDescription Connector { get; private set; } = null!;
 
+    public RemedyDriver User => new(Connect, Name);
+
     public static async Task<MySqlHarness> CreateAsync(MySqlServer server, ConnectHarness connect, string sql) =>
         new(connect, server, await server.CreateAsync(sql));
 
     public Task<string> RunAsync(string sql) => Database.RunAsync(sql);
+
+    /// <summary>Runs the statements that the status has in parentheses.</summary>
+    public async Task FollowSqlAsync(string beginning) => await RunAsync((await User.ExpectAsync(beginning)).Split(')')[0]);
+
+    public async Task<BinlogPlace> EndAsync()
+    {
+        await using var session = Database.Open();
+        return (await ServerInfo.FileEndsAsync(session, default))[^1];
+    }
 
     public string TopicOf(string table) => $"{Name}.{Database.Name}.{table}";
 

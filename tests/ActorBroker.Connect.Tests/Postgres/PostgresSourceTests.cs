@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Postgres;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
@@ -205,7 +206,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await database.RunAsync("ALTER TABLE items RENAME body TO other; UPDATE items SET n = 1");
         Assert.Contains(
             "masked column body",
-            (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, positions, 1, "tables=items", "mask=body"))).Message,
+            (await Assert.ThrowsAsync<TableProblemException>(() => ReadAsync(database, positions, 1, "tables=items", "mask=body"))).Message,
             StringComparison.Ordinal);
         await ReadAsync(database, positions, 2, "tables=items", "mask=body,other");
 

@@ -1,0 +1,112 @@
+using ActorBroker.Connect.Tests.Capture;
+using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
+
+namespace ActorBroker.Connect.Tests.MySql;
+
+/// <summary>One table's problem does not stop the others, and its printed remedy gives an equal copy.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shared) : MySqlTests(servers, shared)
+{
+    private const string Outbox = "CREATE TABLE outbox (aggregateid int PRIMARY KEY, payload text);";
+
+    [SkippableTheory]
+    [InlineData("mask=pin", "RENAME COLUMN pin TO code")]
+    [InlineData("encoding=json-schema", "MODIFY pin int")]
+    public async Task A_table_whose_records_cannot_be_published_is_left_out(string setting, string change)
+    {
+        await using var capture = await StartAsync(
+            MySqlServers.MariaDb, $"{Items} CREATE TABLE cards (id int PRIMARY KEY, pin text); INSERT INTO cards VALUES (1, '7')", setting);
+
+        await capture.RunAsync($"ALTER TABLE cards {change}; UPDATE cards SET id = 5; INSERT INTO items VALUES (2, 'b')");
+
+        await capture.ExpectAlarmAsync("not captured");
+        await capture.StartAsync();
+        await capture.Connect.ReadAsync(capture.TopicOf("items"), 2);
+        Assert.Single(await capture.Connect.ReadAsync(capture.TopicOf("cards"), 1));
+        await (setting == "mask=pin" ? capture.StartAsync("mask=pin,code") : SubjectRemedy.FollowAsync(capture.Connect, capture.User));
+        await capture.ExpectHealthyAsync(3);
+    }
+
+    [SkippableTheory]
+    [InlineData("DROP TABLE outbox", Outbox)]
+    [InlineData("SET binlog_format = STATEMENT; INSERT INTO outbox VALUES (1, 'x'); DELETE FROM outbox", "DO 0")]
+    [InlineData("ALTER TABLE outbox CHANGE payload p text; INSERT INTO outbox VALUES (1, 'x')", "ALTER TABLE outbox CHANGE p payload text")]
+    public async Task A_broken_outbox_is_a_loss_that_no_snapshot_ends(string damage, string remedy)
+    {
+        await using var capture = await StartAsync(
+            MySqlServers.MariaDb, Items + Outbox, "outbox=outbox", "outbox-topic={topic}", "unreadable-changes=snapshot");
+
+        await capture.RunAsync($"{damage}; INSERT INTO items VALUES (2, 'b')");
+
+        await capture.ExpectAlarmAsync("events of the outbox");
+        await capture.ChangesAsync("items", 2);
+        await capture.RunAsync(remedy);
+        await capture.StartAsync("snapshot-request.*=1");
+        await capture.VerifyAsync(2);
+        await capture.User.FollowAsync("events of the outbox");
+        await capture.User.ExpectEqualAsync(2, 0);
+    }
+
+    [SkippableFact]
+    public async Task A_busy_table_without_a_key_is_left_out_until_the_user_may_lock_it()
+    {
+        await using var capture = await CreateAsync(MySqlServers.MySql, $"{Items} CREATE TABLE bag (n int); INSERT INTO bag VALUES (0)");
+        var user = $"{capture.Name}@localhost";
+
+        // The delay keeps a transaction between the binlog and its commit nearly all the time.
+        await capture.RunAsync($"""
+            CREATE USER {user}; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {user}; GRANT SELECT ON {capture.Name}.* TO {user};
+            SET GLOBAL binlog_group_commit_sync_delay = 300000
+            """);
+        using var stop = new CancellationTokenSource();
+        var writers = Task.WhenAll(WriteAsync(), WriteAsync());
+        try
+        {
+            await capture.PutAsync($"from={capture.Database.Address};Username={capture.Name}");
+            await capture.ExpectAlarmAsync("GRANT LOCK TABLES");
+            await capture.RunAsync("INSERT INTO items VALUES (2, 'b')");
+            await capture.ChangesAsync("items", 2);
+
+            await capture.FollowSqlAsync("GRANT LOCK TABLES");
+            await capture.ChangesAsync("bag", 1);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await capture.RunAsync("SET GLOBAL binlog_group_commit_sync_delay = 0");
+            await writers;
+        }
+
+        await capture.ExpectHealthyAsync(2 + int.Parse(await capture.RunAsync("SELECT count(*) FROM bag"), null));
+
+        async Task WriteAsync()
+        {
+            await using var session = capture.Database.Open();
+            while (!stop.IsCancellationRequested) await session.QueryAsync("INSERT INTO bag VALUES (1)", default);
+        }
+    }
+
+    [SkippableFact]
+    public async Task A_table_with_an_old_temporal_format_is_captured_once_it_is_rebuilt()
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, Items);
+        try
+        {
+            await capture.RunAsync("""
+                SET GLOBAL mysql56_temporal_format = OFF; CREATE TABLE visits (id int PRIMARY KEY, at datetime(3));
+                INSERT INTO visits VALUES (1, NOW(3))
+                """);
+
+            await capture.FollowSqlAsync("SET GLOBAL mysql56_temporal_format");
+
+            await capture.ExpectHealthyAsync(2);
+        }
+        finally
+        {
+            await capture.RunAsync("SET GLOBAL mysql56_temporal_format = ON");
+        }
+
+        await capture.RunAsync("UPDATE visits SET at = '2026-01-02 03:04:05.678'");
+        await capture.ExpectHealthyAsync(2);
+    }
+}

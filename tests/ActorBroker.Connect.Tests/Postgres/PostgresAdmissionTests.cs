@@ -1,0 +1,104 @@
+using ActorBroker.Connect.Tests.Capture;
+
+namespace ActorBroker.Connect.Tests.Postgres;
+
+/// <summary>One table's problem does not stop the others.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness shared)
+    : IClassFixture<PostgresServer>, IClassFixture<SharedHarness>
+{
+    private const string Cards = "CREATE TABLE cards (id int PRIMARY KEY, pin text); INSERT INTO cards VALUES (1, 'secret');";
+    private const string Outbox = "CREATE TABLE outbox (aggregateid int PRIMARY KEY, payload text);";
+
+    [SkippableTheory]
+    [InlineData("pin TYPE int USING 1", "format=change")]
+    [InlineData("id TYPE text", "format=after")]
+    public async Task A_table_whose_schema_is_refused_returns_when_the_registry_accepts_it(string change, string format)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, CaptureHarness.Items + Cards);
+        var user = await StartAsync(capture, [1, 1], "encoding=avro", format);
+
+        await capture.RunAsync($"ALTER TABLE cards ALTER {change}; UPDATE cards SET id = 5; INSERT INTO items VALUES (2)");
+
+        await user.ExpectAsync("not captured");
+        await user.RunAsync("snapshot", "public.cards");
+        await capture.ValuesAsync("items", 2);
+        Assert.Single(await capture.ValuesAsync("cards", 1));
+        await SubjectRemedy.FollowAsync(shared.Harness, user);
+        if (format == "format=after")
+        {
+            await user.ExpectAsync("cards-value");
+            await SubjectRemedy.FollowAsync(shared.Harness, user);
+        }
+
+        await user.ExpectEqualAsync(1, 2);
+    }
+
+    [SkippableTheory]
+    [InlineData("", "ALTER TABLE cards ADD pin text")]
+    [InlineData("ALTER TABLE cards ADD pin text;", "")]
+    public async Task A_table_with_a_renamed_masked_column_stays_out_although_another_column_takes_the_name(string atOnce, string later)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, CaptureHarness.Items + Cards);
+        var user = await StartAsync(capture, [1, 1], "mask=pin");
+
+        await capture.RunAsync($"ALTER TABLE cards RENAME pin TO code; {atOnce} UPDATE cards SET id = 5");
+        await user.ExpectAsync("not captured");
+        await capture.RunAsync($"INSERT INTO items VALUES (2); {later}");
+        await user.RunAsync("restart");
+
+        await capture.ValuesAsync("items", 2);
+        await user.ExpectAsync("masked column pin");
+        await user.RunAsync("restart", "--set", "mask=pin,code");
+        await user.ExpectEqualAsync(1, 2);
+        Assert.DoesNotContain("secret", string.Concat(await capture.ValuesAsync("cards", 3)), StringComparison.Ordinal);
+    }
+
+    [SkippableTheory]
+    [InlineData("DROP TABLE outbox", Outbox)]
+    [InlineData($"DROP TABLE outbox; {Outbox}", "SELECT")]
+    [InlineData("ALTER TABLE outbox RENAME payload TO p; INSERT INTO outbox VALUES (1, 'x')", "ALTER TABLE outbox RENAME p TO payload")]
+    public async Task A_broken_outbox_is_a_loss_that_no_snapshot_ends(string damage, string remedy)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, CaptureHarness.Items + Outbox);
+        var user = await StartAsync(capture, [0, 1], "outbox=outbox", "outbox-topic={topic}");
+
+        await capture.RunAsync(damage);
+        await user.ExpectAsync("events of the outbox");
+        await user.RunAsync("restart");
+        await capture.RunAsync("INSERT INTO items VALUES (2)");
+
+        await capture.ValuesAsync("items", 2);
+        await capture.RunAsync(remedy);
+        await user.RunAsync("snapshot", "public.*");
+        await user.FollowAsync("events of the outbox");
+        await user.ExpectEqualAsync(0, 2);
+    }
+
+    [SkippableTheory]
+    [InlineData("payload", "outbox-payload=renamed")]
+    [InlineData("pin", "mask=pin,renamed")]
+    public async Task An_outbox_waits_if_its_events_would_escape_a_mask(string column, string remedy)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(
+            server, shared, $"{CaptureHarness.Items} {Outbox} ALTER TABLE outbox ADD pin text");
+        var user = await StartAsync(capture, [0, 1], "outbox=outbox", "outbox-topic={topic}", "mask=pin");
+
+        await capture.RunAsync($$"""ALTER TABLE outbox RENAME {{column}} TO renamed; INSERT INTO outbox VALUES (1, '{"pin":7}', '7')""");
+
+        await user.StatusAsync(status => status.Error?.Contains($"column {column}", StringComparison.Ordinal) == true);
+        await user.RunAsync("restart", "--set", remedy);
+        var published = Assert.Single(await shared.Harness.ReadAsync($"{capture.Name}.public.outbox", 1));
+        Assert.Equal("""{"pin":"***"}""", published.Value);
+        Assert.DoesNotContain(published.Headers, header => header.Key is "pin" or "renamed");
+        await user.ExpectHealthyAsync();
+    }
+
+    private async Task<RemedyDriver> StartAsync(CaptureHarness capture, long[] rows, params string[] settings)
+    {
+        var user = new RemedyDriver(shared.Harness, capture.Name);
+        await capture.StartAsync(["tables=public.*", "heartbeat=100ms", .. settings]);
+        await user.ExpectEqualAsync(rows);
+        return user;
+    }
+}
