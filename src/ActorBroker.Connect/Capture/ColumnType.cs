@@ -14,8 +14,9 @@ internal sealed record ColumnType(DataType Data, Func<string, object> Parse)
     /// <summary>Whether the type is or contains a composite type, which can be altered without a sign in the replication stream.</summary>
     public bool HasComposite { get; init; }
 
-    /// <summary>Whether only <see cref="Parse"/> can read the server's text, as for money in the server's locale.</summary>
-    public bool HasOwnNotation { get; init; } = Data.Kind is DataKind.Array or DataKind.Row;
+    /// <summary>For a type with a notation of its own, gives the SQL with which the server converts an expression to plain text or JSON.
+    /// Only comparisons use it.</summary>
+    public Func<string, string>? Conversion { get; init; }
 
     public static ColumnType Of(DataKind kind, Func<string, object> parse) => new(DataType.Of(kind).OrNull(), parse);
 

@@ -1,5 +1,4 @@
 using System.IO.Hashing;
-using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Connect.Codecs;
@@ -19,18 +18,18 @@ internal sealed class VerifiedRows(
     /// declares a scale.</summary>
     private const int TableScale = 18;
     private readonly RecordCodecs _codecs = new(context.Client);
+    private readonly OriginalValues _originals = new(capture, table);
     private IReadOnlyDictionary<string, DataType>? _types;
 
     /// <summary>The column types of the Iceberg table; null if the topic is compared.</summary>
     public IReadOnlyDictionary<string, DataType>? StoredTypes { get; set; }
 
     /// <summary>Transforms each row as a snapshot does, so that masks, filters and renames do not count as differences. The values that
-    /// no rule changes are taken from the server's text, so that a wrong conversion is not repeated.</summary>
-    public async Task ReadDatabaseAsync(IAsyncEnumerable<string?[]> rows, CancellationToken ct)
+    /// no rule changes are taken from its originals, so that a wrong conversion is not repeated.</summary>
+    public async Task ReadDatabaseAsync(IAsyncEnumerable<DatabaseRow> rows, CancellationToken ct)
     {
         var (headers, count) = (capture.History.Adopt(table), 0L);
-        var plain = PlainColumns();
-        await foreach (var values in rows.WithCancellation(ct))
+        await foreach (var (values, originals) in rows.WithCancellation(ct))
         {
             count++;
             if (context.IsReportDue) await context.ReportAsync($"{table}: read {MessageFormat.Count(count, "row")}", ct);
@@ -51,7 +50,7 @@ internal sealed class VerifiedRows(
                 : ChangeColumns.Read(headers)!.Columns.ToDictionary(column => column.Name, column => column.Type!);
             var value = Row.Of(content, record.Headers);
             var row = capture.Settings.OmitsEnvelope ? value : value.Part("after");
-            row = row with { Originals = plain.ToDictionary(each => each.Key, each => JsonOf(values[each.Value.At], each.Value.Kind)) };
+            row = row with { Originals = _originals.Of(originals) };
             comparison.Add(table.HasKey
                 ? new(KeyOf(content.Key), IsSource: true, RowOperation.Put, CellsOf(row))
                 : new(ContentOf(row), IsSource: true, RowOperation.Add, []));
@@ -129,26 +128,6 @@ internal sealed class VerifiedRows(
             ? [.. names.EnumerateArray().Select(name => $"{name}")]
             : [];
 
-    private static JsonElement JsonOf(string? text, DataKind kind) =>
-        (kind == DataKind.Json && text is not null ? CanonicalText.Parse(Encoding.UTF8.GetBytes(text)) : null)
-        ?? JsonSerializer.SerializeToElement(kind == DataKind.Boolean && text is not null ? (text == "f" ? "false" : "true") : text);
-
-    /// <summary>The columns whose values reach the topic as they are, by their names there.</summary>
-    private Dictionary<string, (int At, DataKind Kind)> PlainColumns()
-    {
-        var rules = new FieldRules(capture.Context.Settings);
-        Dictionary<string, (int, DataKind)> columns = [];
-        foreach (var (at, column) in table.Columns.Index())
-        {
-            var kind = (capture.Records.JsonTypeOf(column) ?? column.Type.Data).Kind;
-            var isChanged = !rules.IsPicked(column.Field) || rules.Masked.Contains(column.Field)
-                || (rules.Flattens && kind == DataKind.Json);
-            if (!isChanged && !column.Type.HasOwnNotation) columns[rules.Renamed(column.Field)] = (at, kind);
-        }
-
-        return columns;
-    }
-
     /// <summary>Bytes that cannot be decoded stay as they are, and so differ from every row.</summary>
     private async ValueTask<DecodedRecord> DecodeAsync(byte[]? bytes, CancellationToken ct)
     {
@@ -180,6 +159,7 @@ internal sealed class VerifiedRows(
     private string? TextOf(Row row, JsonProperty field)
     {
         var (type, stored) = (_types?.GetValueOrDefault(field.Name), StoredTypes?.GetValueOrDefault(field.Name));
+        type ??= _originals.MemberTypes.GetValueOrDefault(field.Name);
 
         // The setting table.columns can give text a type.
         if (type?.Kind == DataKind.String && stored is { Kind: not (DataKind.Array or DataKind.Row) }) type = stored;

@@ -59,7 +59,7 @@ internal sealed class MongoVerifier(
     }
 
     /// <summary>Ends early at a document that needs other columns than the connector has.</summary>
-    private async IAsyncEnumerable<string?[]> RowsAsync(SourceTable table, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<DatabaseRow> RowsAsync(SourceTable table, [EnumeratorCancellation] CancellationToken ct)
     {
         var (reader, time) = (new CollectionReader(mongo), StreamPosition.LastWriteOf(await mongo.HelloAsync(ct), isMajority: true));
         for (RawField? after = null; (await reader.ChunkAsync(table.Name, after, ChunkRows, time, ct)).Documents is [.., var last] chunk;)
@@ -67,7 +67,8 @@ internal sealed class MongoVerifier(
             foreach (var document in chunk)
             {
                 if (_layout!.Fit(document)) yield break;
-                yield return _layout.RowOf(document)!;
+                var row = _layout.RowOf(document)!;
+                yield return new(row, DriverValues.OriginalsOf(table, document, row, settings.KeepsWholeDocuments));
             }
 
             after = last.Id;

@@ -39,6 +39,8 @@ internal readonly struct RawDocument(byte[] bytes, int start)
         return new(copy, 0);
     }
 
+    public MemoryStream OpenStream() => new(bytes, start, bytes.Length - start, writable: false);
+
     public Enumerator GetEnumerator() => new(bytes, start + sizeof(int));
 
     /// <summary>Reads every value as it is stored. The driver's reader alters some, such as -0.0, and fails at others.</summary>

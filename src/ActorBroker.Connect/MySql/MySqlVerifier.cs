@@ -73,7 +73,7 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
             BinlogPosition.Read(offsets) is { } at && at.Server == _capture.Server.Id && !at.Reached.IsBefore(end) && isReady(offsets), ct);
     }
 
-    private async IAsyncEnumerable<string?[]> RowsAsync(TableName name, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<DatabaseRow> RowsAsync(TableName name, [EnumeratorCancellation] CancellationToken ct)
     {
         var (table, definition) = _stable[name];
         await using var session = new MySqlDatabase(_capture.Settings.Address);
@@ -81,7 +81,7 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
         await foreach (var row in table.RowsAsync(session, null, ct))
         {
             if (_capture.Settings.NullsZeroDates) definition.NullZeroDates(row);
-            yield return row;
+            yield return new(row, row);
         }
     }
 }

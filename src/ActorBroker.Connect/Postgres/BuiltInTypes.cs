@@ -30,7 +30,10 @@ internal static class BuiltInTypes
         Bytea => Of(DataKind.Bytes, ValueText.Bytes),
         Date => Of(DataKind.Date, text => DateOnly.FromDateTime(ValueText.Timestamp(text, isUtc: false))),
         Time => Of(DataKind.Time, text => ValueText.Time(text)),
-        TimeTz => Of(DataKind.String, text => text is [.., '+' or '-', _, _] ? $"{text}:00" : text) with { HasOwnNotation = true },
+        TimeTz => Of(DataKind.String, text => text is [.., '+' or '-', _, _] ? $"{text}:00" : text) with
+        {
+            Conversion = ConversionSql.TimeTz,
+        },
         Timestamp => Of(DataKind.Timestamp, text => ValueText.Timestamp(text, isUtc: false)),
         TimestampTz => Of(DataKind.TimestampTz, text => ValueText.Timestamp(text, isUtc: true)),
         Uuid => Of(DataKind.Uuid, text => Guid.Parse(text)),

@@ -15,6 +15,31 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
     private readonly CaptureContext _capture = capture;
     private readonly Database _database = capture.Database;
 
+    /// <param name="isTyped">Whether the encoding parses the types that have a notation of their own.</param>
+    public static async IAsyncEnumerable<DatabaseRow> RowsAsync(
+        Database database, SourceTable table, bool isTyped, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var converted = table.Columns.Index().Where(each => isTyped && each.Item.Type.Conversion is not null).ToArray();
+        var values = table.Columns.Select(column => Database.Quote(column.Name))
+            .Concat(converted.Select(each => each.Item.Type.Conversion!(Database.Quote(each.Item.Name))));
+        await using var command = await database.CommandAsync(table.SelectSqlOf(string.Join(", ", values)), ct);
+        await using var reader = await command.ExecuteReaderAsync(ct);
+        while (await reader.ReadAsync(ct))
+        {
+            var all = Database.ValuesOf(reader);
+            var row = new DatabaseRow(all[..table.Columns.Length], all[..table.Columns.Length]);
+            foreach (var ((at, column), original) in converted.Zip(all.Skip(table.Columns.Length)))
+            {
+                // A value that does not fit its type is published as the server's text, if at all.
+                string? problem = null;
+                if (all[at] is { } text) column.Type.ParseOrKeep(text, out problem);
+                if (problem is null) row.Originals[at] = original;
+            }
+
+            yield return row;
+        }
+    }
+
     protected override async Task<SourceTable[]> TablesAsync(CancellationToken ct)
     {
         var plan = new CapturePlan(_capture);
@@ -26,10 +51,11 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
     {
         try
         {
-            await rows.ReadDatabaseAsync(RowsAsync(table, ct), ct);
+            await rows.ReadDatabaseAsync(RowsAsync(_database, table, _capture.Settings.IsTyped, ct), ct);
             return true;
         }
-        catch (PostgresException altered) when (altered.SqlState is PostgresErrorCodes.UndefinedColumn)
+        catch (PostgresException altered) when (altered.SqlState is PostgresErrorCodes.UndefinedColumn or PostgresErrorCodes.CannotCoerce
+            or PostgresErrorCodes.UndefinedFunction or PostgresErrorCodes.WrongObjectType or PostgresErrorCodes.DatatypeMismatch)
         {
             await _database.QueryAsync("ROLLBACK", ct);
             return false;
@@ -91,12 +117,5 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
             await Context.ReportAsync($"waiting for {MessageFormat.Count(waiting.Count, "running transaction")} on {table}", ct);
             await _database.QueryAsync("SELECT pg_sleep(0.05)", ct);
         }
-    }
-
-    private async IAsyncEnumerable<string?[]> RowsAsync(SourceTable table, [EnumeratorCancellation] CancellationToken ct)
-    {
-        await using var command = await _database.CommandAsync(table.SelectSql, ct);
-        await using var reader = await command.ExecuteReaderAsync(ct);
-        while (await reader.ReadAsync(ct)) yield return Database.ValuesOf(reader);
     }
 }

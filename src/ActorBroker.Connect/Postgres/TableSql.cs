@@ -23,8 +23,9 @@ internal static class TableSql
         public string KeySql => Quote(table.Key.Select(part => part.Name));
 
         /// <summary>Selects the published rows and columns.</summary>
-        public string SelectSql =>
-            $"SELECT {Quote(table.Columns.Select(column => column.Name))} FROM {table.RowsSql} WHERE ({table.Filter ?? "true"})";
+        public string SelectSql => table.SelectSqlOf(Quote(table.Columns.Select(column => column.Name)));
+
+        public string SelectSqlOf(string values) => $"SELECT {values} FROM {table.RowsSql} WHERE ({table.Filter ?? "true"})";
 
         /// <summary>Reads the columns and the row filter that the publication applies, so that snapshots agree with changes.</summary>
         public async Task<SourceTable> DescribeAsync(Database database, string publication, TypeCatalog types, CancellationToken ct)

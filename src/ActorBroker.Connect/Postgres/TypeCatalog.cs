@@ -51,19 +51,20 @@ internal sealed class TypeCatalog(Database database, SourceSettings settings)
             "c" => await CompositeAsync(name, IdOf(inner), ct),
             "array_out" => ArrayOf(await FindAsync(IdOf(inner), modifier, 0, ct), Math.Max(1, dimensions), delimiter),
             "cash_out" => MoneyOf(NumberOf(moneyScale)),
-            "hstore_out" => ColumnType.Of(DataKind.Json, CompoundText.Hstore) with { HasOwnNotation = true },
+            "hstore_out" => ColumnType.Of(DataKind.Json, CompoundText.Hstore) with { Conversion = ConversionSql.Hstore },
             _ => ColumnType.Text,
         };
     }
 
     private static ColumnType MoneyOf(int scale) =>
-        new(DataType.Decimal(MoneyDigits, scale).OrNull(), text => CompoundText.Money(text, scale)) { HasOwnNotation = true };
+        new(DataType.Decimal(MoneyDigits, scale).OrNull(), text => CompoundText.Money(text, scale)) { Conversion = ConversionSql.Money };
 
     private static ColumnType ArrayOf(ColumnType item, int dimensions, char delimiter) => new(
         Enumerable.Range(0, dimensions).Aggregate(item.Data, (inner, _) => DataType.Array(inner).OrNull()),
         text => CompoundText.Array(text, dimensions, delimiter, item.Parse))
     {
         HasComposite = item.HasComposite,
+        Conversion = value => ConversionSql.Array(value, item, dimensions),
     };
 
     private async Task<ColumnType> CompositeAsync(string name, uint relation, CancellationToken ct)
@@ -80,7 +81,8 @@ internal sealed class TypeCatalog(Database database, SourceSettings settings)
         }
 
         var data = DataType.Row(name, parts.Select(part => part.Field)).OrNull();
-        return parts.Count == 0 ? ColumnType.Text : new(data, Parse) { HasComposite = true };
+        return parts.Count == 0 ? ColumnType.Text
+            : new(data, Parse) { HasComposite = true, Conversion = value => ConversionSql.Composite(value, parts) };
 
         // An old change lacks the attributes that were added since, or has those that were dropped since.
         object?[] Parse(string text)

@@ -45,6 +45,11 @@ public sealed class PostgresTypeTests(PostgresServer server, SharedHarness share
         ("box[]", "{(1,1),(0,0);(2,2),(0,0)}", "array<string>", "['(1,1),(0,0)','(2,2),(0,0)']"),
         ("address", """("a ""b)",)""", "row<city string, zip int32>", @"{'city':'a \'b)','zip':null}"),
         ("address[]", """{"(,1)"}""", "array<row<city string, zip int32>>", "[{'city':null,'zip':1}]"),
+        ("address", "(,)", "row<city string, zip int32>", "{'city':null,'zip':null}"),
+        ("char(2)[]", "{a}", "array<string>", "['a ']"),
+        ("jsonb[]", """{"null",NULL,"[1]"}""", "array<json>", "[null,null,[1]]"),
+        ("timetz[]", "{03:04:05-02:30}", "array<string>", "['03:04:05-02:30']"),
+        ("timestamptz[][]", "{{2026-01-02 05:04:05+02}}", "array<array<timestamptz>>", "[['2026-01-02T03:04:05Z']]"),
     ];
 
     [SkippableTheory]
@@ -72,6 +77,9 @@ public sealed class PostgresTypeTests(PostgresServer server, SharedHarness share
                 encoding == "typed-json" ? null : Columns.Select(column => column.Type),
                 type?.Fields.Skip(1).SkipLast(1).Select(field => $"{field.Type}".Replace("?", "", StringComparison.Ordinal)));
         }
+
+        await capture.RunAsync("INSERT INTO every VALUES (2)");
+        await new RemedyDriver(shared.Harness, capture.Name).ExpectEqualAsync(2);
     }
 
     [SkippableFact]

@@ -1,33 +1,58 @@
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Postgres;
+using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class VerifiedRowsTests(SharedHarness shared) : IClassFixture<SharedHarness>
+public sealed class VerifiedRowsTests(PostgresServer server, SharedHarness shared)
+    : IClassFixture<PostgresServer>, IClassFixture<SharedHarness>
 {
-    [Theory]
-    [InlineData(BuiltInTypes.Bool, "t", "f")]
-    [InlineData(BuiltInTypes.Int8, "9007199254740993", "9007199254740992")]
-    [InlineData(BuiltInTypes.Numeric, "1.25", "1.3")]
-    [InlineData(BuiltInTypes.Bytea, @"\x01", @"\x5c783031")]
-    [InlineData(BuiltInTypes.TextId, "a ", "a")]
-    [InlineData(BuiltInTypes.Jsonb, "[1, 2]", "[1]")]
-    [InlineData(BuiltInTypes.TimestampTz, "2026-01-02 03:04:05.678901+00", "2026-01-02 03:04:05.678+00")]
-    public async Task A_value_that_the_source_converts_wrongly_is_a_difference(uint typeId, string stored, string published)
+    [SkippableTheory]
+    [InlineData("bool", "t", "f")]
+    [InlineData("int8", "9007199254740993", "9007199254740992")]
+    [InlineData("numeric", "1.25", "1.3")]
+    [InlineData("bytea", @"\x01", @"\x5c783031")]
+    [InlineData("text", "a ", "a")]
+    [InlineData("jsonb", "[1, 2]", "[1]")]
+    [InlineData("timestamptz", "2026-01-02 03:04:05.678901+00", "2026-01-02 03:04:05.678+00")]
+    [InlineData("text[]", """{"NULL"}""", "{NULL}")]
+    [InlineData("int[][]", "{{1,2},{3,4}}", "{{1,3},{2,4}}")]
+    [InlineData("money", "-1.50", "1.50")]
+    [InlineData("timetz", "03:04:05+02:30", "03:04:05+02")]
+    [InlineData("hstore", """a=>"NULL", b=>1""", "a=>NULL, b=>1")]
+    [InlineData("visit", """("",)""", "(,)")]
+    [InlineData("visit[]", """{"(,)"}""", "{NULL}")]
+    [InlineData("visit", """(a,"2026-01-02 03:04:05")""", """(b,"2026-01-02 03:04:05")""", "v_city")]
+    public async Task A_value_that_the_source_converts_wrongly_is_a_difference(
+        string sqlType, string stored, string published, string field = "v")
     {
-        var (harness, type) = (shared.Harness, BuiltInTypes.Find(typeId, -1, hasBinaryDecimals: false)!);
-        var connector = harness.Context($"wrong{typeId}", "tables=t", "encoding=typed-json");
-        var settings = new CaptureSettings(connector.Settings, "t");
+        var (harness, created) = (shared.Harness, await server.CreateAsync($"""
+            CREATE EXTENSION hstore; CREATE TYPE visit AS (city text, at timestamp); CREATE TABLE t (id text PRIMARY KEY, v {sqlType});
+            INSERT INTO t VALUES ('wrong', '{stored}'), ('right', '{published}')
+            """));
+        var connector = harness.Context(
+            await created.RunAsync("SELECT current_database()"), $"from={created.Address}", "tables=t", "encoding=typed-json",
+            $"flatten={(field == "v" ? "off" : "on")}");
+        var settings = new SourceSettings(connector);
+        await using var database = new Database(settings.Address);
         using var records = new ChangeRecords(connector, settings, new PostgresDialect("db", hasTextDomains: false));
         var capture = new ChangeCapture(connector, settings, records, new(new Dictionary<string, string>()));
-        var faulty = new SourceColumn("v", typeId, -1, IsKey: false, 2, 0) { Type = type with { Parse = _ => type.Parse(published) } };
-        var table = new SourceTable(1, "public", "t") { Columns = [new("id", BuiltInTypes.TextId, -1, IsKey: true, 1, 0), faulty] };
-        string?[][] rows = [["wrong", stored], ["right", published]];
-        foreach (var row in rows) capture.Add(new(table, default, "r", After: row));
+        var table = (await new TableSelection(database, settings).FindAsync("t", default))[0];
+        table = await table.DescribeAsync(database, "none", new(database, settings), default);
+        var type = table.Columns[1].Type;
+        table.Columns[1] = table.Columns[1] with { Type = type with { Parse = _ => type.Parse(published) } };
+        var rows = await PostgresVerifier.RowsAsync(database, table, isTyped: true, default).ToListAsync();
+        foreach (var row in rows) capture.Add(new(table, default, "r", After: row.Values));
         var topic = records.TopicOf(table);
-        await harness.ProduceAsync(topic, [.. capture.Progress.Batch.Records.Select(each => (TextOf(each.Key), TextOf(each.Value)))]);
+        foreach (var record in capture.Progress.Batch.Records)
+        {
+            var (key, value) = (record.Key, record.Value);
+            Assert.Null(new Transforms(connector.Settings).Apply(ref key, ref value, record.Headers));
+            await harness.ProduceAsync(topic, (TextOf(key), TextOf(value)));
+        }
+
         var context = new VerifyContext(new(harness.Client, harness.Catalog, harness.Options, null!), null!, (_, _) => Task.CompletedTask);
         using var comparison = new RowComparison();
         var verified = new VerifiedRows(capture, context, new(connector.Settings), table, comparison);
@@ -37,7 +62,7 @@ public sealed class VerifiedRowsTests(SharedHarness shared) : IClassFixture<Shar
         await verified.ReadTopicAsync(context.ReadAsync([], ends, default), ends, default);
 
         var result = await comparison.CompareAsync(new(topic, "t"), context, default);
-        Assert.Equal([new("""{"id":"wrong"}""", "differs in v")], result.Keys);
+        Assert.Equal([new("""{"id":"wrong"}""", $"differs in {field}")], result.Keys);
 
         static string TextOf(byte[]? bytes) => System.Text.Encoding.UTF8.GetString(bytes!);
     }
