@@ -74,7 +74,8 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
         {
             await capture.Binlog.CheckAsync(_progress.Position!, capture.NewConnection, ct);
             throw new ConnectorException(
-                $"the binlog cannot be read after {_progress.Gtids}: {cause.Message}. If that lasts, {capture.Binlog.Remedy}");
+                $"the binlog cannot be read after {_progress.Gtids}: {cause.Message}. If that lasts, begin a new file "
+                + $"(FLUSH BINARY LOGS), and then {capture.Binlog.Remedy}");
         }
     }
 }

@@ -82,7 +82,9 @@ internal sealed record MySqlCapture : ChangeCapture
     public static TableDefinition? Parse(string? offset) =>
         offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
 
-    public BinlogConnection NewConnection() => new(Settings.Address, Clock);
+    public MySqlDatabase NewSession() => new(Settings.Address) { ServerId = Server.Variables["server_id"] };
+
+    public BinlogConnection NewConnection() => new(NewSession(), Clock);
 
     public TableDefinition? DefinitionOf(TableName name) => _definitions.GetValueOrDefault(Settings.Fold(name));
 

@@ -16,6 +16,9 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
     /// <summary>The SQL mode of the session. An empty one makes the meaning of statements independent of the server's defaults.</summary>
     public string SqlMode { get; init; } = "";
 
+    /// <summary>The <c>server_id</c> that a source's other connections have reached; null to accept any server.</summary>
+    public string? ServerId { get; init; }
+
     /// <summary>Reads a setting that is a MySqlConnector connection string.</summary>
     /// <param name="prefix">Precedes the connection string in the setting.</param>
     public static string AddressOf(ConnectorContext context, string setting, string prefix = "")
@@ -103,6 +106,12 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
         if (_connection is not null) return _connection;
         await (_connection = new MySqlConnection(address)).OpenAsync(ct);
         await QueryAsync("SET time_zone = '+00:00', sql_mode = ?, autocommit = 1, sql_select_limit = 18446744073709551615", ct, SqlMode);
+        if (ServerId is not null && await QueryAsync("SELECT @@global.server_id", ct) is [[var id]] && id != ServerId)
+        {
+            throw new ConnectorException(
+                $"two connections reached the servers {ServerId} and {id}: the setting from must name one server, not a load balancer");
+        }
+
         return _connection;
     }
 

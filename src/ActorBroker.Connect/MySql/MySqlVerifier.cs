@@ -76,7 +76,7 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
     private async IAsyncEnumerable<DatabaseRow> RowsAsync(TableName name, [EnumeratorCancellation] CancellationToken ct)
     {
         var (table, definition) = _stable[name];
-        await using var session = new MySqlDatabase(_capture.Settings.Address);
+        await using var session = _capture.NewSession();
         await session.QueryAsync("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", ct);
         await foreach (var row in table.RowsAsync(session, null, ct))
         {

@@ -10,7 +10,7 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
     /// <summary>Writers queue behind a statement that waits for a lock, so no wait may be long.</summary>
     private const string ShortWaits = "SET lock_wait_timeout = 2, wait_timeout = 2000000";
 
-    public MySqlDatabase Session { get; } = new(capture.Settings.Address);
+    public MySqlDatabase Session { get; } = capture.NewSession();
 
     public List<CatalogTable> Tables { get; } = [];
 
@@ -26,7 +26,7 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
     /// <returns>Null if the user has it.</returns>
     public static async Task<TableProblem?> LockProblemAsync(MySqlCapture capture, TableName table, CancellationToken ct)
     {
-        await using var session = new MySqlDatabase(capture.Settings.Address);
+        await using var session = capture.NewSession();
         try
         {
             await session.QueryAsync(PauseSql([table]), ct);
@@ -46,8 +46,8 @@ internal sealed class SnapshotView(MySqlCapture capture) : IAsyncDisposable
     public async Task<bool> TryOpenAsync(List<TableName> tables, List<TableName> paused, CancellationToken ct)
     {
         // A transaction takes its view before it can lock a table, so another one keeps the definitions in that moment.
-        await using var guard = new MySqlDatabase(capture.Settings.Address);
-        await using var pause = new MySqlDatabase(capture.Settings.Address);
+        await using var guard = capture.NewSession();
+        await using var pause = capture.NewSession();
         try
         {
             await guard.QueryAsync($"{ShortWaits}; START TRANSACTION READ ONLY", ct);

@@ -20,14 +20,14 @@ internal sealed class BinlogRefusedException(int code, string message) : Excepti
 /// <summary>Receives the binlog as a replica does.</summary>
 /// <remarks>MySqlConnector opens the connection, so that TLS and every authentication method work as they do for queries. It has no API
 /// for the replication commands, so this class then takes over the session's stream.</remarks>
-internal sealed class BinlogConnection(string address, TimeProvider clock) : IAsyncDisposable
+internal sealed class BinlogConnection(MySqlDatabase session, TimeProvider clock) : IAsyncDisposable
 {
     private const int PacketHeaderBytes = 4, PacketBytesMax = 0xFFFFFF, BufferBytes = 256 * ByteSizes.KiB, FirstEventOffset = 4;
     private const byte DumpCommand = 0x12, DumpGtidCommand = 0x1E;
 
     /// <summary>An idle server sends a heartbeat five times a second, but may be silent while it searches a file for a GTID.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(2);
-    private readonly MySqlDatabase _database = new(address);
+    private readonly MySqlDatabase _database = session;
     private Stream? _stream;
     private byte[] _buffer = new byte[BufferBytes];
     private int _start, _end;
@@ -81,9 +81,16 @@ internal sealed class BinlogConnection(string address, TimeProvider clock) : IAs
         while (true)
         {
             if (_payload is not null && _payload.TryRead(out next)) return true;
-            _payload?.Dispose();
-            (_payload, next) = (null, default);
-            if (!TryReadMessage(out var message)) return false;
+            next = default;
+            if (_payload is { AwaitsPacket: false })
+            {
+                _payload.Dispose();
+                _payload = null;
+            }
+
+            if (!TryReadPacket(out var message)) return false;
+            var isPart = message.Length == PacketBytesMax || _parts is not null || _payload is not null;
+            if (isPart && !TryJoin(ref message)) continue;
             if (message.Span is not [0, ..]) throw ErrorOf(message.Span);
             next = BinlogEvent.Parse(message[1..], ref _hasChecksum);
             if (next.Type != EventType.TransactionPayload) return true;
@@ -142,7 +149,21 @@ internal sealed class BinlogConnection(string address, TimeProvider clock) : IAs
         await _stream.WriteAsync((byte[])[.. Number(command.Length, 3), 0, .. command], ct);
     }
 
-    private bool TryReadMessage(out Memory<byte> message)
+    /// <summary>Takes a packet of an event that needs several.</summary>
+    /// <returns>Whether it has replaced the packet with the whole event, which it never does for a compressed transaction.</returns>
+    private bool TryJoin(ref Memory<byte> packet)
+    {
+        var isLast = packet.Length < PacketBytesMax;
+        if (_payload is not null) _payload.Add(packet.Span, isLast);
+        else if (_parts is null && TransactionPayload.IsAtStartOf(packet.Span[1..])) _payload = new(packet.Span[1..], _hasChecksum);
+        else (_parts ??= new()).Write(packet.Span);
+        if (_parts?.Length > BinlogEvent.BytesMax + PacketBytesMax) throw EventReader.Malformed("an event has more than 1 GiB");
+        if (_parts is null || !isLast) return false;
+        (packet, _parts) = (_parts.GetBuffer().AsMemory(0, (int)_parts.Length), null);
+        return true;
+    }
+
+    private bool TryReadPacket(out Memory<byte> message)
     {
         while (true)
         {
@@ -165,11 +186,6 @@ internal sealed class BinlogConnection(string address, TimeProvider clock) : IAs
 
             message = _buffer.AsMemory(_start + PacketHeaderBytes, length);
             _start += PacketHeaderBytes + length;
-            if (_parts is null && length < PacketBytesMax) return true;
-            (_parts ??= new()).Write(message.Span);
-            if (_parts.Length > BinlogEvent.BytesMax + PacketBytesMax) throw EventReader.Malformed("an event has more than 1 GiB");
-            if (length == PacketBytesMax) continue;
-            (message, _parts) = (_parts.GetBuffer().AsMemory(0, (int)_parts.Length), null);
             return true;
         }
     }
@@ -177,7 +193,7 @@ internal sealed class BinlogConnection(string address, TimeProvider clock) : IAs
     /// <param name="needed">The size of the incomplete packet.</param>
     private void BeginRead(int needed)
     {
-        var size = Math.Max(needed, BufferBytes);
+        var size = Math.Max(needed, _payload is null ? BufferBytes : _buffer.Length);
         var buffer = _buffer.Length == size ? _buffer : new byte[size];
         if (_start > 0 || buffer != _buffer) _buffer.AsSpan(_start.._end).CopyTo(buffer);
         (_buffer, _start, _end) = (buffer, 0, _end - _start);
