@@ -69,6 +69,8 @@ internal sealed record MySqlCapture : ChangeCapture
 
     public SequenceGaps Gaps => field ??= new(this);
 
+    public ServerRestarts Restarts => field ??= new(this);
+
     public HiddenChanges Hidden => field ??= new(this);
 
     public PreparedTransactions Prepared => field ??= new(this);

@@ -104,6 +104,7 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
 
         List<string> problems = [.. await server.ProblemsAsync(_database, ct), .. denied];
         if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
+        await capture.Restarts.StartAsync(ct);
         if (server.IsMariaDb) await capture.Gaps.StartAsync(ct);
     }
 }

@@ -37,8 +37,11 @@ internal sealed class SequenceGaps(MySqlCapture capture)
         }
         else if (_progress[StartOffset] != start)
         {
-            _progress[UnbrokenOffset] = capture.Server.FiltersReplication ? "*" : null;
-            foreach (var gtid in applied.Last.Where(gtid => !capture.Server.FiltersReplication && !logged.Contains(gtid))) Require(gtid);
+            // Filters make the numbers jump across any restart, so there a jump counts only if logging may have been off.
+            var counts = !capture.Server.FiltersReplication || capture.Restarts.HasUncheckedRun;
+            if (counts) _progress[UnbrokenOffset] = null;
+            else if (_progress[UnbrokenOffset] is not null) _progress[UnbrokenOffset] = "*";
+            foreach (var gtid in applied.Last.Where(gtid => counts && !logged.Contains(gtid))) Require(gtid);
         }
 
         _progress[StartOffset] = start;

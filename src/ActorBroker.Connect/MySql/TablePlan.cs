@@ -53,6 +53,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         var cascading = Tables.Where(table => _checked.GetValueOrDefault(_settings.Fold(TableName.Of(table))).HasCascade);
         capture.Hidden.Update(filters, [.. cascading]);
         Array.ForEach(Tables, ApplyChangedSettings);
+        await capture.Restarts.RecordAsync(ct);
         await DetectAddedPartitionsAsync(ct);
     }
 

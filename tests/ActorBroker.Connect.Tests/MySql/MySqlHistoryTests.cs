@@ -194,6 +194,51 @@ public sealed class MySqlHistoryTests(MySqlServers servers, SharedHarness shared
         }
     }
 
+    [SkippableFact]
+    public async Task A_gap_on_a_filtered_replica_is_a_loss_only_after_a_run_that_no_worker_saw()
+    {
+        const string Filter = "--replicate-wild-ignore-table=%.other", Filtered = "CREATE TABLE other (n int); DROP TABLE other";
+        await using MySqlServer first = new(MySqlServers.MariaDb), second = new(MySqlServers.MariaDb);
+        var primary = await first.CreateAsync(Items);
+        await using var capture = await ReplicateAsync(first, primary, second);
+        await capture.StartAsync();
+        await capture.DisconnectAsync();
+        await RunWithAsync(Logging, $"{Filtered}; INSERT INTO items VALUES (2, 'b')");
+        await capture.ReconnectAsync();
+        await capture.ExpectHealthyAsync(2);
+
+        await capture.DisconnectAsync();
+        await RunWithAsync(["--server-id=2"], "DELETE FROM items");
+        await RunWithAsync(Logging, "INSERT INTO items VALUES (3, 'c')");
+        await capture.ReconnectAsync();
+
+        await capture.RepairAsync("log_slave_updates", 1);
+
+        async Task RunWithAsync(string[] options, string sql)
+        {
+            await second.ShutDownAsync();
+            await second.RestartAsync([.. options, Filter]);
+            await capture.Database.AwaitResultAsync(await primary.RunAsync($"{sql}; SELECT @@gtid_binlog_pos"), "SELECT @@gtid_slave_pos");
+        }
+    }
+
+    [SkippableFact]
+    public async Task A_load_balancer_is_refused_until_the_address_names_one_server()
+    {
+        await using MySqlServer first = new(MySqlServers.MariaDb), second = new(MySqlServers.MariaDb);
+        var primary = await first.CreateAsync(Items);
+        await using var capture = await ReplicateAsync(first, primary, second);
+        await using var balancer = new LoadBalancer(first.Port, second.Port);
+        await capture.StartAsync($"from={primary.Address}");
+
+        await capture.PutAsync($"from={primary.Address};Port={balancer.Port}");
+        await primary.RunAsync("INSERT INTO items VALUES (2, 'b')");
+
+        await capture.ExpectErrorAsync("the setting from must name one server");
+        await capture.StartAsync($"from={primary.Address}");
+        await capture.ExpectHealthyAsync(2);
+    }
+
     private async Task<MySqlHarness> ReplicateAsync(MySqlServer source, MySqlTestDatabase primary, MySqlServer server)
     {
         var replica = await server.CreateAsync($"{Items} RESET MASTER");

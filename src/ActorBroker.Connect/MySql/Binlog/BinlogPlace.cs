@@ -22,5 +22,7 @@ internal readonly record struct BinlogPlace(string File, long Offset)
 
     public bool IsBefore(BinlogPlace other) => File == other.File ? Offset < other.Offset : Sequence < other.Sequence;
 
+    public bool IsInFileAfter(BinlogPlace other) => Sequence == other.Sequence + 1;
+
     public override string ToString() => $"{File}:{Offset}";
 }
