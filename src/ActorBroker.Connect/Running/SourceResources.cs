@@ -20,9 +20,14 @@ internal sealed class SourceResources(BrokerClient client, ConnectorCatalog cata
 
     public async Task<ImmutableDictionary<string, string>> AddToAsync(
         ImmutableDictionary<string, string> offsets, CancellationToken ct) =>
-        (await _topic.ReadAsync(waitsForTransactions: true, ct)).TryGetValue(_key, out var entry)
-            ? offsets.SetItem(Name, entry.Value)
-            : offsets;
+        AddTo(offsets, await ReadAllAsync(ct));
+
+    /// <summary>Reads the entries of all connectors, among which are their <see cref="WrittenTopics"/>.</summary>
+    public async Task<Dictionary<string, string>> ReadAllAsync(CancellationToken ct) =>
+        (await _topic.ReadAsync(waitsForTransactions: true, ct)).ToDictionary(each => each.Key, each => each.Value.Value);
+
+    public ImmutableDictionary<string, string> AddTo(ImmutableDictionary<string, string> offsets, Dictionary<string, string> all) =>
+        all.TryGetValue(_key, out var entry) ? offsets.SetItem(Name, entry) : offsets;
 
     /// <param name="resources">Null deletes the entry.</param>
     public Task StoreAsync(string? resources, CancellationToken ct) => _topic.WriteAsync(_key, resources, ct);

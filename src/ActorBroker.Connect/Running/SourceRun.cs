@@ -50,9 +50,10 @@ internal sealed class SourceRun(
         var targets = source.TablesIn(transactions.Positions).Select(TopicOf)
             .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
-        var inherited = source.StoresLosses ? await ReviewWrittenAsync(targets, ct) : [];
+        var entries = source.StoresLosses || source.CreatesResources ? await resources.ReadAllAsync(ct) : [];
+        var inherited = source.StoresLosses ? await ReviewWrittenAsync(entries.Keys, targets, ct) : [];
         var positions = transactions.Positions.SetItems(inherited).SetItems(_problems);
-        if (source.CreatesResources) positions = await resources.AddToAsync(positions, ct);
+        if (source.CreatesResources) positions = resources.AddTo(positions, entries);
         await foreach (var batch in source.ReadAsync(positions, ct))
         {
             if (batch.IsResourcesOnly)
@@ -79,11 +80,12 @@ internal sealed class SourceRun(
 
     /// <summary>Stores a loss for each table whose topic was deleted.</summary>
     /// <returns>The offsets with which the source begins if its topics have rows from before a reset.</returns>
-    private async Task<Dictionary<string, string>> ReviewWrittenAsync(List<(string, string)> targets, CancellationToken ct)
+    private async Task<Dictionary<string, string>> ReviewWrittenAsync(
+        IEnumerable<string> keys, List<(string, string)> targets, CancellationToken ct)
     {
         Dictionary<string, string> offsets = [];
         Dictionary<string, string?> losses = [];
-        foreach (var (topic, target, exists) in await written.LoadAsync(targets, ct))
+        foreach (var (topic, target, exists) in await written.LoadAsync(keys, targets, ct))
         {
             if (!transforms.CanRoute(topic, target)) continue;
             if (!exists && source.TablesIn(transactions.Positions).FirstOrDefault(each => TopicOf(each) == topic) is { } table)

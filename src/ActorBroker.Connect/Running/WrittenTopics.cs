@@ -21,18 +21,17 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
     /// <summary>Reads the entries of all connectors.</summary>
     public static async Task<IEnumerable<(string Connector, string Topic, string Target)>> ReadAllAsync(
         BrokerClient client, ConnectorCatalog catalog, CancellationToken ct) =>
-        (await StoreOf(client, catalog).ReadAsync(waitsForTransactions: true, ct)).Keys.Select(key => key.Split(' '))
-        .Where(words => words is [KeyWord, _, _, _]).Select(words => (words[1], words[2], words[3]));
+        Parse((await StoreOf(client, catalog).ReadAsync(waitsForTransactions: true, ct)).Keys);
 
     /// <summary>Reads the entries. The next <see cref="StoreAsync"/> forgets those of deleted topics.</summary>
+    /// <param name="keys">Those of <see cref="SourceResources.ReadAllAsync"/>.</param>
     /// <param name="inOffsets">What the offsets name, for a connector of a release before 1.4, which has no entries.</param>
     public async Task<List<(string Topic, string Target, bool Exists)>> LoadAsync(
-        IEnumerable<(string Topic, string Target)> inOffsets, CancellationToken ct)
+        IEnumerable<string> keys, IEnumerable<(string Topic, string Target)> inOffsets, CancellationToken ct)
     {
-        var all = await ReadAllAsync(client, catalog, ct);
         var existing = (await client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name).ToHashSet();
         List<(string, string, bool)> entries = [];
-        foreach (var (_, topic, target) in all.Where(each => each.Connector == connector))
+        foreach (var (_, topic, target) in Parse(keys).Where(each => each.Connector == connector))
         {
             entries.Add((topic, target, existing.Contains(target)));
             if (existing.Contains(target)) _known.Add((topic, target));
@@ -58,6 +57,9 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
         await Task.WhenAll(_unstored.Select(record => producer.SendAsync(record, ct))).WaitAsync(ct);
         _unstored.Clear();
     }
+
+    private static IEnumerable<(string Connector, string Topic, string Target)> Parse(IEnumerable<string> keys) =>
+        keys.Select(key => key.Split(' ')).Where(words => words is [KeyWord, _, _, _]).Select(words => (words[1], words[2], words[3]));
 
     private static CompactedTopic StoreOf(BrokerClient client, ConnectorCatalog catalog) =>
         new(client, $"{catalog.GroupId}.{SourceResources.Name}");

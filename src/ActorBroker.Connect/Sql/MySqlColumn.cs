@@ -24,9 +24,7 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
     /// <summary>Null unless the column holds text.</summary>
     public string? Collation { get; init; }
 
-    public bool IsBinary => _family is "binary" or "varbinary" or "tinyblob" or "blob" or "mediumblob" or "longblob" or "vector"
-        or "geometry" or "point" or "linestring" or "polygon" or "multipoint" or "multilinestring" or "multipolygon"
-        or "geometrycollection" or "geomcollection";
+    public bool IsBinary => ColumnFormat.Of(_family, isUnsigned: false, precision: 0, scale: 0)?.Kind == ValueKind.Bytes;
 
     /// <summary>Whether different texts can be equal, because the collation ignores case, accents or trailing spaces.</summary>
     public bool IgnoresSpelling => Collation is not (null or "utf8mb4_nopad_bin" or "utf8mb4_0900_bin")
