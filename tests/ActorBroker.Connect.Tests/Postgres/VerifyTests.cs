@@ -116,6 +116,7 @@ public sealed class VerifyTests(PostgresServer server, TablesHarness shared) : I
         await using var capture = await CreateAsync($"{CaptureHarness.Items} {Gone} (1), (2)");
         await capture.StartAsync("tables=public.*", "heartbeat=100ms", setting);
         await Harness.ReadAsync($"{prefix}{capture.Name}.public.go_20ne", 2);
+        await Harness.ReadAsync($"{prefix}{capture.Name}.public.items", 1);
         await capture.RunAsync("DROP TABLE \"go ne\"");
 
         (await capture.ToolAsync("offsets", capture.Name, "--reset")).Ok();
