@@ -59,8 +59,11 @@ public sealed class MySqlRestartTests(MySqlServers servers, SharedHarness shared
         await capture.Server.RestartAsync();
         await capture.ReconnectAsync();
 
-        // The catalog, which needs no further privilege, has forgotten the write.
-        Assert.Empty(await capture.RunAsync("SELECT UPDATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()"));
+        // The catalog, which needs no further privilege, has forgotten the write. MySQL only has a cached result of the ANALYZE.
+        Assert.Empty(await capture.RunAsync("""
+            SET @unused = 0 /*!80030 , information_schema_stats_expiry = 0 */;
+            SELECT UPDATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()
+            """));
         await capture.RepairAsync("without log_bin", 0);
     }
 

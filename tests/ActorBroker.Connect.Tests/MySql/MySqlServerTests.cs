@@ -105,6 +105,7 @@ public sealed class MySqlServerTests(MySqlServers servers, SharedHarness shared)
 
         await capture.ExpectAsync("items", "r{id:1,body:a}", "c{id:2,body:b}", "c{id:3,body:c}");
         await capture.VerifyAsync(3);
+        await capture.RunAsync($"SET GLOBAL server_id = {capture.Server.Id}");
     }
 
     [SkippableTheory]
