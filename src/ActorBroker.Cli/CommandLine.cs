@@ -20,6 +20,7 @@ using ActorBroker.Cli.Completion;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.DeadLetters;
 using ActorBroker.Cli.Doctor;
+using ActorBroker.Cli.Erasure;
 using ActorBroker.Cli.Lineage;
 using ActorBroker.Cli.Migration;
 using ActorBroker.Cli.Output;

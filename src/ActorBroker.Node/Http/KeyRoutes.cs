@@ -142,7 +142,7 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         ([], ["*"]) => 0,
         ([{ } tag], []) when VersionOf(tag) is { } version => version,
         _ => throw HttpRefusal.BadRequest(
-            "The condition is not supported. Send If-Match with one version, such as \"3\", or If-None-Match: * for a key without a value."),
+            "The condition is not supported. Send If-Match with one version, such as \"3\", or If-None-Match: * for an absent key."),
     };
 
     private static long? NumberOf(IQueryCollection query, string name, long max) => (string?)query[name] is not { } text ? null

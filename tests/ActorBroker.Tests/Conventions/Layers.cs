@@ -28,7 +28,7 @@ public static class Layers
     private static readonly Dictionary<string, string[]> FoldersOf = new()
     {
         ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration",
-            "DeadLetters", "Doctor", "Top", "Lineage", "Completion"],
+            "DeadLetters", "Doctor", "Top", "Lineage", "Erasure", "Completion"],
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Telemetry", "Groups", "Wire", "Cluster", "Admin", "Keys", "Links",
             "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] =

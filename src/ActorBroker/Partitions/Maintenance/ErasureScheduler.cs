@@ -23,7 +23,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1), FailurePause = TimeSpan.FromSeconds(15);
 
-    private readonly ErasurePace _pace = new(actor.PartitionContext.Storage.Clock);
+    private readonly ErasureInterval _interval = new(actor.PartitionContext.Storage.Clock);
     private Offset _appliedTo = replica.Log.Erasures.AppliedTo;
     private ICancelable? _timer;
     private bool _isPaused;
@@ -62,7 +62,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
         }
 
         Erasures.Expect(end);
-        _pace.Hurry(end);
+        _interval.Hurry(end);
         actor.Leader?.Tiering?.HurryErasure(end);
         return new ErasureChecked(request.Id, WhyInLog(end) ?? WhyInBucket(end));
     }
@@ -92,11 +92,11 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
     {
         if (Erasures.AppliedTo < _appliedTo)
         {
-            _pace.Hurry(_appliedTo);    // a repair may have brought records back
+            _interval.Hurry(_appliedTo);    // a repair may have brought records back
         }
         else
         {
-            _pace.OnPassEnded();
+            _interval.OnPassEnded();
             replica.Tier.ForgetCached();
             actor.Logger.Info("{0}: has applied the erasures before offset {1}", actor.PartitionContext.Name, Erasures.AppliedTo);
         }
@@ -109,7 +109,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
     private TimeSpan Prepare()
     {
         // Without an index, delayed records wait for the pass.
-        if (!Erasures.HasPass && replica.Keys is not null && _pace.TimeLeft(Erasures.AppliedTo) is var left && left > TimeSpan.Zero)
+        if (!Erasures.HasPass && replica.Keys is not null && _interval.TimeLeft(Erasures.AppliedTo) is var left && left > TimeSpan.Zero)
         {
             return left;
         }

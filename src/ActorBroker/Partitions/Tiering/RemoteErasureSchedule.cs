@@ -13,7 +13,7 @@ internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog l
     /// <summary>The end of the erasures that are due. Later ones must not postpone the pass by their need for an upload.</summary>
     private long _target;
 
-    public ErasurePace Pace { get; } = new(actor.PartitionContext.Storage.Clock);
+    public ErasureInterval Interval { get; } = new(actor.PartitionContext.Storage.Clock);
 
     public bool IsPending(RemoteRoot root) => RemoteErasure.MayHold(root, actor.Topic, new Offset(WantedIn(root)));
 
@@ -27,7 +27,7 @@ internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog l
     public ErasureProgress Advance(RemoteRoot committed, bool isCollected)
     {
         var (wanted, appliedTo) = (WantedIn(committed), committed.Erasure.AppliedTo);
-        if (wanted > appliedTo && _target <= appliedTo && Pace.TimeLeft(new Offset(appliedTo)) <= TimeSpan.Zero)
+        if (wanted > appliedTo && _target <= appliedTo && Interval.TimeLeft(new Offset(appliedTo)) <= TimeSpan.Zero)
         {
             _target = wanted;
         }
@@ -42,7 +42,7 @@ internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog l
         if (pass is not { IsDone: true }) return progress;
 
         _pass = null;
-        Pace.OnPassEnded();
+        Interval.OnPassEnded();
         return progress with { AppliedTo = pass.End };
     }
 

@@ -95,8 +95,8 @@ internal sealed class TieringLeader : IDisposable
         return ReferenceEquals(_jobs.Loss ??= loss, loss);
     }
 
-    /// <inheritdoc cref="Maintenance.ErasurePace.Hurry"/>
-    public void HurryErasure(Offset end) => _jobs.Erasures.Pace.Hurry(end);
+    /// <inheritdoc cref="Maintenance.ErasureInterval.Hurry"/>
+    public void HurryErasure(Offset end) => _jobs.Erasures.Interval.Hurry(end);
 
     public void AfterMessage(object message)
     {

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Objects;
 
 namespace ActorBroker.Partitions.Tiering;
 

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Lineage.Map;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 
-namespace ActorBroker.Cli.Commands.Records;
+namespace ActorBroker.Cli.Erasure;
 
 /// <summary><c>erase TOPIC KEY…</c></summary>
 internal sealed class EraseCommand

@@ -4,7 +4,7 @@ namespace ActorBroker.Partitions.Maintenance;
 
 /// <summary>Decides when a pass of erasures begins. Each pass reads a whole tier, so erasures that come one by one have to share
 /// it.</summary>
-internal sealed class ErasurePace(TimeProvider clock)
+internal sealed class ErasureInterval(TimeProvider clock)
 {
     /// <summary>Between two passes, unless a caller waits for the second.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromHours(1);
