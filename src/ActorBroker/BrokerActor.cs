@@ -139,7 +139,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             "transactions");
         var deadLetters = Context.ActorOf(
             Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, environment.NewId, transport)), "dead-letters");
-        var shares = StartShares(new ShareServices(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters));
+        var shares = StartShares(new(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters, storage.Disposal));
         Context.ActorOf(Props.Create(() => new RetentionSchedulerActor(partitions, interval)), "janitor");
         StartDiskWatch(storage, settings.Space, events);
         _audit = settings.Security.IsAudited ? StartAudit(storage, settings.Security.AuditTopic) : null;

@@ -37,7 +37,11 @@ internal static class HttpAuthentication
     /// <summary>Writes the rejection of an unidentified caller to the audit log, and builds its response.</summary>
     /// <param name="node">Null: it is starting or stopping.</param>
     public static HttpRefusal Reject(BrokerNode? node, HttpApi api, HttpContext context, int status, string why) =>
-        new(status, HttpCaller.Reject(node, api.Name, AddressOf(context), context.Request.Method, context.Request.Path, why));
+        new(status, HttpCaller.Reject(node, api.Name, AddressOf(context), context.Request.Method, WithoutKey(context.Request.Path), why));
+
+    /// <summary>The audit log must not keep a key that is about to be erased.</summary>
+    private static string WithoutKey(string path) =>
+        path.Split('/') is ["", "topics", var topic, "keys", _, "erase", ..] ? $"/topics/{topic}/keys/KEY/erase" : path;
 
     /// <summary>Whether this address may do everything at the Kafka port without credentials.</summary>
     public static bool IsUnsecured(BrokerNode node, string address) => IsAccessibleFrom(node, address) && !node.Clients.Access.IsOn;

@@ -232,6 +232,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         DeleteRecords delete => delete.Id,
         ReadKeys read => read.Id,
         EraseKeys erase => erase.Id,
+        CheckErasure check => check.Id,
         _ => null,
     };
 

@@ -48,6 +48,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     private long _tickAt = long.MaxValue;
     private long _exhausted;
     private long? _lateSince;
+    private int _erasurePasses;
     /// <summary>The window's start offset and since when it has been stuck there, for reporting a stall.</summary>
     private (long Start, long Since) _stalledAt;
 
@@ -170,6 +171,13 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         var (window, now) = (loaded.Window, _node.Now);
         FollowConfig();
+        if (_node.Disposal.ErasurePasses is var passes && passes != _erasurePasses)
+        {
+            _erasurePasses = passes;
+            _reader.CancelRead();
+            _cache.Clear();
+        }
+
         if (window.Expire(now) is { } member)
         {
             _history.LocksExpired(member, _config);

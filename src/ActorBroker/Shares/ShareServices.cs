@@ -4,6 +4,7 @@ using ActorBroker.Limits;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using ActorBroker.Versions;
 using Akka.Actor;
@@ -20,7 +21,8 @@ internal sealed record ShareServices(
     TimeProvider Clock,
     IActorRef Groups,
     IActorRef Transport,
-    IActorRef DeadLetters)
+    IActorRef DeadLetters,
+    RecordDisposal Disposal)
 {
     public SharedLimit CacheMemory { get; } = new(Settings.Shares.CacheBytesMax, room: 1);
 

@@ -98,6 +98,37 @@ public sealed class ErasureTests(KeyNode node) : IClassFixture<KeyNode>
         await node.Admin.DeleteTopicAsync("shortened");
     }
 
+    [Fact]
+    public async Task A_share_group_gets_no_erased_record_from_its_cache()
+    {
+        var keys = await node.CreateAsync("jobs", 1, "key.index=true");
+        await node.Admin.AlterGroupConfigsAsync("workers", Configs("share.auto.offset.reset=earliest"));
+        await keys.AppendAsync(Ann, 0, Values("job of ann"));
+        await using var worker = node.Client.CreateShareConsumer<string, string>(new() { GroupId = "workers", Topics = ["jobs"] });
+        var job = await worker.ReceiveAsync();
+
+        await EraseAsync(keys, Ann);
+        job!.Release();
+        await worker.CommitAsync();
+        await keys.AppendAsync(Bob, 0, Values("job of bob"));
+
+        Assert.Equal("bob", (await worker.ReceiveAsync())!.Record.Key);
+    }
+
+    [Fact]
+    public async Task A_wait_fails_if_the_log_lacks_the_erasure()
+    {
+        var keys = await node.CreateAsync("lost", 1, "key.index=true");
+        await keys.AppendAsync(Ann, 0, Values("1"));
+        var receipt = ErasureReceipt.Parse((await keys.EraseAsync(Ann)).Id);
+
+        // Offset 0 has the same epoch and no erasure, like the gap of an accepted loss.
+        Array.Clear(receipt.Batches, 0, sizeof(long));
+        var refused = await Assert.ThrowsAsync<BrokerException>(() => keys.GetErasure($"{receipt}").WaitAsync());
+
+        Assert.Contains("erase the keys again", refused.Message, StringComparison.Ordinal);
+    }
+
     private static async Task EraseAsync(KeyStore keys, byte[] key, long throughVersion = long.MaxValue)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1), TimeProvider.System);

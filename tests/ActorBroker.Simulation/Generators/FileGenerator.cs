@@ -23,11 +23,12 @@ internal static partial class FileGenerator
         "topic compacted key.index=true cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0",
         $"topic tiered key.index=true segment.ms=1000 {Tiered}",
         "write * shape=old; write tiered shape=many; write compacted shape=many",
-        "write * via=aborted; write * shape=delayed; delete-records plain; commit plain; wait 2",
+        "write * via=aborted; write * shape=delayed; delete-records plain; commit plain; erase compacted key=k2; wait 2",
         "stop 1; snapshot 1; start 1; wait 4; elect",
         "alter plain retention.ms=-1; write tiered shape=many",
         "write * via=aborted; write * via=transaction; write * shape=tombstone; write * via=retried",
         "commit plain; scrub; wait 3; write plain via=open; write compacted shape=delayed; write plain shape=delayed",
+        "erase tiered",
     ];
 
     public static IEnumerable<Script> Generate(int seed)

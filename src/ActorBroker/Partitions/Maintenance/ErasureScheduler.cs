@@ -53,7 +53,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
         var end = request.Batches[^1].Offset + 1;
         if (actor.Leader is { } leader && leader.Epoch >= request.Batches[^1].Epoch && request.Batches.Any(IsLost))
         {
-            return new ErasureRefused(request.Id, "the partition has lost the erasure with its log's end: erase the keys again", false);
+            return new ErasureRefused(request.Id, "the partition has lost the erasure: erase the keys again", false);
         }
 
         if (Log.Offsets.HighWatermark < end)
@@ -73,8 +73,21 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
         _timer = null;
     }
 
-    private bool IsLost((Offset Offset, LeaderEpoch Epoch) batch) =>
-        batch.Offset >= replica.Tier.LocalStart && (batch.Offset >= Log.Offsets.End || Log.EpochAt(batch.Offset) != batch.Epoch);
+    /// <summary>An accepted loss leaves a gap with the same epoch, and a pass would then find nothing to erase.</summary>
+    private bool IsLost((Offset Offset, LeaderEpoch Epoch) batch)
+    {
+        if (batch.Offset < replica.Tier.LocalStart) return false;
+        try
+        {
+            actor.Leader?.WriteStagedBatches();
+            using var stored = Log.ReadBatch(batch.Offset);
+            return stored is null || BatchView.Of(stored).Epoch != batch.Epoch || !VersionBatch.TryRead(BatchView.Of(stored), out _);
+        }
+        catch (LogCorruptException damage) when (damage.Range is not null)
+        {
+            return false;    // the pass waits for the repair
+        }
+    }
 
     private string? WhyInLog(Offset end) => Erasures.AppliedTo >= end && !Log.HasDeferredMaintenance ? null
         : Log.Damage.Ranges.Count > 0 ? $"the log is damaged: see `actorbroker topics repair {actor.PartitionContext.Name.Topic}`"

@@ -108,9 +108,10 @@ internal sealed class TieredLog
     /// <summary>Limits a deletion that follows a peer's local log start, so that it keeps the records that are not uploaded yet.</summary>
     public Offset LimitDeletion(Offset before) => Active is { Manifest.Length: > 0 } root ? Offset.Min(before, root.End) : before;
 
-    /// <summary>Drops the partition's objects from the node's cache, which may have records that the object store no longer has.</summary>
+    /// <summary>Drops what the node has cached of the partition, which may include records that are erased by now.</summary>
     public void ForgetCached()
     {
+        _context.Storage.Disposal.OnErasurePassEnded();
         var own = (_context.TopicId, _context.Name.Partition);
         _context.Storage.Bucket.Cache.Forget(name => RemoteObjects.PartitionOf(name) == own);
     }

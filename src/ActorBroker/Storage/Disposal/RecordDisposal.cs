@@ -20,6 +20,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Null for storage without a node, where every removal counts as decided.</summary>
     private IDeletionDecisions? _decisions;
     private ILoggingAdapter _log = NoLogger.Instance;
+    private int _erasurePasses;
 
     /// <summary>How long a <see cref="SetAsideKind.Tail"/> stays. Zero keeps none.</summary>
     public TimeSpan TailRetention { get; private set; }
@@ -33,6 +34,11 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 
     /// <summary>Whether an operator has ended a suspension since the node's start, and so has given up what was newer.</summary>
     public bool HasAcceptedRollback { get; private set; }
+
+    /// <summary>Changes when erased records have left a partition. Whoever caches records in memory drops them then.</summary>
+    public int ErasurePasses => Volatile.Read(ref _erasurePasses);
+
+    public void OnErasurePassEnded() => Interlocked.Increment(ref _erasurePasses);
 
     /// <summary>Call it before the node's actors start.</summary>
     public void Connect(IDeletionDecisions decisions, TimeSpan tailRetention, ILoggingAdapter log) =>
