@@ -80,7 +80,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             var tables = Array.FindAll(Tables, table => _settings.Matches(name, TableName.Of(table)));
             if (tables.Length == 0 && !_leftOut.Exists(table => _settings.Matches(name, table)))
             {
-                throw new ConnectorException($"snapshot-request.{name} names no captured table: there are {string.Join(", ", Tables)}");
+                throw new ConnectorException($"the snapshot of {name} names no captured table: there are {string.Join(", ", Tables)}");
             }
 
             foreach (var table in tables.Where(table => table.Id != 0))

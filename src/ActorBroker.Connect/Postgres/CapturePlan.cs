@@ -145,7 +145,7 @@ internal sealed class CapturePlan(CaptureContext capture)
             if (tables.Count == 0) tables = [.. Tables.Where(table => name == $"{table.Schema}.*")];
             if (tables.Count == 0 && !named.Select(table => $"{table}").Append(name).Intersect(capture.Admission.LeftOut).Any())
             {
-                throw new ConnectorException($"snapshot-request.{name} names no captured table: there are {string.Join(", ", Tables)}");
+                throw new ConnectorException($"the snapshot of {name} names no captured table: there are {string.Join(", ", Tables)}");
             }
 
             foreach (var table in tables)
