@@ -94,6 +94,25 @@ public sealed class RepairCommandTests
     }
 
     [Fact]
+    public async Task A_key_keeps_its_version_also_if_the_damage_is_found_after_a_restart()
+    {
+        using var folder = new TemporaryFolder();
+        var options = new BrokerNodeOptions { DataFolder = folder["data"] };
+        await using (var before = await BrokerNode.StartAsync(options))
+        {
+            (await RunAsync(before, "topics", "create", "orders", "--partitions", "1", "--config", "key.index=true")).Ok();
+            await ProduceAsync(before, key: "ann");
+            Flip(before, Values[^1]);
+        }
+
+        await using var node = await BrokerNode.StartAsync(options);
+        Assert.Equal(1, (await RunAsync(node, "cluster", "scrub", "--wait")).ExitCode);
+        (await RunAsync(node, "topics", "repair", "orders", "--accept-loss")).Ok();
+
+        Assert.Contains("version is 4", (await RunAsync(node, "get", "orders", "ann")).FailedWith(1).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_single_node_remembers_its_damage_across_a_restart()
     {
         using var folder = new TemporaryFolder();

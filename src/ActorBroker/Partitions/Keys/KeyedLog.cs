@@ -94,6 +94,8 @@ internal sealed class KeyedLog
 
     private bool IsCarryPending => _carried != State.Carried;
 
+    private LogBounds Bounds => new(_committed, Tier.Start.Value, _actor.Topic.IsCompacted ? CleanedTo : 0, _indexedBytes, _mustSave);
+
     private IndexState State => Index.State;
 
     private PartitionLog Log => _replica.Log;
@@ -237,6 +239,22 @@ internal sealed class KeyedLog
 
     public void ReindexFrom(Offset offset) => Drop(run => run.State.End > offset.Value);
 
+    /// <summary>Writes the entries in memory before the log closes. Blocks. If their records are found damaged later, only the index can
+    /// tell whose versions they were.</summary>
+    public void SaveForClose()
+    {
+        try
+        {
+            _mustSave = true;
+            using var job = Index.NextJob(Bounds with { Committed = Log.Offsets.HighWatermark.Value });
+            for (var hasMore = job is { IsMerge: false }; hasMore;) hasMore = job!.Advance();
+        }
+        catch (LogIOException cause)
+        {
+            _actor.Logger.Warning("{0}: could not write its key index, so the next start reads the log: {1}", Context.Name, cause.Message);
+        }
+    }
+
     public void Close()
     {
         Leader?.RefuseAll(AppendError.NotLeader, FetchError.NotLeader);
@@ -328,7 +346,7 @@ internal sealed class KeyedLog
 
     private void StartJobs()
     {
-        var bounds = new LogBounds(_committed, Tier.Start.Value, _actor.Topic.IsCompacted ? CleanedTo : 0, _indexedBytes, _mustSave);
+        var bounds = Bounds;
         while (!(_hasFailedJob && _pause is not null) && Index.NextJob(bounds) is { } job)
         {
             (_worker ??= _actor.ActorContext.ActorOf(KeyIndexWorkerActor.Props())).Tell(job, _self);

@@ -603,6 +603,7 @@ internal sealed class Replica : IReplicatedLogHost
         (State as LeaderState)?.StepDown();
         _actor.Stored.PersistThen(Encode(Raft.HardState), () =>
         {
+            Keys?.SaveForClose();
             _actor.TryClose(Log.Close);
             _actor.Stop();
         });

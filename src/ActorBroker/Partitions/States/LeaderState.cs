@@ -603,6 +603,7 @@ internal sealed class LeaderState : IActiveState
         Raft.FlushAtOnce();
         Advance();
         Reads.RespondAll();
+        Replica.Keys?.SaveForClose();
         var closed = PassivatedLog.Of(Log, Epoch, Tier.Root, Topic);
         Log.Close();
         return closed;

@@ -19,6 +19,8 @@ internal sealed class RunJob(
 
     public string Path => path;
 
+    public bool IsMerge => table is null;
+
     /// <returns>False when the file is complete and durable.</returns>
     public bool Advance()
     {
