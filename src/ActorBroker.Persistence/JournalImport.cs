@@ -17,8 +17,8 @@ public sealed class JournalImport(
     ActorSystem system, ICurrentEventsByPersistenceIdQuery readJournal, string journalId, string? snapshotStoreId)
 {
     /// <summary>The persistence IDs that the read journal may not list: those with only a snapshot, or whose events are all deleted. Akka
-    /// has no query for them, so take them from the database. It is enumerated for each pass, and may repeat listed IDs.</summary>
-    public required IEnumerable<string> UnlistedIds { get; init; }
+    /// has no query for them, so take them from the database. It is enumerated once, when it is set, and may repeat listed IDs.</summary>
+    public required IEnumerable<string> UnlistedIds { get; init => field = [.. value]; }
 
     /// <summary>Selects the persistence IDs to import.</summary>
     public Func<string, bool> Filter { get; init; } = _ => true;

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -23,6 +24,9 @@ internal sealed class JsonEventWriter
 
     /// <summary>Visits all but the values that have a converter, which may restore what JSON alone would lose.</summary>
     private readonly JsonSerializerOptions _checking;
+
+    /// <summary>Reads each object back by itself, which is slow, to find the member that makes an event's copy differ.</summary>
+    private readonly JsonSerializerOptions _comparing;
     private readonly Action<string> _warn;
 
     public JsonEventWriter(Action<string> warn)
@@ -33,6 +37,7 @@ internal sealed class JsonEventWriter
             Converters = { new JsonLosses.UntypedConverter(Remedy), new TrustedTypes() },
             TypeInfoResolver = Plain.TypeInfoResolver!.WithAddedModifier(AddChecks),
         };
+        _comparing = new(_checking) { TypeInfoResolver = _checking.TypeInfoResolver.WithAddedModifier(AddComparison) };
     }
 
     /// <exception cref="SerializationException">The event would not be recovered.</exception>
@@ -42,7 +47,12 @@ internal sealed class JsonEventWriter
         {
             var bytes = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), Plain);
             _ = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), _checking);
-            ReadBack(bytes, value.GetType());
+            var copy = ReadBack(bytes, value.GetType());
+            if (!JsonSerializer.SerializeToUtf8Bytes(copy, value.GetType(), Plain).AsSpan().SequenceEqual(bytes))
+            {
+                _ = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), _comparing);
+            }
+
             return bytes;
         }
         catch (NotSupportedException loss)
@@ -77,8 +87,8 @@ internal sealed class JsonEventWriter
         }
 
         // Such as a BigInteger, whose JSON only says whether it is even or zero.
-        if (type is { Type.IsValueType: true, Properties.Count: > 0 } && JsonLosses.IsFramework(type.Type)
-            && type.Properties.All(property => property is { Set: null, AssociatedParameter: null }))
+        if (type.Type == typeof(StringBuilder) || (type is { Type.IsValueType: true, Properties.Count: > 0 }
+            && JsonLosses.IsFramework(type.Type) && type.Properties.All(property => property is { Set: null, AssociatedParameter: null })))
         {
             return $"the value of a {type.Type.Name} is lost in JSON: use another type";
         }
@@ -101,6 +111,28 @@ internal sealed class JsonEventWriter
         {
             return null;
         }
+    }
+
+    /// <summary>Only the plain values that are read back count. A computed member and the order of a set may differ.</summary>
+    private static void AddComparison(JsonTypeInfo type)
+    {
+        if (type.Kind != JsonTypeInfoKind.Object) return;
+
+        type.OnSerialized += value =>
+        {
+            var copy = ReadBack(JsonSerializer.SerializeToUtf8Bytes(value, type.Type, Plain), type.Type)!;
+            foreach (var member in type.Properties.Where(
+                each => each is { Get: not null, CustomConverter: null } and not { Set: null, AssociatedParameter: null }))
+            {
+                if (Plain.GetTypeInfo(member.PropertyType).Kind == JsonTypeInfoKind.None && JsonOf(member, value) != JsonOf(member, copy))
+                {
+                    Refuse($"{(member.AttributeProvider as MemberInfo)?.Name} of {type.Type.Name} changes when it is read back: let its "
+                        + "constructor or setter keep the value that it gets");
+                }
+            }
+        };
+
+        static string JsonOf(JsonPropertyInfo member, object owner) => JsonSerializer.Serialize(member.Get!(owner), Plain);
     }
 
     private static bool IsLazy(FieldInfo field) =>

@@ -120,9 +120,15 @@ public sealed class ImportTests(BrokerFixture broker)
     private static JournalImport ImportOf(Application app) =>
         new(app.System, app.WithPlugins("old").Queries, "akka.persistence.journal.old", "akka.persistence.snapshot-store.old")
         {
-            UnlistedIds = [],
+            UnlistedIds = Once(new StringReader("excluded")),
             Filter = id => id != "excluded",
         };
+
+    /// <summary>Like the lines of a file, which cannot be read again.</summary>
+    private static IEnumerable<string> Once(TextReader reader)
+    {
+        using (reader) yield return reader.ReadLine()!;
+    }
 
     private Task<Application> StartAsync(Application old, string settings = "") =>
         broker.StartAsync(settings: settings, more: akka => akka.WithAdditionalActorBrokerPersistence("old", old.Name));

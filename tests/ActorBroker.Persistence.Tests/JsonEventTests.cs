@@ -29,6 +29,8 @@ public sealed class JsonEventTests(BrokerFixture broker)
             (new Renamed(1), "parameter id of Renamed.*name it"),
             (new Hidden { Cents = 1 }, "Cents of Hidden.*JsonInclude"),
             (new Counter().Add(), "_count of Counter.*JsonInclude"),
+            (new Priced([new(2)]), "Cents of Scaled changes.*constructor"),
+            (new Noted(new("hi")), "StringBuilder.*another type"),
         ];
         await using var app = await StartAsync(cases.Select(each => each.Event));
         var entity = await app.WriteAsync("a", new Order());
@@ -58,6 +60,16 @@ public sealed class JsonEventTests(BrokerFixture broker)
 
         var options = Client.Deserializers.JsonOptions;
         Assert.Equal(JsonSerializer.Serialize(events, options), JsonSerializer.Serialize((await app.RecoverAsync("a")).Replayed, options));
+    }
+
+    [Fact]
+    public async Task A_computed_member_may_have_another_value_after_the_recovery()
+    {
+        await using var app = await StartAsync([new Computed(1)]);
+
+        await app.WriteAsync("a", new Computed(1));
+
+        Assert.Equal([new Computed(1)], (await app.RecoverAsync("a")).Replayed);
     }
 
     private Task<Application> StartAsync(IEnumerable<object> events) =>
@@ -110,6 +122,20 @@ public sealed class JsonEventTests(BrokerFixture broker)
     private sealed class Renamed(int id)
     {
         public int OrderId { get; } = id;
+    }
+
+    private sealed record Priced(Scaled[] Prices);
+
+    private sealed record Noted(System.Text.StringBuilder Text);
+
+    private sealed class Scaled(int cents)
+    {
+        public int Cents { get; } = cents * 100;
+    }
+
+    private sealed record Computed(int Cents)
+    {
+        public int Instance => System.Runtime.CompilerServices.RuntimeHelpers.GetHashCode(this);
     }
 
     private sealed class Hidden

@@ -56,6 +56,22 @@ public sealed class LostEventTests(BrokerFixture broker)
     }
 
     [Fact]
+    public async Task An_entity_whose_snapshot_is_ahead_of_its_events_continues_once_they_are_listed()
+    {
+        await using var app = await broker.StartAsync();
+        var entity = await app.WriteAsync("a", new Paid(1));
+        await entity.DoAsync(actor => actor.SnapshotStore.Tell(
+            new Akka.Persistence.SaveSnapshot(new("a", 3, DateTime.UnixEpoch), "three"), Akka.Actor.ActorCell.GetCurrentSelfOrNoSender()));
+
+        var failure = await (await app.RecoverAsync("a")).PersistAsync(new Paid(4));
+
+        Assert.Matches("\"a:2-3\".*skip-events", $"{failure}");
+        await using var skipping = await SkippingAsync(app, "a:2-3");
+        Assert.Equal(4L, await (await skipping.RecoverAsync("a")).PersistAsync(new Paid(4)));
+        Assert.Equal([new Paid(1), new Paid(4)], await app.EventsAsync(app.Queries.CurrentAllEvents(Offset.NoOffset())));
+    }
+
+    [Fact]
     public async Task Deleted_events_may_leave_the_topic()
     {
         await using var app = await broker.StartAsync();

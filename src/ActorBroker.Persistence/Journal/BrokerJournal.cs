@@ -84,7 +84,7 @@ internal sealed class BrokerJournal : AsyncWriteJournal
         return runs;
     }
 
-    private Task<Exception?[]?> StoreAsync(EntityWrite write) => _queue.RunAsync(write.PersistenceId, () => write.StoreAsync(_log.Events));
+    private Task<Exception?[]?> StoreAsync(EntityWrite write) => _queue.RunAsync(write.PersistenceId, () => write.StoreAsync(_log));
 
     /// <summary>A mark that has outlived its events would silently hide the entity's next ones, so such an entity does not start.</summary>
     private async Task<long> ReadCheckedHighestAsync(string persistenceId, CancellationToken ct)

@@ -10,6 +10,8 @@ namespace ActorBroker.Persistence.Journal;
 /// conflict is a failure, because Akka keeps an entity running after a rejection, and this one's state is stale.</remarks>
 internal sealed class EntityWrite
 {
+    private const int PlaceholdersMax = 100;
+
     private readonly IReadOnlyList<AtomicWrite> _writes;
     private readonly byte[] _key;
     private readonly KeyValue[][] _records;
@@ -36,9 +38,9 @@ internal sealed class EntityWrite
     public string PersistenceId => _writes[0].PersistenceId;
 
     /// <returns>For each write its rejection or null; or null if none was rejected.</returns>
-    public async Task<Exception?[]?> StoreAsync(TopicSource source)
+    public async Task<Exception?[]?> StoreAsync(EventLog log)
     {
-        var topic = await source.OpenAsync().ConfigureAwait(false);
+        var topic = await log.Events.OpenAsync().ConfigureAwait(false);
         List<KeyValue> batch = [];
         var (version, bytes) = (_writes[0].LowestSequenceNr - 1, 0L);
         for (var i = 0; i < _writes.Count; i++)
@@ -56,7 +58,7 @@ internal sealed class EntityWrite
                 var size = IndexedTopic.SizeOf(_key, unit);
                 if (bytes + size > topic.SharedAppendBytes && batch.Count > 0)
                 {
-                    await AppendAsync(topic, version, batch).ConfigureAwait(false);
+                    await AppendAsync(topic, log.Skipped, version, batch).ConfigureAwait(false);
                     (version, bytes, batch) = (version + batch.Count, 0, []);
                 }
 
@@ -65,7 +67,7 @@ internal sealed class EntityWrite
             }
         }
 
-        await AppendAsync(topic, version, batch).ConfigureAwait(false);
+        await AppendAsync(topic, log.Skipped, version, batch).ConfigureAwait(false);
         return _rejections;
     }
 
@@ -75,21 +77,35 @@ internal sealed class EntityWrite
     private void Reject(int write, Exception cause)
     {
         (_rejections ??= new Exception?[_writes.Count])[write] = cause;
-        _records[write] = [.. EventsOf(_writes[write]).Select(EventCodec.Placeholder)];
+        _records[write] = [.. EventsOf(_writes[write]).Select(each => EventCodec.Placeholder(each.SequenceNr))];
     }
 
-    private async Task AppendAsync(IndexedTopic topic, long version, List<KeyValue> batch)
+    private async Task AppendAsync(IndexedTopic topic, SkippedEvents skipped, long version, List<KeyValue> batch)
     {
         try
         {
             await topic.Keys.AppendAsync(_key, version, batch, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (VersionConflictException conflict)
+            when (conflict.CurrentVersion < version && skipped.Skips(PersistenceId, conflict.CurrentVersion + 1, version))
+        {
+            // The snapshot has outlived the last events, and versions have no gaps.
+            skipped.OnMissing(PersistenceId, conflict.CurrentVersion + 1, version);
+            for (var at = conflict.CurrentVersion; at < version; at += PlaceholdersMax)
+            {
+                var numbers = Enumerable.Sequence(at + 1, Math.Min(at + PlaceholdersMax, version), 1);
+                await topic.Keys.AppendAsync(_key, at, [.. numbers.Select(EventCodec.Placeholder)]).ConfigureAwait(false);
+            }
+
+            await topic.Keys.AppendAsync(_key, version, batch).ConfigureAwait(false);
         }
         catch (VersionConflictException conflict) when (conflict.CurrentVersion < version)
         {
             throw new InvalidDataException(
                 $"'{PersistenceId}' is at sequence number {version}, but topic {topic.Name} has only {conflict.CurrentVersion} of its "
                 + "events. If its snapshot is from another journal, copy the entity with JournalImport. Otherwise the topic was replaced, "
-                + "or is older than the snapshot: restore the events, or delete the snapshot and lose its state.",
+                + "or has lost its last event. Restore that, delete the snapshot and lose its state, "
+                + SkippedEvents.Remedy(PersistenceId, conflict.CurrentVersion + 1, version),
                 conflict);
         }
     }

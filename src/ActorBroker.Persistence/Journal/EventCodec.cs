@@ -13,8 +13,8 @@ internal sealed class EventCodec(PayloadCodec payloads, string topic, SkippedEve
 
     /// <summary>Akka does not reuse the sequence number of a rejected event. This record takes its place, so that a key's version stays
     /// equal to its entity's sequence number.</summary>
-    public static KeyValue Placeholder(IPersistentRepresentation rejected) =>
-        new(null, [PayloadCodec.Header(EventHeaders.SequenceNr, rejected.SequenceNr), PayloadCodec.Header(EventHeaders.Rejected, "true")]);
+    public static KeyValue Placeholder(long sequenceNr) =>
+        new(null, [PayloadCodec.Header(EventHeaders.SequenceNr, sequenceNr), PayloadCodec.Header(EventHeaders.Rejected, "true")]);
 
     public KeyValue Encode(IPersistentRepresentation persistent) => persistent.Payload is Tagged tagged
         ? Encode(persistent, tagged.Payload, tagged.Tags, [])

@@ -15,7 +15,6 @@ internal sealed class EventLog
 {
     private const int PageRecords = 1000;
 
-    private readonly SkippedEvents _skipped;
     private readonly bool _erasesDeleted;
 
     public EventLog(ExtendedActorSystem system, Config journal)
@@ -25,8 +24,8 @@ internal sealed class EventLog
         Deletions = new DeletionMarks(new TopicSource(client, journal, "deletions", isCompacted: true));
         var log = Logging.GetLogger(system, typeof(EventLog));
         _erasesDeleted = journal.GetBoolean("erase-deleted");
-        _skipped = new SkippedEvents(journal, Events.Name, log);
-        Codec = new EventCodec(new PayloadCodec(system, journal.GetString("serializer", null)), Events.Name, _skipped, log);
+        Skipped = new SkippedEvents(journal, Events.Name, log);
+        Codec = new EventCodec(new PayloadCodec(system, journal.GetString("serializer", null)), Events.Name, Skipped, log);
     }
 
     public TopicSource Events { get; }
@@ -34,6 +33,8 @@ internal sealed class EventLog
     public DeletionMarks Deletions { get; }
 
     public EventCodec Codec { get; }
+
+    public SkippedEvents Skipped { get; }
 
     public async Task<long> HighestSequenceNrAsync(string persistenceId, CancellationToken ct)
     {
@@ -77,7 +78,7 @@ internal sealed class EventLog
             {
                 if (record.Version != next)
                 {
-                    _skipped.OnMissing(persistenceId, next, Math.Min(to, record.Version - 1));
+                    Skipped.OnMissing(persistenceId, next, Math.Min(to, record.Version - 1));
                 }
 
                 if (record.Version > to)
@@ -94,7 +95,7 @@ internal sealed class EventLog
 
             if (page.Records.Count == 0)
             {
-                _skipped.OnMissing(persistenceId, next, to);
+                Skipped.OnMissing(persistenceId, next, to);
                 yield break;
             }
         }

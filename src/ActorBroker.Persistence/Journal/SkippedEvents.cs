@@ -25,7 +25,7 @@ internal sealed class SkippedEvents(Config journal, string topic, ILoggingAdapte
 
         var problem = $"Event {first} of '{persistenceId}' is no longer in topic {topic}, but the entity has not deleted it."
             + (last > first ? $" The gap ends with event {last}." : "");
-        if (!_skipsAllLost && !Covers(persistenceId, first, last))
+        if (!Skips(persistenceId, first, last))
         {
             throw new InvalidDataException(
                 $"{problem} An accepted loss, retention, compaction or a deletion of records removed it. Restore the topic from a backup, "
@@ -34,6 +34,8 @@ internal sealed class SkippedEvents(Config journal, string topic, ILoggingAdapte
 
         log.Warning("Continuing because of {0}: {1}", Setting, problem);
     }
+
+    public bool Skips(string persistenceId, long first, long last) => _skipsAllLost || Covers(persistenceId, first, last);
 
     /// <exception cref="SerializationException">The event is not listed.</exception>
     public void OnUnreadable(string persistenceId, long sequenceNr, string problem, Exception cause)
@@ -47,7 +49,7 @@ internal sealed class SkippedEvents(Config journal, string topic, ILoggingAdapte
         log.Warning("Continuing because of {0}: {1}", Setting, problem);
     }
 
-    private static string Remedy(string persistenceId, long first, long last) =>
+    public static string Remedy(string persistenceId, long first, long last) =>
         $"or continue without it: add \"{persistenceId}:{first}{(last > first ? $"-{last}" : "")}\" to the journal's setting {Setting}.";
 
     private static (string Id, long First, long Last) Parse(string entry)
