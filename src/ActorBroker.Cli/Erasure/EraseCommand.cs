@@ -51,7 +51,6 @@ internal sealed class EraseCommand
         }
 
         ReadOnlyMemory<byte>[] keys = [.. texts.Select(text => GetCommand.KeyOf(text, context.Get(_hex)))];
-        await context.Admin.TopicAsync(topic, ct);
         var erasure = await context.Admin.Keys(topic).EraseManyAsync(keys, ct);
         foreach (var (text, _) in texts.Zip(erasure.Versions).Where(each => each.Second == 0))
         {
@@ -60,10 +59,10 @@ internal sealed class EraseCommand
 
         if (waits) await erasure.WaitAsync(new Waiting(context.Io), ct);
         string[] copies = [.. erasure.OtherCopies.Union(await DownstreamOfAsync(context, topic))];
-        var state = waits ? "the bytes have left all replicas, the bucket, the caches and the trash"
+        var state = waits ? "the bytes have left its replicas, objects, caches and trash entries"
             : "reads by key no longer return them, and the removal of the bytes begins within an hour (now with --wait)";
         context.Report(
-            $"erased the records of {MessageFormat.Count(keys.Length, "key")} in topic {topic}: {state}",
+            $"erased the records of {MessageFormat.Count(erasure.Versions.Count(version => version > 0), "key")} in topic {topic}: {state}",
             new()
             {
                 ["topic"] = topic,

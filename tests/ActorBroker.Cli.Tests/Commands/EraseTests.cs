@@ -25,6 +25,7 @@ public sealed class EraseTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
         var topic = await broker.NewTopicAsync();
 
         await ExpectFailureAsync(1, "key.index=true", "erase", topic, "ann");
+        await ExpectFailureAsync(1, "missing", "erase", "missing", "ann");
         await ExpectFailureAsync(2, "--dry-run", "erase", topic, "ann", "--dry-run");
     }
 

@@ -99,7 +99,9 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
         : actor.PartitionContext.Storage.Disposal.KeepsObjectsOf(actor.PartitionContext.TopicId)
             ? "the trash keeps the topic's old objects until its entry expires, or you run "
                 + $"`actorbroker trash purge {actor.PartitionContext.Name.Topic}`"
-        : actor.Leader?.Tiering?.Error ?? "the objects in the bucket are being rewritten";
+        : actor.Leader?.Tiering?.Error ?? (replica.Tier.Root!.Erasure.AppliedTo < end.Value
+            ? "the objects in the bucket are being rewritten"
+            : "the old objects are being deleted, and for 30 s after a change of leader, so are its late uploads");
 
     private void OnMoved()
     {
