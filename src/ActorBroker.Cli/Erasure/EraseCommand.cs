@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Lineage.Map;
