@@ -171,7 +171,7 @@ public static class BannedCalls
         new("spinning", @"\b(Task\.Yield|Thread\.(Yield|SpinWait)|SpinOnce)\(", "Eventually: it takes the time from what it waits for"),
         new("loop that only asks", $@"\bwhile\s*\({NonWaitingCall}\)\s*(\{{\s*({OnlyWaiting})*\}}|{OnlyWaiting})",
             "Eventually: it takes the time from what it waits for",
-            new Allowance("tests/ActorBroker.Connect.Tests/MySql/MySqlAdmissionTests.cs", "the inserts are the load, and wait for nothing")),
+            new Allowance("tests/ActorBroker.Connect.Tests/MySql/MySqlAdmissionTests.cs", "its inserts are load, and no wait")),
         new("time limit", @"\bAssert\.(InRange|True)\([^;]*\b(Elapsed|GetElapsedTime)\b(?![^;]*>)",
             "the test's output: a busy machine is no defect",
             new Allowance("tests/ActorBroker.MultiNode/Kit/LinkProxyTests.cs", "how slow a link is, is what it tests")),
