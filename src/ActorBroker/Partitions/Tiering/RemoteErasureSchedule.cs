@@ -23,8 +23,7 @@ internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog l
     public ErasurePass? NextPass(RemoteRoot root) => _pass ??=
         _target > root.Erasure.AppliedTo && !AwaitsUpload(root) ? new(new ErasedKeys(), root.Erasure.AppliedTo, root.End.Value) : null;
 
-    /// <param name="isCollected">No object is left that the committed manifest does not list.</param>
-    public ErasureProgress Advance(RemoteRoot committed, bool isCollected)
+    public ErasureProgress Advance(RemoteRoot committed)
     {
         var (wanted, appliedTo) = (WantedIn(committed), committed.Erasure.AppliedTo);
         if (wanted > appliedTo && _target <= appliedTo && Interval.TimeLeft(new Offset(appliedTo)) <= TimeSpan.Zero)
@@ -32,7 +31,7 @@ internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog l
             _target = wanted;
         }
 
-        return new(wanted, appliedTo, isCollected ? appliedTo : committed.Erasure.DeletedTo);
+        return new(wanted, appliedTo, IsCollected(committed) ? appliedTo : committed.Erasure.DeletedTo);
     }
 
     /// <param name="pass">As a new manifest leaves it; null if another job has written that.</param>
@@ -48,6 +47,11 @@ internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog l
 
     /// <summary>Tiering was turned off.</summary>
     public void Reset() => (_pass, _target) = (null, 0);
+
+    /// <summary>Whether no unused object is left. A deposed leader's upload can arrive until the first of the repeated sweeps. Segments
+    /// before the log start count too, because their erasure may have been deleted before its upload.</summary>
+    private static bool IsCollected(RemoteRoot root) => root is { HasGarbage: false, Sweep: not { AtMs: > 0, Step: 0 } }
+        && !(root.Summary.OldestBytes > 0 && root.Summary.OldestEnd <= root.Start);
 
     /// <summary>A failover may have dropped the erasure that an inherited root names.</summary>
     private long WantedIn(RemoteRoot root) => !actor.PartitionContext.Peers.Supports(ClusterFeature.Erasure) ? 0

@@ -276,9 +276,7 @@ internal sealed class TieringLeader : IDisposable
         {
             Start = Offset.Max(Tier.Start, _wantedStart).Value,
             HasGarbage = root.HasGarbage && (!_collector.IsIdle || _jobs.NeedsOwnManifest),
-
-            // A deposed leader's upload can arrive until the first of the repeated sweeps.
-            Erasure = _jobs.Erasures.Advance(root, isCollected: root is { HasGarbage: false, Sweep: not { AtMs: > 0, Step: 0 } }),
+            Erasure = _jobs.Erasures.Advance(root),
         };
         if (_jobs.Finish(root) is { } written)
         {
