@@ -10,7 +10,7 @@ internal static class GuessedEpochs
     /// <summary>Whether the log ends in an epoch that the replica has never reached, or a control entry's epoch is out of order with those
     /// of the records beside it. Raft cannot use such a log.</summary>
     public static bool Contradict(HardState state, PartitionLog log) => log.LastEpoch.Value > state.Epoch
-        || (log.Damage.Ranges.Count > 0 && state.Controls.Entries.Any(entry => IsOutOfOrder(entry, log)));
+        || (state.Controls.Entries.Any(entry => IsOutOfOrder(entry, log)) && IsDamaged(log));
 
     /// <summary>Lowers the commit index to the start of a damaged range at the end of the log. If the leader has another epoch there, the
     /// replica then fetches the range again, instead of stopping over a conflict with committed data.</summary>
@@ -25,6 +25,14 @@ internal static class GuessedEpochs
 
         var from = Math.Max(Offset.Max(tail.From, log.Offsets.Start).Value, state.Controls.StartOffset);
         return state with { CommitHint = Math.Min(state.CommitHint, state.Controls.RecordIndexAt(from)) };
+    }
+
+    /// <summary>A log that was closed cleanly has not been read yet. If it has only one batch, an older epoch file shows only as damage of
+    /// that batch.</summary>
+    private static bool IsDamaged(PartitionLog log)
+    {
+        log.Damage.Verify(log.Offsets.End + -1, log.Offsets.End);
+        return log.Damage.Ranges.Count > 0;
     }
 
     private static bool IsOutOfOrder(ControlEntry entry, PartitionLog log)
