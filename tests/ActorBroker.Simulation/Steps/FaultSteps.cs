@@ -176,7 +176,8 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
             Damage = isDamaged ? new DiskDamage(run.World, Nodes, served, losesUnflushed: isFlushed) : null,
         }.InjectAsync(TimeSpan.FromSeconds(step.Number(0)));
 
-        // The faults include power failures, which partitions with one or two replicas cannot always rule out as a loss.
-        if (run.Budget.HasPairs && !isFlushed) run.Budget.TopicsWithoutSpare.UnionWith(run.Cluster.Image.Topics.Keys);
+        // The faults include power failures and failed flushes, which one or two replicas cannot always rule out as a loss.
+        var hasNoSpare = run.Budget.HasPairs || Nodes.Length == 1;
+        if (hasNoSpare && !isFlushed) run.Budget.TopicsWithoutSpare.UnionWith(run.Cluster.Image.Topics.Keys);
     }
 }
