@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Akka.Streams;
 
 namespace ActorBroker.Streams.Tasks;
@@ -20,14 +21,14 @@ internal sealed class FlowOperator(string name, int batchMax, Func<IEnumerable<I
         scope.CurrentRecord = (first.Record.From, first.Record.Offset);
         try
         {
-            foreach (var result in await run(batch.Select(each => each.Record), materializer).ConfigureAwait(false))
+            foreach (var result in await RunAsync(batch, materializer).ConfigureAwait(false))
             {
                 scope.Send(result, first.TaskTimeMs);
             }
         }
         catch (Exception cause) when (batch.Length == 1)
         {
-            scope.Attempt(first.Record, _ => throw cause);
+            scope.Attempt(first.Record, _ => ExceptionDispatchInfo.Throw(cause));
         }
         catch (Exception cause) when (cause is not (OutOfMemoryException or SerializerFailedException))
         {
@@ -36,6 +37,20 @@ internal sealed class FlowOperator(string name, int batchMax, Func<IEnumerable<I
             {
                 await PassAsync(scope, [each], materializer).ConfigureAwait(false);
             }
+        }
+    }
+
+    /// <summary>Akka.Streams wraps the exception of a task only if that has failed before its stage awaits it. Errors and dead letters must
+    /// not depend on that race.</summary>
+    private async Task<OutputRecord[]> RunAsync(FlowEvent[] batch, IMaterializer materializer)
+    {
+        try
+        {
+            return await run(batch.Select(each => each.Record), materializer).ConfigureAwait(false);
+        }
+        catch (AggregateException wrapper) when (wrapper.Flatten().InnerExceptions is [var cause])
+        {
+            return await Task.FromException<OutputRecord[]>(cause).ConfigureAwait(false);
         }
     }
 }

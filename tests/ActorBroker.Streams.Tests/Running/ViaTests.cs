@@ -32,6 +32,21 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
     }
 
     [Fact]
+    public async Task A_call_that_has_failed_before_the_flow_awaits_it_is_reported_with_its_own_exception()
+    {
+        var (from, cause) = (await node.NewTopicAsync(), new FormatException("no answer"));
+        var topology = new Topology($"failed-{from}");
+        topology.Stream<string, string>(from)
+            .Via("asked", Flow.Create<Event<string, string>>().SelectAsync(8, _ => Task.FromException<Event<string, string>>(cause)))
+            .To(await node.NewTopicAsync());
+        await node.FillAsync(from, 1);
+
+        var failure = await Assert.ThrowsAsync<StreamException>(() => WithTimeout(topology.RunAsync(node.System)));
+
+        Assert.Same(cause, failure.InnerException);
+    }
+
+    [Fact]
     public async Task Flow_output_is_exactly_once_and_in_order_despite_flow_and_commit_failures()
     {
         var (from, to, bad) = (await node.NewTopicAsync(), await node.NewTopicAsync(), "42");
