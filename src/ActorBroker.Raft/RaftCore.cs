@@ -446,11 +446,7 @@ public sealed class RaftCore
     /// respond.</summary>
     public long MarkLeadership()
     {
-        if (IsQuiet)
-        {
-            Wake();
-        }
-
+        Wake();    // also while the final heartbeat is in flight, whose responses would not confirm the mark
         return _state.Now;
     }
 

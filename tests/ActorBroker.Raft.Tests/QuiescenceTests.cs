@@ -56,6 +56,16 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
+    public void A_leadership_mark_is_confirmed_at_any_step_towards_quiescence() => Assert.All(Enumerable.Range(0, 16), markAt =>
+    {
+        var (core, steps, mark) = (Leader(Options), 0, long.MaxValue);
+
+        RespondToHeartbeats(core, ticks: 32, () => mark = steps++ == markAt ? core.MarkLeadership() : mark, Two, Three);
+
+        Assert.Equal((true, true), (core.HasLedSince(mark), core.IsQuiet));
+    });
+
+    [Fact]
     public void Follower_stays_quiesced_until_its_leader_is_lost_or_sends_again()
     {
         var core = QuiescedFollower();
@@ -130,12 +140,16 @@ public sealed class QuiescenceTests
         return core;
     }
 
+    private static AppendResponse RespondToHeartbeats(RaftCore core, int ticks, params ReplicaId[] followers) =>
+        RespondToHeartbeats(core, ticks, static () => { }, followers);
+
     /// <summary>Ticks the leader. The given followers respond to its heartbeats, and quiesce on a final one.</summary>
-    private static AppendResponse RespondToHeartbeats(RaftCore core, int ticks, params ReplicaId[] followers)
+    private static AppendResponse RespondToHeartbeats(RaftCore core, int ticks, Action beforeStep, params ReplicaId[] followers)
     {
         AppendResponse? response = null;
         for (var i = 0; i < ticks; i++)
         {
+            beforeStep();
             core.Tick();
             foreach (var request in Drain(core).OfType<Send>().Select(send => send.Message).OfType<AppendRequest>()
                 .Where(request => followers.Contains(request.To)))
@@ -143,6 +157,7 @@ public sealed class QuiescenceTests
                 response = new AppendResponse(
                     request.To, One, core.Epoch, AppendOutcome.Matched, request.FromOffset, request.FromOffset, EpochHistory.None,
                     request.SentAt, IsQuiet: request.IsLast);
+                beforeStep();
                 Step(core, response);
             }
         }
