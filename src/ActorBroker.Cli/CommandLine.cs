@@ -53,7 +53,7 @@ internal static class CommandLine
                 return Ok;
             }
 
-            var parsed = root.Parse(args.Count == 0 ? ["--help"] : args);
+            var parsed = Parse(root, args.Count == 0 ? ["--help"] : args);
             var mistyped = parsed.Action is HelpAction ? null : MistypedOption(parsed, args);
             var isWrong = mistyped is not null || (parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction);
             if (isWrong) throw new UsageException(DescribeUsageError(parsed, mistyped));
@@ -195,6 +195,19 @@ internal static class CommandLine
         TopicsRepairCommand.Create(io),
         TopicsDeleteCommand.Create(io),
     };
+
+    /// <summary>The parser replaces <c>@FILE</c> with that file's words. A key can begin with <c>@</c>, and erasing another one could not
+    /// be undone, so that command takes its words as they are.</summary>
+    private static ParseResult Parse(RootCommand root, IReadOnlyList<string> args)
+    {
+        var literal = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (Erases(literal) || !args.Any(word => word.StartsWith('@'))) return literal;
+
+        var expanded = root.Parse(args);
+        return Erases(expanded) ? throw new UsageException("erase reads no arguments from a file: give them directly") : expanded;
+
+        static bool Erases(ParseResult parsed) => parsed.CommandResult.Command.Name == EraseCommand.Name;
+    }
 
     /// <summary>Finds an unknown option that the parser has accepted as a name argument. The command would otherwise create, delete or
     /// grant permissions to something of that name.</summary>

@@ -10,6 +10,8 @@ namespace ActorBroker.Cli.Erasure;
 /// <summary><c>erase TOPIC KEY…</c></summary>
 internal sealed class EraseCommand
 {
+    public const string Name = "erase";
+
     private readonly Argument<string> _topic = SharedOptions.Topic();
     private readonly Argument<string[]> _keys = new("KEY") { Description = "One or more keys, as text.", Arity = ArgumentArity.OneOrMore };
     private readonly Option<bool> _hex = OptionFactory.Flag("--hex", "The keys are given in hexadecimal, such as 0000002a.");
@@ -18,7 +20,7 @@ internal sealed class EraseCommand
     public static Command Create(CliIo io)
     {
         var it = new EraseCommand();
-        return new Command("erase", "Remove all records of keys for good. The topic needs key.index=true.")
+        return new Command(Name, "Remove all records of keys for good. The topic needs key.index=true.")
         {
             it._topic, it._keys, it._hex, it._wait,
         }.WithAction(io, it.RunAsync);
@@ -50,10 +52,15 @@ internal sealed class EraseCommand
         }
 
         ReadOnlyMemory<byte>[] keys = [.. texts.Select(text => GetCommand.KeyOf(text, context.Get(_hex)))];
+        if (await context.Admin.FindTopicAsync(topic, ct) is null)
+        {
+            throw new CliException($"topic '{topic}' does not exist, so nothing is erased: see `actorbroker topics list` and `trash list`");
+        }
+
         var erasure = await context.Admin.Keys(topic).EraseManyAsync(keys, ct);
         foreach (var (text, _) in texts.Zip(erasure.Versions).Where(each => each.Second == 0))
         {
-            await context.Io.Error.WriteLineAsync($"warning: key '{TextTable.Printable(text)}' was never written: check its spelling");
+            await context.Io.WarnAsync($"key '{TextTable.Printable(text)}' was never written: check its spelling");
         }
 
         if (waits) await erasure.WaitAsync(new Waiting(context.Io), ct);

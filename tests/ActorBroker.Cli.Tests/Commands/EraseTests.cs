@@ -20,12 +20,31 @@ public sealed class EraseTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     }
 
     [Fact]
+    public async Task A_key_that_looks_like_syntax_of_the_command_line_is_erased_and_no_other()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder["cy"];
+        await File.WriteAllTextAsync(file, "bob");
+        string[] keys = ["false", $"@{file}", $"@{folder.Name}", "@nobody", "\"bob\"", " bob", "[bob]", "bob,ann", "bob=1", "erase", "-7"];
+        (await broker.RunAsync("topics", "create", "handles", "--config", "key.index=true")).Ok();
+        var records = string.Concat(keys.Append("bob").Select(key => $"{key}|of {key}\n"));
+        (await broker.RunAsync(records, ["produce", "handles", "--key-separator", "|"])).Ok();
+
+        await File.WriteAllTextAsync(folder["command"], "erase handles");
+        await ExpectFailureAsync(2, "no arguments from a file", $"@{folder["command"]}", $"@{file}");
+        (await broker.RunAsync(["erase", "handles", .. keys, "--wait"])).Ok();
+
+        Assert.Equal("of bob\n", (await broker.RunAsync("consume", "handles", "--count", "1")).Ok().Output);
+        Assert.Equal("of bob\n", (await broker.RunAsync("get", "handles", $"@{file}")).Ok().Output);
+    }
+
+    [Fact]
     public async Task A_topic_without_an_index_and_a_mistyped_option_are_refused()
     {
         var topic = await broker.NewTopicAsync();
 
         await ExpectFailureAsync(1, "key.index=true", "erase", topic, "ann");
-        await ExpectFailureAsync(1, "missing", "erase", "missing", "ann");
+        await ExpectFailureAsync(1, "'missing' does not exist, so nothing is erased", "erase", "missing", "ann");
         await ExpectFailureAsync(2, "--dry-run", "erase", topic, "ann", "--dry-run");
     }
 
