@@ -21,6 +21,8 @@ internal sealed class DataRoutes(BrokerNode node, InternalClient client, Request
 
     public KeyRoutes Keys => _keys.Value;
 
+    public ErasureRoutes Erasures => new(node, client);
+
     public static Task RefuseOtherTopicRouteAsync(HttpContext context, HttpCaller caller, CancellationToken ct) =>
         throw HttpRefusal.NotFound(
             "Below /topics there are POST /topics/NAME; GET, PUT and DELETE /topics/NAME/keys/KEY; GET /topics/NAME/keys/KEY/history; "

@@ -1,12 +1,10 @@
 using System.Globalization;
-using System.Net;
 using System.Text;
 using System.Text.Unicode;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Authorization;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Node;
 
@@ -15,9 +13,6 @@ namespace ActorBroker.Node;
 internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
 {
     private const int HistoryDefault = 100, HistoryMax = 1000;
-
-    /// <summary>The parameter that makes the key hexadecimal. The server refuses a path with %00.</summary>
-    private const string Hex = "hex";
 
     public static bool IsConditional(HttpRequest request) => request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0;
 
@@ -32,8 +27,8 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
 
     public async Task ReadLatestAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
     {
-        var (keys, key, response) = (Readable(context, caller), KeyOf(context, fromEnd: 1), context.Response);
-        if (context.Request.Query.Keys.Any(name => name != Hex))
+        var (keys, key, response) = (Readable(context, caller), KeyPath.KeyOf(context, fromEnd: 1), context.Response);
+        if (context.Request.Query.Keys.Any(name => name != KeyPath.Hex))
         {
             throw HttpRefusal.BadRequest("A key's latest value takes only hex. For earlier ones, use /history?from=VERSION.");
         }
@@ -60,9 +55,9 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
     public async Task ReadHistoryAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
     {
         var (keys, query) = (Readable(context, caller), context.Request.Query);
-        PostedRecords.RefuseOthers(query, "from", "limit", Hex);
+        PostedRecords.RefuseOthers(query, "from", "limit", KeyPath.Hex);
         var page = await keys.ReadAsync(
-            KeyOf(context, fromEnd: 2), NumberOf(query, "from", long.MaxValue) ?? 1,
+            KeyPath.KeyOf(context, fromEnd: 2), NumberOf(query, "from", long.MaxValue) ?? 1,
             (int)(NumberOf(query, "limit", HistoryMax) ?? HistoryDefault), ct);
         var records = page.Records.Select(record => new
         {
@@ -84,11 +79,11 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
     {
         var (topic, request) = (context.Parameter("topic"), context.Request);
         TopicsRoute.DemandWrite(node.Services, caller, topic);
-        PostedRecords.RefuseOthers(request.Query, "header", Hex);
-        var headers = new QueryCollection(request.Query.Where(each => each.Key != Hex).ToDictionary());
+        PostedRecords.RefuseOthers(request.Query, "header", KeyPath.Hex);
+        var headers = new QueryCollection(request.Query.Where(each => each.Key != KeyPath.Hex).ToDictionary());
         var record = PostedRecords.ParseSingle(topic, headers, body);
-        return AppendAsync(
-            context, caller, record with { Key = KeyOf(context, fromEnd: 1), Value = HttpMethods.IsPut(request.Method) ? body : null }, ct);
+        var key = KeyPath.KeyOf(context, fromEnd: 1);
+        return AppendAsync(context, caller, record with { Key = key, Value = HttpMethods.IsPut(request.Method) ? body : null }, ct);
     }
 
     /// <summary><c>POST /topics/orders?key=17</c> with a condition.</summary>
@@ -99,36 +94,6 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         return query.ContainsKey("key") && !query.ContainsKey("batch") && !query.ContainsKey("partition")
             ? AppendAsync(context, caller, PostedRecords.ParseSingle(topic, query, body), ct)
             : throw HttpRefusal.BadRequest("If-Match and If-None-Match need one record with a key, without batch and partition.");
-    }
-
-    public async Task EraseAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
-    {
-        var (keys, key, response) = (Erasable(context, caller), KeyOf(context, fromEnd: 2), context.Response);
-        if (context.Request.Query.Keys.Any(name => name != Hex) || IsConditional(context.Request))
-        {
-            throw HttpRefusal.BadRequest("An erasure takes no condition, and only hex. To wait, poll the address in its Location header.");
-        }
-
-        caller.Audit("DeleteRecords", $"{keys.Topic}: erase 1 key", refusal: null);
-        var erasure = await keys.EraseAsync(key, ct: ct);
-        var status = $"/topics/{keys.Topic}/erasures/{erasure.Id}";
-        (response.StatusCode, response.Headers.Location) = (StatusCodes.Status202Accepted, status);
-        await response.WriteAsJsonAsync(
-            new { Version = erasure.Versions[0], Status = status, erasure.OtherCopies }, HttpApi.Json, context.RequestAborted);
-    }
-
-    public async Task CheckErasureAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
-    {
-        try
-        {
-            var pending = await Erasable(context, caller).GetErasure(context.Parameter("id")).GetPendingAsync(ct);
-            context.Response.Headers.CacheControl = "no-store";
-            await context.Response.WriteAsJsonAsync(new { Complete = pending.Count == 0, pending }, HttpApi.Json, context.RequestAborted);
-        }
-        catch (FormatException malformed)
-        {
-            throw HttpRefusal.BadRequest(malformed.Message);
-        }
     }
 
     private static string TagOf(long version) => string.Create(CultureInfo.InvariantCulture, $"\"{version}\"");
@@ -149,28 +114,6 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max ? number
         : throw HttpRefusal.BadRequest($"{name}={text} is not a number from 1 to {max}.");
 
-    /// <summary>Decodes the raw path, because the server's decoding cannot tell %2F from %252F, and loses bytes that are not
-    /// UTF-8.</summary>
-    private static byte[] KeyOf(HttpContext context, int fromEnd)
-    {
-        var segments = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].TrimEnd('/').Split('/');
-        if (segments.Length <= fromEnd + 1 || segments[^(fromEnd + 1)] != "keys" || segments[^fromEnd] is "." or "..")
-        {
-            throw HttpRefusal.BadRequest("The path must be /topics/NAME/keys/KEY, without the segments . and ..");
-        }
-
-        if (context.Request.Query.TryGetValue(Hex, out var flag))
-        {
-            var digits = segments[^fromEnd];
-            return flag.ToString() is not ("" or "true") ? throw HttpRefusal.BadRequest($"Write ?{Hex} without a value, or leave it out.")
-                : digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? Convert.FromHexString(digits)
-                : throw HttpRefusal.BadRequest("The key is not hexadecimal. Write two digits for each byte, such as 0000002a.");
-        }
-
-        var escaped = Encoding.UTF8.GetBytes(segments[^fromEnd].Replace("+", "%2B", StringComparison.Ordinal));
-        return WebUtility.UrlDecodeToBytes(escaped, 0, escaped.Length);
-    }
-
     private static bool? IsBase64(ReadOnlyMemory<byte>? bytes) => bytes is { } some && !Utf8.IsValid(some.Span) ? true : null;
 
     private static string? TextOf(ReadOnlyMemory<byte>? bytes) => bytes is not { } some ? null
@@ -183,13 +126,6 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
     {
         var topic = context.Parameter("topic");
         caller.Demand("ReadKey", new RequiredPermission(AccessOperation.Read, ResourceKind.Topic, topic));
-        return KeysOf(topic);
-    }
-
-    private KeyStore Erasable(HttpContext context, HttpCaller caller)
-    {
-        var topic = context.Parameter("topic");
-        caller.Demand("DeleteRecords", new RequiredPermission(AccessOperation.Delete, ResourceKind.Topic, topic));
         return KeysOf(topic);
     }
 

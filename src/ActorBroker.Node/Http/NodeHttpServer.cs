@@ -105,8 +105,8 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         routes.MapGet("/topics/{topic}/keys/{key}", Data(data => data.Keys.ReadLatestAsync));
         routes.MapGet("/topics/{topic}/keys/{key}/history", Data(data => data.Keys.ReadHistoryAsync));
         routes.MapMethods("/topics/{topic}/keys/{key}", [HttpMethods.Put, HttpMethods.Delete], Data(data => data.WriteKeyAsync));
-        routes.MapPost("/topics/{topic}/keys/{key}/erase", Data(data => data.Keys.EraseAsync));
-        routes.MapGet("/topics/{topic}/erasures/{id}", Data(data => data.Keys.CheckErasureAsync));
+        routes.MapPost("/topics/{topic}/keys/{key}/erase", Data(data => data.Erasures.EraseAsync));
+        routes.MapGet("/topics/{topic}/erasures/{id}", Data(data => data.Erasures.CheckAsync));
         routes.Map("/topics/{**rest}", Data(_ => DataRoutes.RefuseOtherTopicRouteAsync));
 #pragma warning restore ASP0022
         foreach (var root in DataRoutes.RegistryRoots)
