@@ -52,7 +52,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     {
         (_self, _storage, _image, _reader) = (self, storage, image, new SegmentFileReader(storage.Files, storage.Disposal.Trash));
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
-        Receive<EraseCopies>(request => Sender.Tell(new ErasureChecked(request.Id, Erase(request)), ActorRefs.NoSender));
+        Receive<EraseCopies>(request => Sender.Tell(Erase(request), ActorRefs.NoSender));
         Receive<CollectTick>(_ => Collect());
         Receive<TrashChanged>(_ =>
         {
@@ -72,25 +72,28 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     private bool Holds(Guid topicId, int number) =>
         _image.Current.Topic(topicId)?.Partitions.ElementAtOrDefault(number)?.IsWith(_self) == true;
 
-    private string? Erase(EraseCopies request)
+    private ErasureChecked Erase(EraseCopies request)
     {
         var ((_, topicId, name, receipts), keys) = (request, new ErasedKeys());
         var id = (topicId, name.Partition, KeyHash.Of(receipts));
         if (_erasers.Count >= ErasersMax) _erasers.Clear();
         _erasers.TryAdd(id, new TrashEraser(_storage, topicId, name));
+        var (eraser, rewrittenBefore) = (_erasers[id], _erasers[id].RewrittenFiles);
         keys.Map(receipts, Offset.Zero);
         _reader.ForgetPositions();
         _storage.Bucket.Cache.Forget(each => RemoteObjects.PartitionOf(each) == (topicId, name.Partition));
         try
         {
-            return !Holds(topicId, name.Partition) && _storage.Files.FolderExists(_storage.FolderOf(name))
+            return Reply(!Holds(topicId, name.Partition) && _storage.Files.FolderExists(_storage.FolderOf(name))
                 ? "the node is deleting its former replica"
-                : _erasers[id].Advance(keys);
+                : eraser.Advance(keys));
         }
         catch (LogIOException cause)
         {
-            return cause.Message;
+            return Reply(cause.Message);
         }
+
+        ErasureChecked Reply(string? pending) => new(request.Id, pending, eraser.RewrittenFiles - rewrittenBefore);
     }
 
     private void Collect()

@@ -95,6 +95,7 @@ public sealed class ErasureTests(KeyNode node) : IClassFixture<KeyNode>
 
         Assert.Empty(FilesWith("trashed secret"));
         Assert.Contains(".removed", Assert.Single(FilesWith("trashed order")), StringComparison.Ordinal);
+        await Eventually.TrueAsync(() => FilesWith("shortened-0: erase keys in 1 file of the trash", "audit").Length == 1);
         await node.Admin.DeleteTopicAsync("shortened");
     }
 
@@ -135,7 +136,13 @@ public sealed class ErasureTests(KeyNode node) : IClassFixture<KeyNode>
         await (await keys.EraseAsync(key, throughVersion)).WaitAsync(ct: timeout.Token);
     }
 
-    private string[] FilesWith(string text) => Array.FindAll(Directory.GetFiles(node.Folder, "*.log*", SearchOption.AllDirectories), path =>
+    private string[] FilesWith(string text, string? folder = null) => Array.FindAll(
+        folder is null
+            ? Directory.GetFiles(node.Folder, "*.log*", SearchOption.AllDirectories)
+            : Directory.GetFiles(Path.Combine(node.Folder, folder)),
+        path => Contains(path, text));
+
+    private static bool Contains(string path, string text)
     {
         try
         {
@@ -146,5 +153,5 @@ public sealed class ErasureTests(KeyNode node) : IClassFixture<KeyNode>
         {
             return false;
         }
-    });
+    }
 }

@@ -14,6 +14,7 @@ public sealed class KeyNode : IAsyncLifetime
         broker.partition.key-index-memory = 256 KiB
         broker.storage.retention-check-interval = 200ms
         broker.cluster.trash-retention = 1h
+        broker.security { audit = on, audit-topic = "" }
         """;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-keys-");

@@ -15,7 +15,8 @@ namespace ActorBroker.Partitions.Maintenance;
 internal sealed record CheckErasure(RequestId Id, IReadOnlyList<(Offset Offset, LeaderEpoch Epoch)> Batches) : IPartitionMessage;
 
 /// <param name="Pending">Why erased records may still be stored; null if they are gone.</param>
-internal sealed record ErasureChecked(RequestId Id, string? Pending) : IPartitionMessage, IReply;
+/// <param name="RewrittenFiles">The files of the trash from which this request has removed records.</param>
+internal sealed record ErasureChecked(RequestId Id, string? Pending, int RewrittenFiles = 0) : IPartitionMessage, IReply;
 
 /// <summary>Begins the passes that remove erased keys from a leader's or follower's log, and queues their steps with the cleaner.</summary>
 /// <remarks>Owner: <see cref="LogMaintenance"/>.</remarks>

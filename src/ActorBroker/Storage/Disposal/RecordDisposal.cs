@@ -35,7 +35,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Whether an operator has ended a suspension since the node's start, and so has given up what was newer.</summary>
     public bool HasAcceptedRollback { get; private set; }
 
-    /// <summary>Changes when erased records have left a partition. Whoever caches records in memory drops them then.</summary>
+    /// <summary>Changes when erased records have left a partition. Caches of records in memory are emptied then.</summary>
     public int ErasurePasses => Volatile.Read(ref _erasurePasses);
 
     public void OnErasurePassEnded() => Interlocked.Increment(ref _erasurePasses);

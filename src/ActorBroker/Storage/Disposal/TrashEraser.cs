@@ -19,6 +19,9 @@ internal sealed class TrashEraser(NodeStorage storage, Guid topicId, TopicPartit
     private readonly Dictionary<string, bool> _isIntact = [];
     private long _bytes;
 
+    /// <summary>The files that have lost records so far.</summary>
+    public int RewrittenFiles { get; private set; }
+
     private ILogFiles Files => storage.Files;
 
     /// <param name="keys">The same in each call.</param>
@@ -70,6 +73,7 @@ internal sealed class TrashEraser(NodeStorage storage, Guid topicId, TopicPartit
         Files.DeleteFile(Path.ChangeExtension(path, ".index"));
         Files.DeleteFile(Path.ChangeExtension(path, ".timeindex"));
         Files.Rename(temporary, path);
+        RewrittenFiles++;
         Files.FlushFolder(Path.GetDirectoryName(path)!);
         return true;
     }

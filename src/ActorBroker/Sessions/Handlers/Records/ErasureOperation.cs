@@ -66,6 +66,7 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
                 break;
             case ErasureChecked progress:
                 Result.Reason = progress.Pending;
+                if (progress.RewrittenFiles > 0) AuditRewrite(progress.RewrittenFiles);
                 break;
             case ErasureRefused refused:
                 Refuse(refused.IsTransient ? ErrorCode.OffsetNotAvailable : ErrorCode.InvalidRequest, refused.Reason);
@@ -161,6 +162,10 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
             Result.Reason = "the replica is offline";
         }
     }
+
+    /// <summary>A node with only a trash cannot tell whether the leader has issued the receipt, and audited that erasure.</summary>
+    private void AuditRewrite(int files) =>
+        Request.Audit(nameof(ApiKey.DeleteRecords), $"{_copies!.Name}: erase keys in {MessageFormat.Count(files, "file")} of the trash");
 
     private void Refuse(ErrorCode error, string? reason)
     {
