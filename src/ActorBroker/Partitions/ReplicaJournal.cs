@@ -49,7 +49,7 @@ internal sealed class ReplicaJournal(PartitionActor actor)
             : _stored is null ? null
             : Decode(_stored);
         DurableTerm = Math.Max(DurableTerm, stored?.Epoch ?? 0);
-        Facts = summary is null ? stored?.Facts : new ReplicaFacts(Log: null, summary.Log.Remote?.Encode(), Flushing.BeforeAck);
+        Facts = summary is null ? stored?.Facts : new ReplicaFacts(summary.LogFacts, summary.Log.Remote?.Encode(), Flushing.BeforeAck);
         return new RecoveringState(actor, stored, summary);
     }
 

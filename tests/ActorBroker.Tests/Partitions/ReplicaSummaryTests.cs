@@ -27,4 +27,17 @@ public sealed class ReplicaSummaryTests
         Assert.Equal(Fixture, Convert.ToHexString(decoded.Encode()));
         Assert.Equal((202, log), (decoded.EndIndex, decoded.Log));
     }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("000A0B")]
+    public void The_facts_of_format_7_precede_the_rest(string tail)
+    {
+        var stored = "FFFFFFFFFFFFFFFFFF01" + "04" + "0080FF" + tail + Fixture;
+
+        var decoded = ReplicaSummary.Decode(Convert.FromHexString(stored));
+
+        Assert.Equal([0x00, 0x80, 0xFF], decoded.LogFacts!);
+        Assert.Equal(stored, Convert.ToHexString(decoded.Encode()));
+    }
 }

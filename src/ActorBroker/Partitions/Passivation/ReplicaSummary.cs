@@ -13,7 +13,9 @@ namespace ActorBroker.Partitions.Passivation;
 /// All that a passivated replica needs to vote and to answer heartbeats. It is the replica's state in the journal from after its log is
 /// closed until before that log changes again, so it is also valid after a crash.
 /// <code>
-/// summary     tail, if known | incarnation | hard state | Raft log | log | cleaned to | tombstones max | the remote root, if there is one
+/// summary     facts, if any | tail, if known | incarnation | hard state | Raft log | log | cleaned to | tombstones max
+///             | the remote root, if there is one
+/// facts       -2, which is no incarnation | length | the bytes as they are (format 7)s max | the remote root, if there is one
 /// tail        -1, which is no incarnation | uncompacted bytes | since ms
 /// hard state  epoch | count (0 or 1), vote | commit | count, memberships | power cuts | loss epoch | controls
 /// controls    start offset | dropped | count, (offset | epoch)
@@ -33,7 +35,11 @@ internal sealed record ReplicaSummary(
     /// <summary>The topic was not compacted when the replica was passivated.</summary>
     public const long NotCompacted = -1;
 
-    private const long UncompactedTailPrefix = -1;
+    private const long UncompactedTailPrefix = -1, FactsPrefix = -2;
+
+    /// <summary><see cref="PartitionLog.Facts"/>, which include the producers of deleted segments. Summaries stay in memory, so only a
+    /// tiered log has them: it still has those records, and would store their retries twice.</summary>
+    public byte[]? LogFacts { get; init; }
 
     /// <summary>The log has never had a record, and needs no folder.</summary>
     public bool IsEmpty => RaftLog.End == 0;
@@ -64,6 +70,8 @@ internal sealed record ReplicaSummary(
     {
         Check.That(Hard is { StartingOver: null, Power.MayLackTail: false });
         var bytes = new List<byte>(capacity: 64);
+        Write(LogFacts is null ? [] : [FactsPrefix, LogFacts.Length]);
+        bytes.AddRange(LogFacts ?? []);
         Write(Log.Uncompacted is { } tail ? [UncompactedTailPrefix, tail.Bytes, tail.SinceMs] : []);
         Write(Incarnation, Hard.Epoch);
         WriteReplicas(Hard.Vote is { } vote ? [vote] : []);
@@ -118,7 +126,8 @@ internal sealed record ReplicaSummary(
     public static ReplicaSummary Decode(byte[] bytes)
     {
         var at = 0;
-        UncompactedTail? tail = bytes[0] == UncompactedTailPrefix + 1 && Long() == UncompactedTailPrefix ? new(Long(), Long()) : null;
+        var facts = TrySkip(FactsPrefix) ? Bytes(Int()) : null;
+        UncompactedTail? tail = TrySkip(UncompactedTailPrefix) ? new(Long(), Long()) : null;
         var (incarnation, epoch, vote, commit) = (Int(), Int(), Replicas(), Long());
         var memberships = ImmutableArray.CreateBuilder<MembershipAt>(Int());
         while (memberships.Count < memberships.Capacity)
@@ -144,7 +153,19 @@ internal sealed record ReplicaSummary(
         var log = new PassivatedLog(new(epoch), new(Long()), new(Int()), new Offset(Long()), Long(), Long(), Long(), IsNew: false);
         var (cleanedTo, tombstonesMax) = (Long(), Long());
         log = log with { Uncompacted = tail, Remote = at == bytes.Length ? null : RemoteRoot.Decode(bytes[at..]) };
-        return new(incarnation, hard, new LogState(start, end, epochs.MoveToImmutable()), log, cleanedTo, tombstonesMax);
+        return new(incarnation, hard, new LogState(start, end, epochs.MoveToImmutable()), log, cleanedTo, tombstonesMax)
+        {
+            LogFacts = facts,
+        };
+
+        bool TrySkip(long prefix)
+        {
+            var before = at;
+            if (Long() != prefix) at = before;
+            return at > before;
+        }
+
+        byte[] Bytes(int length) => bytes[at..(at += length)];
 
         ReplicaId[] Replicas()
         {

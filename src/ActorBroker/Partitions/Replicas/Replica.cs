@@ -577,7 +577,10 @@ internal sealed class Replica : IReplicatedLogHost
         var closed = PassivatedLog.Of(Log, Raft.IsLeader ? new LeaderEpoch(Raft.Epoch) : LeaderEpoch.None, Tier.Root, _actor.Topic);
         var (cleanedTo, tombstonesMax) =
             _actor.Topic.IsCompacted ? (Log.CleanedTo.Value, Maintenance.TombstonesMax.Value) : (ReplicaSummary.NotCompacted, 0);
-        var summary = new ReplicaSummary(Raft.Self.Incarnation, Raft.HardState, Raft.LogState, closed, cleanedTo, tombstonesMax);
+        var summary = new ReplicaSummary(Raft.Self.Incarnation, Raft.HardState, Raft.LogState, closed, cleanedTo, tombstonesMax)
+        {
+            LogFacts = Tier.Root is not null && PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts) ? Log.Facts : null,
+        };
         if (!summary.IsStable(Assignment))
         {
             return false;
