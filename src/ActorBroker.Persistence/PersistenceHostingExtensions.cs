@@ -1,4 +1,5 @@
 using ActorBroker.Persistence;
+using ActorBroker.Persistence.Journal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
@@ -101,9 +102,12 @@ public static class PersistenceHostingExtensions
             .WithJournal(new BrokerJournalOptions(identifier), journal)
             .WithSnapshot(new BrokerSnapshotOptions(identifier))
             .AddHocon(BrokerReadJournal.DefaultConfiguration(), HoconAddMode.Append)
-            .StartActors((system, _, services) =>
+            .StartActors((system, registry, services) =>
             {
                 ClientConfiguration.ClientOf(system, services.GetService<IConfiguration>());
+
+                // If the journal failed to start instead, entities would only time out.
+                _ = new SkippedEvents(system.Settings.Config.GetConfig($"akka.persistence.journal.{identifier}"), name, system.Log);
 
                 // This is no error, because tests replace an application's name in this way.
                 if (system.Settings.Config.GetString(setting) is var actual && actual != name)

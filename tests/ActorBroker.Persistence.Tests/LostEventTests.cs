@@ -72,6 +72,15 @@ public sealed class LostEventTests(BrokerFixture broker)
     }
 
     [Fact]
+    public async Task A_malformed_entry_fails_the_start_of_the_application()
+    {
+        var failure = await Assert.ThrowsAsync<Akka.Configuration.ConfigurationException>(() => broker.StartAsync(
+            settings: """akka.persistence.journal.actorbroker.skip-events = ["a-2"]"""));
+
+        Assert.Matches("skip-events has \"a-2\".*ID:7", failure.Message);
+    }
+
+    [Fact]
     public async Task Deleted_events_may_leave_the_topic()
     {
         await using var app = await broker.StartAsync();
