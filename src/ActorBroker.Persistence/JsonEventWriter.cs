@@ -12,7 +12,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Persistence;
 
 /// <summary>Writes an event only if its data can be read back. It judges values and not types, because a type whose unsupported member is
-/// never set works. A lost comparer, or a lost field that may be a cache, only causes a warning.</summary>
+/// never set works. A lost comparer, invalid text, or a lost field that may be a cache, only causes a warning.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class JsonEventWriter
 {
@@ -53,6 +53,7 @@ internal sealed class JsonEventWriter
                 _ = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), _comparing);
             }
 
+            if (InvalidText.In(value, bytes) is { } invalid) WarnOnce(invalid);
             return bytes;
         }
         catch (NotSupportedException loss)

@@ -3,6 +3,8 @@ using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Hosting;
+using Akka.Actor;
+using Akka.Event;
 
 namespace ActorBroker.Persistence.Tests;
 
@@ -70,6 +72,20 @@ public sealed class JsonEventTests(BrokerFixture broker)
         await app.WriteAsync("a", new Computed(1));
 
         Assert.Equal([new Computed(1)], (await app.RecoverAsync("a")).Replayed);
+    }
+
+    [Fact]
+    public async Task A_truncated_emoji_causes_a_warning_with_its_member_and_valid_text_causes_none()
+    {
+        await using var app = await broker.StartAsync(
+            settings: "akka.loglevel = WARNING", more: akka => akka.WithJsonEvents(typeof(Sku), typeof(Card)));
+        using var inbox = Inbox.Create(app.System);
+        app.System.EventStream.Subscribe(inbox.Receiver, typeof(Warning));
+
+        await app.WriteAsync("a", new Sku("\uFFFD\U0001F375"), new Card(1, "\U0001F375"[..1]));
+
+        var warning = inbox.ReceiveWhere(each => $"{each}".Contains("surrogate", StringComparison.Ordinal), Application.Limit);
+        Assert.Matches(@"Card.*\$\.Number", $"{warning}");
     }
 
     private Task<Application> StartAsync(IEnumerable<object> events) =>
