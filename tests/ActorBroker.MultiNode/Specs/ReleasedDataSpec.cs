@@ -20,6 +20,7 @@ public sealed class ReleasedDataSpec
     private const string ReleaseCandidateZip = $"{Prefix}1.0.0-rc.1.zip";
     private const string Reminders = "reminders";
     private const string Accounts = "accounts";
+    private const string People = "people";
     private const int Partitions = 2;
     private const int Orders = 40;
     private static readonly TopicPartition Payments = new("payments", 0);
@@ -43,6 +44,7 @@ public sealed class ReleasedDataSpec
             await WithNodeAsync(data, WriteAsync);
             await WithNodeAsync(data, WriteKeysAsync);
             await WithNodeAsync(data, WriteNewerAsync);
+            await WithNodeAsync(data, WriteErasuresAsync);
 
             // The reserves only occupy space, with megabytes of random bytes that no archive can shrink.
             foreach (var reserve in new DirectoryInfo(data).GetFiles("*.reserve"))
@@ -68,8 +70,8 @@ public sealed class ReleasedDataSpec
         await ZipFile.ExtractToDirectoryAsync(typeof(ReleasedDataSpec).Assembly.GetManifestResourceStream(release)!, data);
         string[] topics = release == ReleaseCandidateZip
             ? ["orders", "payments", "state"]
-            : ["__connect.main.descriptions", .. HasKeyIndex(release) ? [Accounts] : Array.Empty<string>(),
-                "orders", "payments", Reminders, "state"];
+            : ["__connect.main.descriptions", .. IsAtLeast(release, 1, 3) ? [Accounts] : Array.Empty<string>(),
+                "orders", "payments", .. IsAtLeast(release, 1, 4) ? [People] : Array.Empty<string>(), Reminders, "state"];
         await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));
         await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));    // rereads what this version stored
         if (release != ReleaseCandidateZip)
@@ -77,14 +79,19 @@ public sealed class ReleasedDataSpec
             await WithNodeAsync(data, VerifyNewerAsync);
         }
 
-        if (HasKeyIndex(release))
+        if (IsAtLeast(release, 1, 3))
         {
             await WithNodeAsync(data, VerifyKeysAsync);
         }
+
+        if (IsAtLeast(release, 1, 4))
+        {
+            await WithNodeAsync(data, VerifyErasuresAsync);
+        }
     }
 
-    private static bool HasKeyIndex(string release) =>
-        System.Version.Parse(Path.GetFileNameWithoutExtension(release).Split('-')[1]) >= new Version(1, 3);
+    private static bool IsAtLeast(string release, int major, int minor) =>
+        System.Version.Parse(Path.GetFileNameWithoutExtension(release).Split('-')[1]) >= new Version(major, minor);
 
     private static async Task WithNodeAsync(string data, Func<BrokerClient, BrokerAdmin, Task> work)
     {
@@ -205,6 +212,35 @@ public sealed class ReleasedDataSpec
         Assert.Null(await accounts.GetAsync(closed));
         await Assert.ThrowsAsync<VersionConflictException>(() => accounts.AppendAsync(closed, 0, [new KeyValue(open)]));
         Assert.Equal(2, (await accounts.AppendAsync(closed, 1, [new KeyValue(open)])).Version);
+    }
+
+    /// <summary>The first erasure is applied. The second one is still pending when the node stops.</summary>
+    private static async Task WriteErasuresAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        await admin.CreateTopicAsync(
+            new NewTopic(People, Configs: new Dictionary<string, string> { ["key.index"] = "true", ["retention.ms"] = "-1" }));
+        var people = client.Keys(People);
+        foreach (var name in Array.ConvertAll<string, byte[]>(["ann", "bob", "cy"], Encoding.UTF8.GetBytes))
+        {
+            await people.AppendAsync(name, 0, [new KeyValue(name)]);
+        }
+
+        await (await people.EraseAsync("ann"u8.ToArray())).WaitAsync();
+        await people.EraseAsync("bob"u8.ToArray());
+        Assert.Equal(["bob", "cy"], (await ReadAsync(client, [new(People, 0)])).Select(record => record.Key));
+    }
+
+    private static async Task VerifyErasuresAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        foreach (var name in (string[])["ann", "bob"])
+        {
+            var page = await client.Keys(People).ReadAsync(Encoding.UTF8.GetBytes(name));
+            Assert.Equal((1, 1, 0), (page.Version, page.ErasedVersion, page.Records.Count));
+        }
+
+        using var timeout = new CancellationTokenSource(Cluster.TimeLimit);
+        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        while (await ReadAsync(client, [new(People, 0)]) is not [{ Value: "cy" }]) await pause.WaitForNextTickAsync(timeout.Token);
     }
 
     private static async Task PayAsync(BrokerClient client, string value, bool isCommitted)
