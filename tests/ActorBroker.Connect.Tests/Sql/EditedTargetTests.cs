@@ -16,8 +16,12 @@ public sealed class EditedTargetTests(PostgresServer server, SharedHarness share
         var user = await StartAsync(capture);
 
         await capture.RunAsync(sql);
+        await capture.ValuesAsync("t", rows);
 
         await user.FollowAllAsync(alarm, () => capture.RunAsync("TRUNCATE copy"));
+
+        // A row that the snapshot sends again during the comparison would not be compared.
+        await capture.ValuesAsync("t", 2 * rows);
         await user.ExpectEqualAsync(rows);
     }
 
