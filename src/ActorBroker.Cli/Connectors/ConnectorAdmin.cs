@@ -3,7 +3,6 @@ extern alias Connect;
 using System.CommandLine;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Client.Wire;
 using Connect::ActorBroker.Connect.Running;
 
 namespace ActorBroker.Cli.Connectors;
@@ -68,17 +67,9 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         var before = await catalog.ReadPositionsAsync(old, ct: context.Cancellation);
         connector = await WithSettingsAsync(connector, old);
         if (accepted is not null) await EndLossesAsync(connector, old, accepted.Keys);
-        var inherited = connector.Lineage == old.Lineage ? [] : SinkReset.Inherit(before);
-        if (inherited.Count > 0)
-        {
-            // The losses must be stored before a worker can start with the new offsets.
-            connector = connector with { Lineage = ClientSetup.Of((await context.ClientAsync()).System).NewId().ToString("N")[..8] };
-            await WriteAsync(connector, inherited);
-        }
-
         var (stored, error) = await PutAsync(connector);
         var isUndone = error is not null && (stored.Lineage != old.Lineage
-            ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).Keys.All(inherited.ContainsKey)
+            ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).IsEmpty
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
         if (isUndone) await UndoAsync(old, before.GetValueOrDefault(KnownLosses.Stop), accepted ?? []);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);
@@ -90,7 +81,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
     }
 
     public async Task<Dictionary<string, string>> LossesAsync(ConnectorDescription connector) =>
-        (await catalog.ReadPositionsAsync(connector, waitsForTransactions: true, context.Cancellation))
+        (await (await CopiesOfAsync(connector)).ReadWithOffsetsAsync(waitsForTransactions: true, context.Cancellation))
         .Where(offset => KnownLosses.IsLoss(offset.Key)).ToDictionary();
 
     public async Task DeleteAsync(ConnectorDescription connector)
@@ -129,13 +120,15 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
                 + $"{context.Admin.Options.RequestTimeout.TotalSeconds:0} s: check that its worker runs, or raise --timeout");
         }
 
-        foreach (var name in names) await catalog.PositionsOf(connector).WriteAsync(name, null, context.Cancellation);
+        var copies = await CopiesOfAsync(connector);
+        foreach (var name in names) await copies.WriteWithOffsetAsync(name, null, context.Cancellation);
     }
 
     /// <param name="stop">From before the change. One that the new settings caused says nothing about the server of the old ones.</param>
     private async Task UndoAsync(ConnectorDescription old, string? stop, Dictionary<string, string> accepted)
     {
-        await WriteAsync(old, accepted);
+        var copies = await CopiesOfAsync(old);
+        foreach (var (name, text) in accepted) await copies.WriteWithOffsetAsync(name, text, context.Cancellation);
         if (stop is null && !accepted.ContainsKey(KnownLosses.Stop) && (await LossesAsync(old)).ContainsKey(KnownLosses.Stop))
         {
             await EndLossesAsync(old, old, [KnownLosses.Stop]);
@@ -144,10 +137,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         await catalog.PutAsync(old, context.Cancellation);
     }
 
-    private async Task WriteAsync(ConnectorDescription connector, Dictionary<string, string> offsets)
-    {
-        foreach (var (name, value) in offsets) await catalog.PositionsOf(connector).WriteAsync(name, value, context.Cancellation);
-    }
+    private async Task<LossCopies> CopiesOfAsync(ConnectorDescription connector) => new(await context.ClientAsync(), catalog, connector);
 
     private async Task<bool> TryPauseAsync(ConnectorDescription connector)
     {

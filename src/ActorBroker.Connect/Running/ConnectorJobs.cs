@@ -26,6 +26,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     private const int ReasonLengthMax = 2000;
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
     private readonly SourceResources _resources = new(workerContext.Client, workerContext.Catalog, description);
+    private readonly LossCopies _copies = new(workerContext.Client, workerContext.Catalog, description);
 
     /// <summary>Runs the connector, or cleans up after it if its goal is deletion.</summary>
     public async Task RunAsync(Action<Progressed> onProgress, CancellationToken ct)
@@ -41,6 +42,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
             }
 
             if (offsets.ContainsKey(SourceResources.Name)) await _resources.StoreAsync(null, ct);
+            await _copies.DeleteAsync(ct);
             await workerContext.Catalog.ForgetAsync(description, ct);
             return;
         }
@@ -51,7 +53,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
             await transactions.TakeOverAsync(ct);
             await (connector is SourceConnector source ? RunSourceAsync(source, common, transactions, ct)
                 : connector is SelfRunningConnector selfRunning ? selfRunning.RunAsync(transactions, ct)
-                : new SinkRun(workerContext, (SinkConnector)connector, common, transactions).RunAsync(ct));
+                : new SinkRun(workerContext, (SinkConnector)connector, common, transactions, _copies).RunAsync(ct));
         });
     }
 
@@ -64,8 +66,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
 
         // A paused connector never reports newer offsets, so the read must wait for its last transaction to finish.
         var isPaused = description.Goal == ConnectorGoal.Pause;
-        offsets ??= await _resources.AddToAsync(
-            await workerContext.Catalog.ReadPositionsAsync(description, isPaused, limit.Token), limit.Token);
+        offsets ??= await _resources.AddToAsync(await _copies.ReadWithOffsetsAsync(isPaused, limit.Token), limit.Token);
         LagMeasured measured = new(null, offsets);
         var storesLosses = false;
         try
@@ -89,7 +90,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         if (!storesLosses || !measured.Positions!.Keys.Any(KnownLosses.IsLoss)) return measured;
 
         // Another task may have ended the loss.
-        var latest = task.Count == 1 ? measured.Positions : await workerContext.Catalog.ReadPositionsAsync(description, true, ct);
+        var latest = task.Count == 1 ? measured.Positions : await _copies.ReadWithOffsetsAsync(waitsForTransactions: true, ct);
         return measured with { Losses = KnownLosses.AlarmOf(description.Name, latest) };
     }
 

@@ -211,7 +211,7 @@ internal sealed class SinkChecks(
 
         foreach (var partition in partitions) Losses.Raise(loss.Cause, partition, failure.Message);
         foreach (var note in SinkRun.SinkStateOf(offsets.All).Keys.Where(loss.Invalidates)) offsets.Deferred[SinkStatePrefix + note] = null;
-        await transactions.StoreAsync([], [], offsets.Deferred, ct);
+        await offsets.StoreAsync(ct);
         return failure;
     }
 }

@@ -15,7 +15,8 @@ namespace ActorBroker.Connect.Running;
 /// the task count that wrote them; <c>note NAME</c>, an entry of the sink's state; <c>stopped orders-3</c> and
 /// <c>checked orders-3</c>, alarms; <c>truncated orders-3</c>, the time of the last truncate event. All tasks share one set of entries, and
 /// each writes those of its partitions.</remarks>
-internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions)
+internal sealed class SinkRun(
+    WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions, LossCopies copies)
 {
     /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
     private const string CreatedByFirstReleaseKey = "created by 1.0";
@@ -26,7 +27,7 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
     private readonly SinkBatching _batching = sink.Batching;
     private readonly TimeProvider _clock = workerContext.Options.Clock;
     private readonly SinkInput _input = new(new RecordCodecs(workerContext.Client), common, sink.DecodesRecords, sink.KeepsCurrentRows);
-    private readonly SinkOffsets _offsets = new(transactions, workerContext.Options.Clock);
+    private readonly SinkOffsets _offsets = new(transactions, copies, workerContext.Options.Clock);
 
     private SinkChecks Checks => field ??= new(workerContext, sink, common, transactions, _offsets);
 
@@ -69,6 +70,7 @@ internal sealed class SinkRun(WorkerContext workerContext, SinkConnector sink, C
         await transactions.FenceOtherTasksAsync(ct);
         if (!_offsets.All.IsEmpty && !_offsets.All.ContainsKey(ConnectorTask.Setting)) _offsets.Deferred[CreatedByFirstReleaseKey] = "true";
         _offsets.Deferred[ConnectorTask.Setting] = $"{transactions.AssignedTask.Count}";
+        await _offsets.InheritLossesAsync(ct);
         await Checks.OpenAsync(ct);
         Truncates.Resume(Checks.Active);
         while (true)
