@@ -14,7 +14,7 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
 {
     private const string OwnerField = "waiting";
 
-    /// <summary>Saves most collections a query for each batch.</summary>
+    /// <summary>Saves most batches a query. Another task's documents matter only after a delete.</summary>
     private bool _mayHaveAny = true;
 
     public bool HasCollation { get; init; }
@@ -23,7 +23,7 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
     public bool Concerns(RowChange row, BsonValue id)
     {
         var isAmbiguous = HasCollation || HasTypedNumbers(row, id);
-        _mayHaveAny |= isAmbiguous;
+        _mayHaveAny |= isAmbiguous && row.Action == RowAction.Delete;
         return isAmbiguous;
     }
 
@@ -59,8 +59,12 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
         (await positions.Find(EntryOf(row, id)).FirstOrDefaultAsync(ct))?[Document].AsBsonDocument
         ?? await target.Find(ExactFilterOf(row, id)).FirstOrDefaultAsync(ct);
 
-    public WriteModel<BsonDocument> Put(RowChange row, BsonDocument document) =>
-        new ReplaceOneModel<BsonDocument>(EntryOf(row, document[Id]), new(OwnerField, owner) { [Document] = document }) { IsUpsert = true };
+    public WriteModel<BsonDocument> Put(RowChange row, BsonDocument document)
+    {
+        _mayHaveAny = true;
+        BsonDocument entry = new(OwnerField, owner) { [Document] = document };
+        return new ReplaceOneModel<BsonDocument>(EntryOf(row, document[Id]), entry) { IsUpsert = true };
+    }
 
     public WriteModel<BsonDocument> Remove(IEnumerable<(RowChange Row, BsonValue Id)> keys) => new DeleteManyModel<BsonDocument>(
         new BsonDocument(Id, new BsonDocument("$in", new BsonArray(keys.Select(key => EntryOf(key.Row, key.Id)[Id])))));
