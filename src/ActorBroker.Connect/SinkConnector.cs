@@ -49,7 +49,7 @@ public abstract class SinkConnector : Connector
         Task.FromResult(KeepsCurrentRows);
 
     /// <summary>Throws if a target has lost what was written to it. Called at the start, and regularly.</summary>
-    /// <param name="sinkState">A copy of <see cref="SinkBatch.Notes"/>.</param>
+    /// <param name="sinkState">As <see cref="SinkBatch.Notes"/>, but only the changes of existing entries are kept.</param>
     /// <param name="target">A target, with the task's partitions that feed it.</param>
     /// <returns>An alarm that lasts until the next call, or null.</returns>
     internal virtual Task<string?> CheckAsync(

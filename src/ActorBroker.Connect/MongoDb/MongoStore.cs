@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Stores;
 using ActorBroker.Connect.Verification;
@@ -24,6 +25,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     private readonly MongoConnection _mongo = new(context, "to");
     private readonly RowDocuments _documents = new(context.Settings);
     private readonly Dictionary<string, WaitingDocuments> _waiting = [];
+    private readonly Dictionary<string, TtlIndexes?> _ttl = [];
     private readonly UpgradeGate _upgrade = new(context.Client);
     private bool _hasTransactions;
 
@@ -36,6 +38,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
     public async Task OpenAsync(CancellationToken ct)
     {
+        _ttl.Clear();
         var hello = await _mongo.HelloAsync(ct);
         _hasTransactions = hello.Contains("setName") || hello.GetValue("msg", "") == "isdbgrid";
         await CreateAsync(Positions, ct);
@@ -61,6 +64,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
             };
         }
 
+        if (found is not null && !_ttl.ContainsKey(target)) _ttl[target] = await TtlIndexes.ReadAsync(CollectionOf(target), ct);
         var id = found is null ? null : MongoConnection.IdOf(found);
         if (id is not null && (known ?? id) == id) return id;
         throw known is null
@@ -78,17 +82,28 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         .Find(partition is null ? [] : new BsonDocument(Origin, new BsonDocument("$in", new BsonArray { $"{partition}", BsonNull.Value })))
         .AnyAsync(ct);
 
-    public string? LastingKeyOf(StoreChange change) => JsonText.TextOf(change.Row.Key);
+    public LastKey KeyOf(StoreChange change)
+    {
+        var id = _documents.IdOf(change);
+        return change.Row.Action != RowAction.Upsert ? new(TextOf(id))
+            : KeyOf(change.Target, id, () => _documents.DocumentOf(change, id), change.Keeps);
+    }
 
-    public async Task<bool> IsEmptiedAsync(string target, string key, CancellationToken ct)
+    public async Task<bool> IsEmptiedAsync(string target, LastKey last, CancellationToken ct)
     {
         if (await HasRowsAsync(target, null, ct)) return false;
 
         // The last document may have expired, or still wait although the key is free now.
-        using var indexes = await CollectionOf(target).Indexes.ListAsync(ct);
-        return !(await indexes.ToListAsync(ct)).Exists(index => index.Contains("expireAfterSeconds"))
-            && await WriteWaitingAsync(target, ct) is null && !await HasRowsAsync(target, null, ct);
+        return (await TtlIndexes.ReadAsync(CollectionOf(target), ct))?.ToString() == last.ExpiryRules
+            && await WriteWaitingAsync(target, ct) is null && !await HasRowsAsync(target, null, ct)
+            && (last.ExpiresMs ?? long.MaxValue) > (await _mongo.HelloAsync(ct))["localTime"].AsBsonDateTime.MillisecondsSinceEpoch;
     }
+
+    public async Task<LastKey?> FindKeyAsync(string target, TopicPartition partition, CancellationToken ct) =>
+        await CollectionOf(target).Aggregate().Sort(new BsonDocument(Id, -1)).Limit(LastKeys.SampleRows)
+            .Match(new BsonDocument(Origin, $"{partition}")).FirstOrDefaultAsync(ct) is { } found
+            ? KeyOf(target, found[Id], () => found, _ => false)
+            : null;
 
     public async Task<Refusal?> WriteAsync(
         ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct)
@@ -204,6 +219,14 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         var bytes = document.ToBson(writerSettings: new() { MaxDocumentSize = int.MaxValue }).Length;
         if (bytes > DocumentBytesMax) throw new FormatException($"it has {bytes} bytes as BSON, and MongoDB takes {DocumentBytesMax}");
     }
+
+    /// <summary>Numbers of different types are one <c>_id</c>.</summary>
+    private static string TextOf(BsonValue id) => id is BsonDocument fields ? string.Join(' ', fields.Values.Select(TextOf))
+        : id.IsNumeric ? double.Parse(id.ToString()!, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture)
+        : BsonText.Canonical(id);
+
+    private LastKey KeyOf(string target, BsonValue id, Func<BsonDocument> document, Func<string, bool> isUnknown) =>
+        _ttl.GetValueOrDefault(target) is { } ttl ? new(TextOf(id), ttl.ExpiryMsOf(document, isUnknown), $"{ttl}") : new(TextOf(id));
 
     private async Task AllowWaitingAsync(StoreChange change, WaitingDocuments waiting, BsonValue id, CancellationToken ct)
     {

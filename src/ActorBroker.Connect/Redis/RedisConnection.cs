@@ -73,8 +73,7 @@ internal sealed class RedisConnection : IAsyncDisposable
         // The driver goes on as the default user if the password is refused and that user needs none.
         object[] credentials = _options.User is { } user ? [user, _options.Password!] : [_options.Password!];
         if (_options.Password is not "") await RunAsync(() => Database.ExecuteAsync("AUTH", credentials), ct);
-        var info = $"{await RunAsync(() => Database.ExecuteAsync("INFO"), ct)}".Split("\r\n").Select(line => line.Split(':', 2))
-            .Where(pair => pair.Length == 2).ToLookup(pair => pair[0], pair => pair[1]);
+        var info = await InfoAsync(ct);
         var evictsAnyKey = Info("maxmemory") != "0" && Info("maxmemory_policy").StartsWith("allkeys", StringComparison.Ordinal);
         var problem = Version.TryParse(Info("redis_version"), out var version) && version < VersionMin
             ? $"has version {version}, and the sink needs {VersionMin} or later"
@@ -94,6 +93,15 @@ internal sealed class RedisConnection : IAsyncDisposable
 
         string Info(string name) => info[name].FirstOrDefault("");
     }
+
+    /// <summary>Whether the server cannot have deleted a key with this expiry yet, by its own clock, nor have evicted it.</summary>
+    public async Task<bool> KeepsAsync(long expiresMs, CancellationToken ct) =>
+        await InfoAsync(ct) is var info && info["evicted_keys"].Contains("0")
+        && (info["maxmemory"].Contains("0") || info["maxmemory_policy"].Contains("noeviction"))
+        && TimeMsIn(info) < expiresMs;
+
+    /// <returns>Null if the server does not tell its time.</returns>
+    public async Task<long?> TimeMsAsync(CancellationToken ct) => TimeMsIn(await InfoAsync(ct));
 
     /// <summary>Runs a command, and explains its failure.</summary>
     public async Task<T> RunAsync<T>(Func<Task<T>> command, CancellationToken ct)
@@ -118,6 +126,14 @@ internal sealed class RedisConnection : IAsyncDisposable
 
         _certificate?.Dispose();
     }
+
+    /// <summary>The command TIME would need another permission.</summary>
+    private static long? TimeMsIn(ILookup<string, string> info) =>
+        long.TryParse(info["server_time_usec"].FirstOrDefault(), CultureInfo.InvariantCulture, out var now) ? now / 1000 : null;
+
+    private async Task<ILookup<string, string>> InfoAsync(CancellationToken ct) =>
+        $"{await RunAsync(() => Database.ExecuteAsync("INFO"), ct)}".Split("\r\n").Select(line => line.Split(':', 2))
+        .Where(pair => pair.Length == 2).ToLookup(pair => pair[0], pair => pair[1]);
 
     private async Task<ConnectionMultiplexer> ConnectAsync()
     {

@@ -60,5 +60,17 @@ internal static class RedisScripts
         return 1
         """;
 
+    /// <summary>Tries ARGV[3] entries of the index KEYS[1] of the target ARGV[1]. Returns the ID and the PTTL of the key of the partition
+    /// ARGV[2] that lives longest, or nothing.</summary>
+    public const string FindKey = """
+        local entries, best = redis.call('HSCAN', KEYS[1], 0, 'COUNT', ARGV[3])[2], {}
+        for at = 1, #entries, 2 do
+          local left = entries[at + 1] == ARGV[2] and redis.call('PTTL', ARGV[1] .. ':' .. entries[at]) or 0
+          if left == -1 then return {entries[at], left} end
+          if left > (best[2] or 0) then best = {entries[at], left} end
+        end
+        return best
+        """;
+
     private const string CheckPosition = "if (redis.call('HGET', KEYS[1], ARGV[1]) or '') ~= ARGV[2] then return nil end";
 }

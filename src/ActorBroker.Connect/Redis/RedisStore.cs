@@ -46,10 +46,21 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
         return false;
     }
 
-    public string? LastingKeyOf(StoreChange change) => _values.Expires || change.Content.Key is null ? null : RedisValues.IdOf(change);
+    public LastKey KeyOf(StoreChange change) =>
+        new(RedisValues.IdOf(change), change.Row.Action == RowAction.Upsert ? _values.ExpiryOf(change)?.ToUnixTimeMilliseconds() : null);
 
-    public async Task<bool> IsEmptiedAsync(string target, string key, CancellationToken ct) =>
-        !await _redis.RunAsync(() => _redis.Database.KeyExistsAsync($"{target}:{key}"), ct) && !await HasRowsAsync(target, null, ct);
+    public async Task<bool> IsEmptiedAsync(string target, LastKey last, CancellationToken ct) =>
+        !await _redis.RunAsync(() => _redis.Database.KeyExistsAsync($"{target}:{last.Key}"), ct)
+        && (last.ExpiresMs is not { } expiry || await _redis.KeepsAsync(expiry, ct)) && !await HasRowsAsync(target, null, ct);
+
+    public async Task<LastKey?> FindKeyAsync(string target, TopicPartition partition, CancellationToken ct)
+    {
+        // The time is read first, so that the expiry is never too late.
+        var now = await _redis.TimeMsAsync(ct) ?? 0;
+        var found = await _redis.RunAsync(() => _redis.Database.ScriptEvaluateAsync(
+            RedisScripts.FindKey, [RedisScripts.IndexPrefix + target], [target, $"{partition}", LastKeys.SampleRows]), ct);
+        return found is [var id, var left] ? new($"{id}", (long)left < 0 ? null : now + (long)left) : null;
+    }
 
     public async Task<Refusal?> WriteAsync(
         ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct)

@@ -178,6 +178,13 @@ internal sealed class SinkChecks(
             }
         }
 
+        // A note that a loss has deleted meanwhile stays deleted.
+        var remaining = offsets.All;
+        foreach (var (name, note) in sinkState.Except(SinkRun.SinkStateOf(positions)))
+        {
+            if (remaining.ContainsKey(SinkStatePrefix + name)) offsets.Deferred[SinkStatePrefix + name] = note;
+        }
+
         (_checkedAt, _checkTime) = (_clock.GetTimestamp(), _clock.GetElapsedTime(startedAt));
     }
 

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Http;
+using ActorBroker.Connect.Running;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Search;
 
@@ -22,7 +24,7 @@ internal sealed record BulkItem(int Status, string? Error, string? Reason)
 }
 
 /// <summary>The requests that Elasticsearch, from 7 on, and OpenSearch have in common.</summary>
-internal sealed class SearchServer(RetryingHttpClient peer)
+internal sealed class SearchServer(RetryingHttpClient peer) : IKeyProbe
 {
     private const int ResponseBytesMax = 256 * ByteSizes.MiB;
     private const string MetadataField = DocumentChange.MetadataField;
@@ -135,20 +137,36 @@ internal sealed class SearchServer(RetryingHttpClient peer)
 
     /// <summary>Whether the index lacks this document and all others. False if documents cannot be read by their IDs, as through an
     /// alias of several indexes.</summary>
-    public async Task<bool> IsEmptiedAsync(string index, string id, CancellationToken ct)
+    public async Task<bool> IsEmptiedAsync(string target, LastKey last, CancellationToken ct)
     {
-        var wanted = new JsonObject { ["docs"] = new JsonArray(new JsonObject { ["_index"] = index, ["_id"] = id }) };
+        var wanted = new JsonObject { ["docs"] = new JsonArray(new JsonObject { ["_index"] = target, ["_id"] = last.Key }) };
         var response = await SendAsync(HttpMethod.Post, $"_mget?_source_includes={MetadataField}", wanted, ct);
         return response.Status != 403 && (bool?)Each(response, "docs", 1, "documents are not read")[0]!["found"] == false
-            && !await HasDocumentsAsync(index, "", ct);
+            && !await HasDocumentsAsync(target, "", ct);
+    }
+
+    public async Task<LastKey?> FindKeyAsync(string target, TopicPartition partition, CancellationToken ct)
+    {
+        try
+        {
+            var found = await QueryOriginAsync(target, "_search?size=1&terminate_after=1&_source=false", $"{partition}/", ct);
+            return found["hits"]?["hits"] is JsonArray and [{ } hit] ? new((string)hit["_id"]!) : null;
+        }
+        catch (ConnectorException)
+        {
+            return null;    // a user who may write need not be allowed to refresh or search
+        }
     }
 
     /// <param name="origin">The beginning of their <see cref="DocumentChange.Origin"/>.</param>
-    public async Task<bool> HasDocumentsAsync(string index, string origin, CancellationToken ct)
+    public async Task<bool> HasDocumentsAsync(string index, string origin, CancellationToken ct) =>
+        (long?)(await QueryOriginAsync(index, "_count", origin, ct))["count"] != 0;
+
+    private async Task<JsonObject> QueryOriginAsync(string index, string path, string origin, CancellationToken ct)
     {
         var query = JsonNode.Parse($$"""{ "query": { "prefix": { "{{MetadataField}}.origin": "{{origin}}" } } }""");
         await QueryAsync(index, $"{Uri.EscapeDataString(index)}/_refresh", null, ct);
-        return (long?)(await QueryAsync(index, $"{Uri.EscapeDataString(index)}/_count", query, ct))["count"] != 0;
+        return await QueryAsync(index, $"{Uri.EscapeDataString(index)}/{path}", query, ct);
     }
 
     /// <summary>Fails unless all shards have responded.</summary>

@@ -36,7 +36,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
         // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
         (_server, _offsetsId) = (new SearchServer(_peer), context.Lineage);
-        _lastKeys = new(_server.IsEmptiedAsync);
+        _lastKeys = new(_server, context.Clock);
         Address = context.Settings.Unresolved("to");
         var renamed = context.Settings.Section("rename");
         _masked = [.. context.Settings.List("mask").Select(name => renamed.GetValueOrDefault(name, name))];
@@ -92,7 +92,10 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
         // A bulk request silently recreates an index that was deleted meanwhile.
         foreach (var index in indexes.Values) await index.RefreshAsync(ct);
-        foreach (var place in places) LastKeys.Store(batch, place.Key, place.Last(), DocumentChange.IdOf(place.Last().Key));
+        foreach (var place in places)
+        {
+            _lastKeys.Store(batch, place.Key, 0, place.Reverse().Select(row => (row, (LastKey?)new(DocumentChange.IdOf(row.Key)))));
+        }
 
         async Task FlushAsync()
         {

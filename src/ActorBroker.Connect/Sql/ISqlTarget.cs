@@ -15,6 +15,9 @@ internal interface ISqlTarget : IAsyncDisposable
 
     string QuoteName(string name) => Postgres.Database.Quote(name);
 
+    /// <summary>An expression that gives a value of any type as a text.</summary>
+    string TextSql(string column) => $"CAST({column} AS text)";
+
     async Task CreatePositionsAsync(CancellationToken ct)
     {
         await BeginAsync(null, ct);
@@ -47,7 +50,7 @@ internal interface ISqlTarget : IAsyncDisposable
 
     Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct);
 
-    /// <summary>Evaluates expressions for the row <c>t</c> that has a key. It needs no <see cref="PrepareAsync"/>.</summary>
+    /// <summary>Evaluates expressions for the row <c>t</c> that has a key. Call <see cref="DescribeAsync"/> first.</summary>
     /// <returns>Null if there is no such row.</returns>
     Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct);
 
@@ -79,11 +82,20 @@ internal sealed record TableShape(string[] Key, HashSet<string> Columns, HashSet
     /// <summary>The decimal columns whose digits follow those of the source.</summary>
     public HashSet<string> Decimals { get; init; } = [];
 
-    /// <param name="columns">One row per column: its name, "0" unless it is in the primary key, and "1" if it is binary.</param>
+    /// <summary>For each column, all that decides how its values are printed.</summary>
+    public required Dictionary<string, string> Types { get; init; }
+
+    /// <summary>The columns' numbers, if the database never gives that of a dropped column to another.</summary>
+    public Dictionary<string, int>? Numbers { get; init; }
+
+    /// <param name="columns">One row per column: its name, "0" unless it is in the primary key, "1" if it is binary, and its type.</param>
     public static TableShape? Of(List<string?[]> columns, StringComparer names) => columns.Count == 0 ? null : new(
         [.. columns.Where(column => column[1] != "0").Select(column => column[0]!)],
         columns.Select(column => column[0]!).ToHashSet(names),
-        columns.Where(column => column[2] == "1").Select(column => column[0]!).ToHashSet(names));
+        columns.Where(column => column[2] == "1").Select(column => column[0]!).ToHashSet(names))
+    {
+        Types = columns.ToDictionary(column => column[0]!, column => column[3]!),
+    };
 }
 
 /// <summary>How a statement finds its rows.</summary>

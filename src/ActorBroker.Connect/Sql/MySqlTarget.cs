@@ -37,9 +37,12 @@ internal sealed partial class MySqlTarget : ISqlTarget
 
     /// <summary>The shared statements use each argument once, and in order.</summary>
     public Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments) =>
-        RunAsync(sql == "COMMIT" ? "COMMIT; SET wait_timeout = DEFAULT" : Argument().Replace(sql, "?"), ct, arguments);
+        RunAsync(sql == "COMMIT" ? "COMMIT; SET wait_timeout = DEFAULT" : arguments is [] ? sql : Argument().Replace(sql, "?"),
+            ct, arguments);
 
     public string QuoteName(string name) => Quote(name);
+
+    public string TextSql(string column) => $"HEX(CAST({column} AS binary))";
 
     public void Revalidate() => _schema.ForgetEngines();
 
@@ -63,8 +66,10 @@ internal sealed partial class MySqlTarget : ISqlTarget
     public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct)
     {
         if (await GrantedAsync(() => _schema.DescribeAsync(table, ct)) is not { } shape) return null;
+        _shape = shape;
         return new(shape.Key, NamesOf(_ => true), NamesOf(column => column.IsBinary))
         {
+            Types = shape.Columns.Values.ToDictionary(each => each.Name, each => $"{each.TypeName} {each.Collation}"),
             Decimals = NamesOf(each => each is { Type.Kind: DataKind.Decimal, IsManagedBySink: true } && each.Type != MySqlColumn.Widest),
         };
 
@@ -84,12 +89,8 @@ internal sealed partial class MySqlTarget : ISqlTarget
     public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
         await RunAsync($"SELECT 1 FROM {Quote(table)} WHERE {Match(key, values)}", ct) is [_, ..];
 
-    public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct)
-    {
-        if (await GrantedAsync(() => _schema.DescribeAsync(table, ct)) is not { } shape) return null;
-        _shape = shape;
-        return (await RunAsync($"SELECT {expressions} FROM {Quote(table)} t WHERE {Match(key, values)}", ct)).FirstOrDefault();
-    }
+    public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct) =>
+        (await RunAsync($"SELECT {expressions} FROM {Quote(table)} t WHERE {Match(key, values)}", ct)).FirstOrDefault();
 
     public async Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
@@ -175,7 +176,7 @@ internal sealed partial class MySqlTarget : ISqlTarget
         if (count > 0) yield return list.ToString();
     }
 
-    [GeneratedRegex(@"\$[0-9]")]
+    [GeneratedRegex(@"\$[0-9]+")]
     private static partial Regex Argument();
 
     private string LiteralOf(string name, SqlRow row) =>

@@ -1,4 +1,5 @@
 using System.Data;
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Postgres;
@@ -60,18 +61,28 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
         return present;
     }
 
-    public async Task<Dictionary<string, PostgresColumn>> ColumnsAsync(
-        string table, CancellationToken ct) => (await database.QueryAsync("""
-        SELECT attname, format_type(atttypid, atttypmod),
-               CASE typtype WHEN 'd' THEN format_type(typbasetype, typtypmod) ELSE format_type(atttypid, atttypmod) END,
-               col_description(attrelid, attnum), typcategory IN ('S', 'V') OR typname IN ('bytea', 'tsvector', 'xml', 'hstore', 'ltree'),
-               attgenerated <> '',
-               typoutput::text LIKE '%citextout' OR (SELECT NOT collisdeterministic FROM pg_collation c WHERE c.oid = attcollation)
-        FROM pg_attribute LEFT JOIN pg_type t ON t.oid = atttypid WHERE attrelid = to_regclass($1) AND attnum > 0
-        """, ct, Quote(table)))
-            .ToDictionary(
-                row => row[0]!,
-                row => new PostgresColumn(row[1]!, row[2]!, row[3], row[4] == "t", row[5] == "t") { IgnoresSpelling = row[6] == "t" });
+    public async Task<Dictionary<string, PostgresColumn>> ColumnsAsync(string table, CancellationToken ct) =>
+        (await DescribeAsync(table, ct)).Columns;
+
+    /// <returns>The columns include the dropped ones, which count towards <see cref="ColumnsMax"/>.</returns>
+    public async Task<(TableShape? Shape, Dictionary<string, PostgresColumn> Columns)> DescribeAsync(string table, CancellationToken ct)
+    {
+        var rows = await database.QueryAsync("""
+            SELECT attname, (SELECT count(*) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey)),
+                (typoutput = 'byteaout'::regproc OR typelem = 'bytea'::regtype OR typtype = 'c')::int, format_type(atttypid, atttypmod),
+                CASE typtype WHEN 'd' THEN format_type(typbasetype, typtypmod) ELSE format_type(atttypid, atttypmod) END,
+                col_description(attrelid, attnum), typcategory IN ('S', 'V') OR typname IN ('bytea', 'tsvector', 'xml', 'hstore', 'ltree'),
+                attgenerated <> '',
+                typoutput::text LIKE '%citextout' OR (SELECT NOT collisdeterministic FROM pg_collation c WHERE c.oid = attcollation),
+                attnum, attisdropped
+            FROM pg_attribute LEFT JOIN pg_type t ON t.oid = atttypid WHERE attrelid = to_regclass($1) AND attnum > 0 ORDER BY attnum
+            """, ct, Quote(table));
+        var present = rows.FindAll(row => row[10] != "t");
+        var numbers = present.ToDictionary(row => row[0]!, row => int.Parse(row[9]!, CultureInfo.InvariantCulture));
+        return (TableShape.Of(present, StringComparer.Ordinal) is { } shape ? shape with { Numbers = numbers } : null, rows.ToDictionary(
+            row => row[0]!,
+            row => new PostgresColumn(row[3]!, row[4]!, row[5], row[6] == "t", row[7] == "t") { IgnoresSpelling = row[8] == "t" }));
+    }
 
     private static string CommentOn(string table, string name) => $"COMMENT ON COLUMN {Quote(table)}.{Quote(name)} IS";
 

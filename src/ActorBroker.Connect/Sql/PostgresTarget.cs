@@ -39,12 +39,11 @@ internal sealed class PostgresTarget : ISqlTarget
             $"SELECT pg_advisory_xact_lock{mode}(hashtext('actorbroker'), hashtext({Literal(name)}));";
     }
 
-    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) => TableShape.Of(await QueryAsync("""
-        SELECT attname, (SELECT count(*) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey)),
-               (SELECT (typoutput = 'byteaout'::regproc OR typelem = 'bytea'::regtype OR typtype = 'c')::int FROM pg_type t
-                WHERE t.oid = atttypid)
-        FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum
-        """, ct, Quote(table)), StringComparer.Ordinal);
+    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct)
+    {
+        (var shape, _columns) = await _schema.DescribeAsync(table, ct);
+        return shape;
+    }
 
     public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct) =>
         _schema.CreateAsync(table, key, ct);
@@ -58,7 +57,6 @@ internal sealed class PostgresTarget : ISqlTarget
 
     public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct)
     {
-        _columns = await _schema.ColumnsAsync(table, ct);
         var sql = $"SELECT {expressions} FROM {Quote(table)} t, {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}";
         return (await QueryAsync(sql, ct, JsonOf([values]))).FirstOrDefault();
     }

@@ -93,7 +93,9 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         {
             var (history, next) = (new TableHistory(sinkState, partition, table), (await ReadAsync($"{partition}", ct)).Next);
             history.Check(shape, next, []);
-            await new LastRow(_target, sinkState, partition, table).CheckAsync(shape, next, ct);
+            var last = new LastRow(_target, sinkState, partition, table);
+            if (shape is not null) await last.FindRowsAsync(shape, next, ct);
+            await last.CheckAsync(shape, next, ct);
         }
 
         var waiting = new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text);
@@ -163,11 +165,14 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         var changes = batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(_reserved));
         foreach (var partition in changes.GroupBy(row => row.Record.TopicPartition))
         {
+            var targets = partition.GroupBy(row => batch.TargetOf(row.Record)).ToDictionary(rows => rows.Key, rows => rows.ToArray());
+            var stored = await ReadAsync([$"{partition.Key}", .. targets.Keys.Select(target => WaitingOf(TableOf(target)))], ct);
+
             // A rejection is remembered until its dead letter is committed.
-            var (next, json) = await ReadAsync($"{partition.Key}", ct);
+            var (next, json) = stored.GetValueOrDefault($"{partition.Key}");
             var rejected = JsonSerializer.Deserialize<Dictionary<long, string>>(json ?? "{}")!;
             var end = Math.Max(next, partition.Last().Record.Offset.Value + 1);
-            foreach (var (target, rows) in partition.GroupBy(row => batch.TargetOf(row.Record), (target, rows) => (target, rows.ToArray())))
+            foreach (var (target, rows) in targets)
             {
                 var table = await ClaimAsync(target, isShared, ct);
                 var (history, shape) = (new TableHistory(sinkState, partition.Key, table), await _target.DescribeAsync(table, ct));
@@ -177,9 +182,10 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 var last = new LastRow(_target, sinkState, partition.Key, table);
                 if (rows.All(row => row.Action != RowAction.Truncate)) await last.CheckAsync(shape, next, ct);
                 history.ClearMissingFields(rows, shape);
-                var waiting = (await ReadAsync(WaitingOf(table), ct)).Text;
+                var waiting = stored.GetValueOrDefault(WaitingOf(table)).Text;
                 var writer = new SqlTable(_target, table, [.. history.Columns, .. TableHistory.NamesOf(rows)], rejected, isShared)
                 {
+                    Key = shape?.Key,
                     RefusesIncompleteRows = batch.MovesRows,
                     HasDecimalKeys = DecimalKeys.AreIn(rows, sinkState),
                     Waiting = waiting is not null || rows.Any(row => row.IsDatabaseChange) ? new(waiting) : null,
@@ -191,7 +197,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 if (await _target.DescribeAsync(table, ct) is not { } after) continue;
                 var accepted = Array.FindAll(rows, row => !rejected.ContainsKey(row.Record.Offset.Value));
                 history.Store(after, end, accepted);
-                await last.StoreAsync(after, end, accepted.LastOrDefault(row => row.Record.Offset.Value >= next), ct);
+                await last.StoreAsync(after, end, accepted.Reverse().TakeWhile(row => row.Record.Offset.Value >= next), ct);
             }
 
             foreach (var row in partition)
@@ -233,9 +239,15 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     }
 
     private async Task<(long Next, string? Text)> ReadAsync(string origin, CancellationToken ct) =>
-        await _target.QueryAsync(
-            $"SELECT next_offset, rejected FROM {Positions} WHERE connector = $1 AND origin = $2", ct, _connectorId, origin)
-            is [[{ } next, var text]] ? (long.Parse(next, CultureInfo.InvariantCulture), text) : (0, null);
+        (await ReadAsync([origin], ct)).GetValueOrDefault(origin);
+
+    private async Task<Dictionary<string, (long Next, string? Text)>> ReadAsync(string[] origins, CancellationToken ct)
+    {
+        var list = string.Join(", ", origins.Select((_, at) => $"${at + 2}"));
+        var sql = $"SELECT origin, next_offset, rejected FROM {Positions} WHERE connector = $1 AND origin IN ({list})";
+        return (await _target.QueryAsync(sql, ct, [_connectorId, .. origins]))
+            .ToDictionary(row => row[0]!, row => (long.Parse(row[1] ?? "0", CultureInfo.InvariantCulture), row[2]));
+    }
 
     private async Task StoreAsync(string origin, long next, string text, CancellationToken ct) =>
         await _target.QueryAsync(_target.StorePositionSql, ct, _connectorId, origin, $"{next}", text);

@@ -27,6 +27,9 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     /// <summary>Null unless the table has had change events. Other records replace any row that has an equal key.</summary>
     public WaitingRows? Waiting { get; init; }
 
+    /// <summary>The primary key, if the table existed when the transaction described it.</summary>
+    public string[]? Key { get; init; }
+
     /// <summary>See <see cref="DecimalKeys"/>.</summary>
     public bool HasDecimalKeys { get; init; }
 
@@ -217,7 +220,7 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
             throw isDeclared ? new ConnectorException($"{problem}: rename it") : new DataException(problem);
         }
 
-        if ((await target.DescribeAsync(table, ct))?.Key is not { } key)
+        if ((Key ?? (await target.DescribeAsync(table, ct))?.Key) is not { } key)
         {
             if (rows.Length == 0) return;
             key = [.. rows[0].Key.Select(field => field.Key)];

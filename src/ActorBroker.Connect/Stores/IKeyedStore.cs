@@ -1,3 +1,4 @@
+using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
 using ActorBroker.Messages;
 
@@ -15,7 +16,7 @@ internal readonly record struct PositionUpdate(TopicPartition Partition, string?
 internal sealed record Refusal(int Index, string Reason);
 
 /// <summary>One connection to a store that keeps a value for each key.</summary>
-internal interface IKeyedStore : IAsyncDisposable
+internal interface IKeyedStore : IKeyProbe, IAsyncDisposable
 {
     /// <summary>Whether values that are not JSON objects are stored, instead of becoming dead letters.</summary>
     bool TakesOpaqueValues { get; }
@@ -36,11 +37,9 @@ internal interface IKeyedStore : IAsyncDisposable
     /// <param name="partition">If not null, the rows of other partitions do not count.</param>
     Task<bool> HasRowsAsync(string target, TopicPartition? partition, CancellationToken ct);
 
-    /// <summary>A change's key for <see cref="Running.LastKeys"/>; null if its row may expire.</summary>
-    string? LastingKeyOf(StoreChange change);
-
-    /// <summary>Whether the target lacks this key and all others.</summary>
-    Task<bool> IsEmptiedAsync(string target, string key, CancellationToken ct);
+    /// <summary>Changes of the same row must have the same key.</summary>
+    /// <exception cref="FormatException">The store cannot hold the change.</exception>
+    LastKey KeyOf(StoreChange change);
 
     /// <summary>Applies upserts and deletes in order, and stores the position with them.</summary>
     /// <param name="needsWholeRows">Whether to refuse an update whose unchanged fields are not stored.</param>

@@ -10,7 +10,7 @@ namespace ActorBroker.Connect.Stores;
 /// The cluster has a copy of the position. If the store's is behind it, the store has lost writes, and the sink reads them again.</remarks>
 internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkConnector, IVerifiable
 {
-    private readonly LastKeys _lastKeys = new(store.IsEmptiedAsync);
+    private readonly LastKeys _lastKeys = new(store, clock);
 
     public override bool KeepsCurrentRows => true;
 
@@ -54,12 +54,13 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
             var marked = DecimalKeys.AreIn(changes.Select(change => change.Row), batch.Notes)
                 ? changes.Select(change => change with { Row = change.Row with { HasDecimalKey = true } })
                 : changes;
+            var before = writer.Next;
             await writer.WriteAsync([.. marked], batch, ct);
             foreach (var target in targets)
             {
                 await store.WriteWaitingAsync(target.Key, ct);
-                var last = target.Last();
-                LastKeys.Store(batch, new(partition, target.Key, changes.Last().Offset + 1), last.Row, store.LastingKeyOf(last));
+                var backwards = target.Reverse().Select(change => (change.Row, KeyOf(change)));
+                _lastKeys.Store(batch, new(partition, target.Key, before), changes.Last().Offset + 1, backwards);
             }
 
             batch.Notes.TryAdd(FirstNoteOf(partition), $"{changes.First().Offset}");
@@ -99,7 +100,19 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
         long.Parse(Read(sinkState, name) ?? "0", CultureInfo.InvariantCulture);
 
     private bool Removes(StoreChange change, string key) =>
-        change.Row.Action == RowAction.Truncate || (change.Row.Action == RowAction.Delete && store.LastingKeyOf(change) == key);
+        change.Row.Action == RowAction.Truncate || (change.Row.Action == RowAction.Delete && KeyOf(change)?.Key == key);
+
+    private LastKey? KeyOf(StoreChange change)
+    {
+        try
+        {
+            return store.KeyOf(change);
+        }
+        catch (FormatException)
+        {
+            return null;    // the change is a dead letter
+        }
+    }
 
     /// <exception cref="RewindException">The store has lost writes.</exception>
     private async Task<PartitionWriter> OpenWriterAsync(

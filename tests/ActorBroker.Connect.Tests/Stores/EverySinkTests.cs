@@ -141,6 +141,56 @@ public sealed class EverySinkTests(
         await sink.ExpectCopiedAsync(isWrittenAgain ? 3 : 2);
     }
 
+    [SkippableTheory, MemberData(nameof(Sinks))]
+    public async Task A_target_that_is_emptied_after_deletes_is_a_loss(string kind)
+    {
+        foreach (var deletesLastRow in (bool[])[false, true])
+        {
+            var copy = await CopyAsync(kind);
+            await using var sink = await StartTwoAsync(copy);
+            if (deletesLastRow) await WriteAsync(Change(2, "{}"));
+            await WriteAsync(Row(2, null));
+
+            // A start checks the targets, and so finds another row.
+            if (deletesLastRow) await sink.RunAsync("restart");
+            await sink.RunAsync("pause");
+            await copy.DeleteAsync(1);
+
+            Assert.Contains("emptied", await WriteAsync(Change(3, "{}")), StringComparison.Ordinal);
+
+            async Task<string?> WriteAsync((string?, string?) change)
+            {
+                await sink.RunAsync("pause");
+                await Harness.ProduceAsync(copy.Name, change);
+                await sink.RunAsync("resume");
+                return (await sink.StatusAsync(status => status is { Records: 1, Lag.Amount: 0 })).Lag!.Alarm;
+            }
+        }
+    }
+
+    [SkippableTheory, InlineData("sqlite"), InlineData("redis"), InlineData("mongodb-sink"), InlineData("opensearch")]
+    public async Task A_target_that_its_partitions_empty_in_turn_is_no_loss(string kind)
+    {
+        var copy = await CopyAsync(kind);
+        await Harness.Client.Admin.EnsureTopicAsync(new NewTopic(copy.Name, 2));
+        await using var producer = Harness.Client.CreateProducer<string, string>();
+        await using var sink = await copy.StartAsync(Harness);
+        int[][] steps = [[1, 2, 3, 4], [-3, -4], [-1], [-2], [5, 6, -5, -6], [7, 8]];
+
+        foreach (var ids in steps)
+        {
+            await sink.RunAsync("restart");
+            await Task.WhenAll(ids.Select(id => SendAsync(id & 1, id > 0 ? Change(id, "{}") : Row(-id, null))));
+            await sink.StatusAsync(status => status.Records == ids.Length);
+        }
+
+        await sink.RunAsync("restart");
+        await sink.ExpectCopiedAsync(2);
+
+        Task SendAsync(int partition, (string? Key, string? Value) record) =>
+            producer.SendAsync(new(copy.Name, record.Key, record.Value) { Partition = partition });
+    }
+
     [SkippableTheory, InlineData("sqlite"), InlineData("redis"), InlineData("mongodb-sink"), InlineData("opensearch")]
     public async Task A_target_that_the_sink_emptied_just_before_a_crash_is_no_loss(string kind)
     {
