@@ -1,4 +1,5 @@
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Sql;
 using static ActorBroker.Connect.Tests.Support.SinkDriver;
 
@@ -19,7 +20,9 @@ public sealed class SinkResetTests(SharedHarness shared) : IClassFixture<SharedH
 
         Assert.Contains("dead letter", await ResetAsync(ConnectorGoal.Pause), StringComparison.Ordinal);
         await ResetAsync(ConnectorGoal.Run, tasks);
-        await sink.ExpectAsync("dead letter");
+        var running = (await Harness.Catalog.ListAsync())[_name];
+        await Eventually.GetAsync(
+            () => Harness.Catalog.ReadPositionsAsync(running), offsets => offsets.Keys.Any(KnownLosses.IsLoss), ConnectHarness.TimeLimit);
         await sink.RunAsync("pause");
         await using (var file = new SqliteTarget($"{Harness.Folder}/{_name}.db")) await file.QueryAsync($"DELETE FROM {_name}", default);
         await ResetAsync(ConnectorGoal.Run);
