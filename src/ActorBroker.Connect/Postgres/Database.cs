@@ -49,6 +49,10 @@ internal sealed class Database(string address) : IAsyncDisposable
         (address.Pooling, address.TcpKeepAliveTime) = (false, 30);
         address.ApplicationName ??= $"actorbroker {context.Name}";
         address.Options += " -c DateStyle=ISO -c TimeZone=UTC -c IntervalStyle=iso_8601 -c bytea_output=hex -c extra_float_digits=3";
+
+        // All values are read as text, and Npgsql fails at an array of a domain over an array if it knows that type. The replication
+        // connection has no other way to this option than its connection string.
+        address["Server Compatibility Mode"] = "NoTypeLoading";
         return address.ConnectionString;
     }
 

@@ -38,6 +38,7 @@ public sealed class PostgresTypeTests(PostgresServer server, SharedHarness share
         ("document", """{"a":1}""", "json", "{'a':1}"),
         ("rate[]", "{1.5}", "array<decimal(5,2)>", "[1.50]"),
         ("list", "[0:1]={1,NULL}", "array<int32>", "[1,null]"),
+        ("list[]", """{"{1,NULL}",NULL,"{}","{3}"}""", "array<array<int32>>", "[[1,null],null,[],[3]]"),
         ("int[][]", "{{1,2},{3,4}}", "array<array<int32>>", "[[1,2],[3,4]]"),
         ("text[]", """{"NULL","","a,}\"\\"}""", "array<string>", @"['NULL','','a,}\'\\']"),
         ("bool[]", "{}", "array<boolean>", "[]"),
