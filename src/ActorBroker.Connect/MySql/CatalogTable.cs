@@ -8,8 +8,9 @@ using static ActorBroker.Connect.MySql.MySqlDatabase;
 namespace ActorBroker.Connect.MySql;
 
 /// <param name="Type">Its <c>DATA_TYPE</c>.</param>
+/// <param name="FullType">Its <c>COLUMN_TYPE</c>.</param>
 /// <param name="Problem">Why its changes cannot be read, or null.</param>
-internal sealed record CatalogColumn(RowColumn Row, string Type, string? Problem);
+internal sealed record CatalogColumn(RowColumn Row, string Type, string FullType, string? Problem);
 
 /// <summary>A table as the server's catalog has it now, and the query that reads its rows.</summary>
 /// <param name="Key">The places of the key's columns, in the order of its index.</param>
@@ -58,8 +59,16 @@ internal sealed record CatalogTable(TableName Name, CatalogColumn[] Columns, int
     public string[]? ResumeKeyOf(string?[] row) => IsResumable ? Array.ConvertAll(Key, place => row[place]!) : null;
 
     /// <summary>Streams the rows in key order, in the text that the binlog reader gives.</summary>
-    public async IAsyncEnumerable<string?[]> RowsAsync(
-        MySqlDatabase database, string[]? after, [EnumeratorCancellation] CancellationToken ct)
+    public IAsyncEnumerable<string?[]> RowsAsync(MySqlDatabase database, string[]? after, CancellationToken ct) =>
+        RowsAsync(database, after, Expression, TextOf, ct);
+
+    /// <summary>The same rows without the conversions of a snapshot.</summary>
+    public IAsyncEnumerable<string?[]> OriginalsAsync(MySqlDatabase database, CancellationToken ct) =>
+        RowsAsync(database, null, ServerValues.Expression, ServerValues.TextOf, ct);
+
+    private async IAsyncEnumerable<string?[]> RowsAsync(
+        MySqlDatabase database, string[]? after, Func<CatalogColumn, string> expression,
+        Func<MySqlDataReader, int, CatalogColumn, string> textOf, [EnumeratorCancellation] CancellationToken ct)
     {
         // The server waits while the connector stores a batch.
         await database.QueryAsync(
@@ -67,7 +76,7 @@ internal sealed record CatalogTable(TableName Name, CatalogColumn[] Columns, int
         var order = IsResumable ? $"ORDER BY {string.Join(", ", Key.Select(place => $"t.{Quote(Columns[place].Row.Name)}"))}" : "";
         var where = after is null ? "" : $"WHERE {After(after, 0)}";
         await using var command =
-            await database.CommandAsync($"SELECT {string.Join(", ", Columns.Select(Expression))} FROM {Name.Sql} t {where} {order}", ct);
+            await database.CommandAsync($"SELECT {string.Join(", ", Columns.Select(expression))} FROM {Name.Sql} t {where} {order}", ct);
         command.CommandTimeout = 0;
         var (reader, isComplete) = (await command.ExecuteReaderAsync(ct), false);
         try
@@ -75,7 +84,7 @@ internal sealed record CatalogTable(TableName Name, CatalogColumn[] Columns, int
             while (await reader.ReadAsync(ct))
             {
                 var row = new string?[Columns.Length];
-                for (var i = 0; i < row.Length; i++) row[i] = reader.IsDBNull(i) ? null : TextOf(reader, i, Columns[i]);
+                for (var i = 0; i < row.Length; i++) row[i] = reader.IsDBNull(i) ? null : textOf(reader, i, Columns[i]);
                 yield return row;
             }
 
@@ -100,7 +109,7 @@ internal sealed record CatalogTable(TableName Name, CatalogColumn[] Columns, int
             : full.Contains("/* mariadb-5.3 */", StringComparison.Ordinal)
                 ? $"has an old temporal format (SET GLOBAL mysql56_temporal_format = ON; ALTER TABLE {table.Sql} FORCE)"
                 : null;
-        return new(new(name, format ?? new(ValueKind.Text), row[5] == "PRI"), type, problem);
+        return new(new(name, format ?? new(ValueKind.Text), row[5] == "PRI"), type, full, problem);
     }
 
     /// <summary>Adding 0 removes ZEROFILL and makes bits a number. A FLOAT is printed with six digits, and exactly as a DOUBLE.</summary>

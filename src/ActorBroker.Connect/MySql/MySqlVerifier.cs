@@ -78,7 +78,7 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
         var (table, definition) = _stable[name];
         await using var session = _capture.NewSession();
         await session.QueryAsync("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", ct);
-        await foreach (var row in table.RowsAsync(session, null, ct))
+        await foreach (var row in table.OriginalsAsync(session, ct))
         {
             if (_capture.Settings.NullsZeroDates) definition.NullZeroDates(row);
             yield return new(row, row);

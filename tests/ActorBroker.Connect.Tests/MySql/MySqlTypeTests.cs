@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Connect.MySql;
 using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
 
 namespace ActorBroker.Connect.Tests.MySql;
@@ -93,6 +94,26 @@ public sealed class MySqlTypeTests(MySqlServers servers, SharedHarness shared) :
 
     [SkippableTheory]
     [MemberData(nameof(Kinds))]
+    public async Task A_comparison_does_not_repeat_the_wrong_conversions_of_a_snapshot(string kind)
+    {
+        await using var capture = await CreateAsync(kind, """
+            CREATE TABLE t (d double, b bit(2), s timestamp); INSERT INTO t VALUES (0.1234567891, 2, FROM_UNIXTIME(1))
+            """);
+        await using var session = capture.Database.Open();
+        var table = await CatalogTable.ReadAsync(session, new(capture.Name, "t"), default);
+
+        await session.QueryAsync("SET time_zone = '+02:00'", default);
+        foreach (var (place, wrong) in new[] { ValueKind.Float, ValueKind.Boolean }.Index())
+        {
+            table.Columns[place] = table.Columns[place] with { Row = table.Columns[place].Row with { Format = new(wrong) } };
+        }
+
+        Assert.Equal("0.12345679||1970-01-01 02:00:01+00", string.Join('|', await table.RowsAsync(session, null, default).SingleAsync()));
+        Assert.Equal("0.1234567891|2|1970-01-01 00:00:01+00", string.Join('|', await table.OriginalsAsync(session, default).SingleAsync()));
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(Kinds))]
     public async Task A_zero_date_is_text_in_json_an_alarm_in_avro_and_null_on_request(string kind)
     {
         const string Table =
@@ -106,6 +127,7 @@ public sealed class MySqlTypeTests(MySqlServers servers, SharedHarness shared) :
         await text.ExpectAsync(
             "t", @"r{id:1,d:2026-00-00,s:0000-00-00 00:00:00\u002B00}", @"c{id:2,d:0000-00-00,s:0000-00-00 00:00:00\u002B00}");
         await nulls.ExpectAsync("t", "r{id:1,d:null,s:null}", "c{id:2,d:null,s:null}");
+        await text.VerifyAsync(2);
         await nulls.VerifyAsync(2);
         await avro.ExpectAlarmAsync("dead letter");
     }
