@@ -12,7 +12,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public MovedRows Moves => field ??= new(new(Context.Settings), Records, Alarms);
 
-    public MaskedColumns Masks => field ??= new(Settings.Masked, History);
+    public HiddenColumns HiddenColumns => field ??= new(Context, Progress, History);
 
     public TableAdmission Admission => field ??= new(this);
 
@@ -74,7 +74,6 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     {
         var at = Progress[table];
         if (at.Shape == shape) return false;
-        Masks.ThrowIfRenamed(table, at.Shape);
         var repeats = RepeatsSnapshots(table);
         Progress[table] = at with { Shape = shape, After = null, IsDone = at.IsDone && !repeats, IsRepeated = at.IsRepeated || at.IsDone };
         return repeats;

@@ -49,6 +49,7 @@ internal sealed class TableAdmission(ChangeCapture capture)
         foreach (var candidate in candidates)
         {
             var (table, name) = (candidate.Table, $"{candidate.Table}");
+            capture.HiddenColumns.Begin(table);
             var problem = candidate.Problem ?? capture.Records.ProblemWith(table) ?? (owners.Contains(name) ? null : claims.Claim(name))
                 ?? await ProblemOfRecordsAsync(table, ct);
             examined.Add(candidate with { Problem = problem });
@@ -65,10 +66,10 @@ internal sealed class TableAdmission(ChangeCapture capture)
     {
         if (FailureOf(table) is { } failure) return failure.Text;
         if (IsCaptured(table)) return null;
-        var stored = StoredProblemOf(table);
-        var problem = capture.Masks.ProblemWith(table, _progress[table].Shape, stored?.Cause == TableProblem.Mask ? stored.Names! : []);
-        if (stored is { Cause: TableProblem.Schema, Names: [var topic] }) problem ??= await capture.Records.RefusalAsync(table, topic, ct);
-        return problem?.Text;
+        if (capture.HiddenColumns.ProblemWith(table) is { } problem) return problem;
+        return StoredProblemOf(table) is { Cause: TableProblem.Schema, Names: [var topic] }
+            ? (await capture.Records.RefusalAsync(table, topic, ct))?.Text
+            : null;
     }
 
     /// <param name="unmatched">The problems of names and patterns that select no table.</param>

@@ -50,12 +50,22 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             && _settings.Fold(name) == _settings.Fold(name with { Database = database }));
         foreach (var edit in statement.Edits.Concat(dropped.Select(name => new TableEdit(name, TableEffects.Replaced))))
         {
+            if (edit.Columns.Count > 0) FollowHiddenColumns(edit);
             if (!_settings.IsSelected(edit.Table)) continue;
             plan.Forget(edit.Table);
             view?.Spoil(edit.Table);
             if (edit.Effects.HasFlag(TableEffects.Replaced)) capture.Retire(edit.Table);
             if (capture.DefinitionOf(edit.Table) is { } definition) Apply(edit, definition, origin);
         }
+    }
+
+    /// <summary>A table that is left out has no definition, and so no column numbers that would show a rename when it returns.</summary>
+    private void FollowHiddenColumns(TableEdit edit)
+    {
+        var names = _settings.IgnoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
+        if (capture.HiddenColumns.Tables.Find(each => names.Equals(each, $"{edit.Table}")) is not { } table) return;
+        capture.HiddenColumns.Follow(table, name =>
+            edit.Columns.Find(each => name.Equals(each.From, StringComparison.OrdinalIgnoreCase)) is { } column ? column.To : name);
     }
 
     /// <summary>Through a trigger, a view or a function, a statement can change any table. The connector's account cannot see those, so

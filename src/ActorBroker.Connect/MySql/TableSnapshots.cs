@@ -87,7 +87,6 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
             // After a reset, a table that was found by its topic is stored under its escaped name.
             var (shape, escaped) = (_progress[table].Shape, SnapshotPosition.Prefix + RouteTemplate.Escape($"{table}"));
             if (!skipsRows && (_settings.TruncatesFirst || shape.Length > 0 || _progress[escaped] is not null)) replaced.Add(table);
-            capture.Masks.ThrowIfRenamed(table, shape);
             if (table.IsOutbox && shape.Length > 0) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
             _progress[escaped] = null;
             _progress[table] = new(IsDone: skipsRows, Id: table.Id);
@@ -104,7 +103,7 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
     private async Task PrepareAsync(SourceTable table, SnapshotView view, CancellationToken ct)
     {
         var (at, partitions) = (_progress[table], await capture.Records.PartitionsAsync(table, ct));
-        capture.Masks.ThrowIfRenamed(table, at.Shape);
+        capture.HiddenColumns.Check(table);
 
         // An alteration can rewrite the field of a route, and a snapshot does not know the rows' earlier topics.
         var hasRows = at.Shape.Length > 0;

@@ -147,9 +147,10 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
             return _relations[id] = described with { Table = table };
         }
 
-        return _tables.TryGetValue(id, out var known)
-            ? _relations[id] = await RelationTable.ReadAsync(capture, known, relation, _origin.Transaction!.Value, ct)
-            : null;
+        if (!_tables.TryGetValue(id, out var known)) return null;
+        described = await RelationTable.ReadAsync(capture, known, relation, _origin.Transaction!.Value, ct);
+        capture.HiddenColumns.Check(described.Table);
+        return _relations[id] = described;
     }
 
     /// <summary>Handles a change that lacks its row's key. Such a change cannot be published, so the table needs a truncate event and a new

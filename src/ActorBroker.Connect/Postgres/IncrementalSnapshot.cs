@@ -46,8 +46,8 @@ internal sealed class IncrementalSnapshot(CaptureContext capture, SourceTable[] 
         if (!IsDue(reached)) return;
         (var chunk, _chunk) = (_chunk!, null);
         if (chunk.IsStale) return;
-        var (at, origin) = (capture.Progress[chunk.Table], capture.SnapshotAt(capture.Progress.Next!.Value));
-        capture.Masks.ThrowIfRenamed(chunk.Table, at.Shape);
+        var origin = capture.SnapshotAt(capture.Progress.Next!.Value);
+        capture.HiddenColumns.Check(chunk.Table);
         foreach (var row in chunk.Rows.Values) capture.Add(new(chunk.Table, origin, "r", After: row));
         capture.Progress[chunk.Table] = capture.Progress[chunk.Table] with { Incremental = chunk.Next };
         if (chunk.Next is not null) return;

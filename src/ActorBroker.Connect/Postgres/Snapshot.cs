@@ -66,7 +66,7 @@ internal sealed class Snapshot(CaptureContext capture) : IAsyncDisposable
         new LayoutChangeDetector(capture).RecordDroppedPartitions(table, layout);
         var at = _progress[table];
         var before = at.Layout ?? layout;
-        capture.Masks.ThrowIfRenamed(table, at.Shape);
+        capture.HiddenColumns.Check(table);
 
         // An alteration can rewrite the field of a route, and a snapshot does not know the rows' earlier topics.
         var isStale = at.IsStale || (capture.Moves.CanChangeRoute(table) && !layout.ReadsSameAs(before));
@@ -82,14 +82,17 @@ internal sealed class Snapshot(CaptureContext capture) : IAsyncDisposable
         return at with { Shape = table.Shape, Layout = layout, After = continues ? at.After : null };
     }
 
-    /// <summary>Locks the table. Throws if it was rewritten since the snapshot began, because it would look empty.</summary>
+    /// <summary>Locks the table. Throws if it was rewritten since the snapshot began, because it would look empty, or if a column was
+    /// renamed, because a query resolves names in the present catalog.</summary>
     private async Task LockAsync(SourceTable table, CancellationToken ct)
     {
         await table.LockAsync(_database, ct);
-        var rewritten = await _database.QueryAsync("""
+        var altered = await _database.QueryAsync("""
             SELECT FROM pg_class WHERE oid IN (SELECT $1::oid UNION SELECT relid FROM pg_partition_tree($1))
             AND relfilenode <> pg_relation_filenode(oid)
+            UNION ALL SELECT FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
+            AND attname::text IS DISTINCT FROM (pg_identify_object_as_address('pg_class'::regclass, attrelid, attnum)).object_names[3]
             """, ct, $"{table.Id}");
-        if (rewritten.Count > 0) throw new ConnectorException($"{table} was rewritten while its snapshot began");
+        if (altered.Count > 0) throw new ConnectorException($"{table} was altered while its snapshot began");
     }
 }

@@ -25,8 +25,13 @@ internal sealed class ToastLookup(Database database)
         {
             try
             {
-                var column = Database.Quote(table.Columns[place].Name);
-                var sql = $"SELECT {column} FROM {table.RowsSql} WHERE {where}";
+                // By now, the names can be those of a masked column or of an excluded table.
+                var column = table.Columns[place];
+                var sql = $"""
+                    SELECT {Database.Quote(column.Name)} FROM {table.RowsSql} WHERE {where}
+                    AND (pg_identify_object_as_address('pg_class'::regclass, {table.Id}, {column.Number})).object_names
+                        = ARRAY[{Database.Literal(table.Schema)}, {Database.Literal(table.Name)}, {Database.Literal(column.Name)}]
+                    """;
                 if (await database.QueryAsync(sql, ct) is [[var value]]) row[place] = value;
             }
             catch (PostgresException gone) when (gone.SqlState is ['2', '2', ..] or PostgresErrorCodes.UndefinedColumn

@@ -28,6 +28,35 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
     }
 
     [SkippableTheory]
+    [MemberData(nameof(HiddenColumnScenarios.All), MemberType = typeof(HiddenColumnScenarios))]
+    [InlineData("mask=pin", "CHANGE pin note text, CHANGE note pin text AFTER id", "mask=pin,note")]
+    [InlineData("mask=pin", "exclude; rename; ADD pin text AFTER id; include", "mask=pin,code")]
+    public async Task A_hidden_column_is_not_published_under_another_name(string rule, string steps, string remedy)
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, Items + HiddenColumnScenarios.Cards, rule);
+
+        await HiddenColumnScenarios.ExpectHiddenAsync(capture.Connect, capture.Name, capture.Name, capture.RunAsync, steps, remedy);
+    }
+
+    [SkippableTheory]
+    [InlineData("ALTER TABLE cards ADD city text AFTER id, RENAME COLUMN note TO remark")]
+    [InlineData("ALTER TABLE cards DROP pin")]
+    [InlineData("""
+        CREATE TABLE _cards_new (id int PRIMARY KEY, city text, pin text, note text); INSERT INTO _cards_new (id) VALUES (1);
+        RENAME TABLE cards TO _cards_old, _cards_new TO cards
+        """)]
+    public async Task An_alteration_that_reveals_no_masked_column_needs_no_remedy(string change)
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, HiddenColumnScenarios.Cards, "mask=pin");
+
+        await capture.RunAsync(change);
+
+        await capture.ExpectHealthyAsync(1);
+        await capture.ResetAsync();
+        await capture.ExpectHealthyAsync(1);
+    }
+
+    [SkippableTheory]
     [InlineData("DROP TABLE outbox", Outbox)]
     [InlineData("SET binlog_format = STATEMENT; INSERT INTO outbox VALUES (1, 'x'); DELETE FROM outbox", "DO 0")]
     [InlineData("ALTER TABLE outbox CHANGE payload p text; INSERT INTO outbox VALUES (1, 'x')", "ALTER TABLE outbox CHANGE p payload text")]

@@ -55,6 +55,16 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
     }
 
     [SkippableTheory]
+    [MemberData(nameof(HiddenColumnScenarios.All), MemberType = typeof(HiddenColumnScenarios))]
+    public async Task A_hidden_column_is_not_published_under_another_name(string rule, string steps, string remedy)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, CaptureHarness.Items + HiddenColumnScenarios.Cards);
+        await StartAsync(capture, [1, 1], rule);
+
+        await HiddenColumnScenarios.ExpectHiddenAsync(shared.Harness, capture.Name, "public", capture.RunAsync, steps, remedy);
+    }
+
+    [SkippableTheory]
     [InlineData("DROP TABLE outbox", Outbox)]
     [InlineData($"DROP TABLE outbox; {Outbox}", "SELECT")]
     [InlineData("ALTER TABLE outbox RENAME payload TO p; INSERT INTO outbox VALUES (1, 'x')", "ALTER TABLE outbox RENAME p TO payload")]

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Postgres;
 using ActorBroker.Connect.Running;
+using ActorBroker.Connect.Tests.Capture;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
@@ -217,6 +218,56 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     [SkippableTheory]
+    [InlineData("mask=doc", "lasting ")]
+    [InlineData("mask=doc", "lasting ", "columns ")]
+    [InlineData("mask=doc_pin")]
+    public async Task A_hidden_column_is_followed_from_older_offsets_and_when_it_is_flattened(string rule, params string[] laterOffsets)
+    {
+        var database = await server.CreateAsync(
+            """CREATE TABLE t (id int PRIMARY KEY, doc json); INSERT INTO t VALUES (1, '{"pin":7}')""");
+        Dictionary<string, string> positions = [];
+        string[] settings = ["tables=t", "flatten=on", rule];
+        await ReadAsync(database, positions, 1, settings);
+        positions = positions.Where(each => !laterOffsets.Any(name => each.Key.StartsWith(name, StringComparison.Ordinal))).ToDictionary();
+
+        await database.RunAsync("ALTER TABLE t RENAME doc TO other; UPDATE t SET id = id");
+
+        var failure = await Assert.ThrowsAsync<TableProblemException>(() => ReadAsync(database, positions, 1, settings));
+        Assert.Contains("masked column doc", failure.Message, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task A_hidden_column_is_not_queried_for_the_TOAST_value_of_the_column_whose_name_it_took()
+    {
+        var database = await server.CreateAsync($"""
+            {HiddenColumnScenarios.Cards} ALTER TABLE cards ALTER note SET STORAGE EXTERNAL; UPDATE cards SET note = repeat('x', 9000)
+            """);
+        Dictionary<string, string> positions = [];
+        string[] settings = ["tables=cards", "mask=pin", "compact=on", "on-schema-change=go-on"];
+        await ReadAsync(database, positions, 1, settings);
+
+        await database.RunAsync($"UPDATE cards SET id = id; {HiddenColumnScenarios.Swap}");
+
+        Assert.Contains("_unchanged", Assert.Single(await ReadAsync(database, positions, 1, settings)), StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task A_hidden_column_is_not_read_under_a_name_that_it_took_during_the_snapshot()
+    {
+        var database = await server.CreateAsync(
+            $"CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1); {HiddenColumnScenarios.Cards}");
+        await using var source = await SourceAsync(database, "tables=a,cards", "mask=pin");
+        await using var batches = source.ReadAsync(new Dictionary<string, string>(), default)
+            .Where(batch => batch.Records.Count > 0).GetAsyncEnumerator();
+        await batches.MoveNextAsync();
+
+        await database.RunAsync(HiddenColumnScenarios.Swap);
+
+        var failure = await Assert.ThrowsAsync<ConnectorException>(async () => await batches.MoveNextAsync());
+        Assert.Contains("while its snapshot began", failure.Message, StringComparison.Ordinal);
+    }
+
+    [SkippableTheory]
     [InlineData("ALTER TABLE items DROP note; ALTER TABLE items ADD note text", " r   {id:1,mood:sad,note:null}")]
     [InlineData("ALTER TYPE mood ADD VALUE 'glad'; ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'", " r   {id:1,mood:blue,note:old}")]
     [InlineData("ALTER TABLE items ALTER id TYPE bigint USING id + 1", " t   ", " r   {id:2,mood:sad,note:old}")]
@@ -275,16 +326,19 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
             : $"{key} tombstone")
         .Replace("\"", "", StringComparison.Ordinal).Replace(Large, "LARGE", StringComparison.Ordinal);
 
+    private static async Task<PostgresSource> SourceAsync(TestDatabase database, params string[] settings)
+    {
+        var name = await database.RunAsync("SELECT current_database()");
+        return new(Batches.Context(".", [$"from={database.Address}", .. settings]) with { Name = name });
+    }
+
     /// <summary>Runs the source once, until it has emitted at least this many records.</summary>
     private static async Task<List<string>> ReadAsync(
         TestDatabase database, Dictionary<string, string> positions, int count, params string[] settings)
     {
         await database.AwaitResultAsync("", "SELECT slot_name FROM pg_replication_slots WHERE active AND database = current_database()");
         using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
-        await using var source = new PostgresSource(
-            Batches.Context(
-                ".", [$"from={database.Address}", .. settings]) with
-            { Name = await database.RunAsync("SELECT current_database()") });
+        await using var source = await SourceAsync(database, settings);
         List<string> values = [];
         await foreach (var batch in source.ReadAsync(positions.ToDictionary(), limit.Token))
         {

@@ -1,0 +1,133 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Running;
+
+namespace ActorBroker.Connect.Capture;
+
+/// <summary>Keeps a column that <c>mask</c> or <c>pick</c> hides from being published under another name.</summary>
+/// <remarks>A table with such a column has an offset with the columns that last passed the check. It stays while the table is left out,
+/// and only columns that pass replace it.</remarks>
+internal sealed partial class HiddenColumns(ConnectorContext context, SourceProgress progress, ColumnHistory history)
+{
+    private const string Prefix = "lasting columns ";
+    private readonly FieldRules _rules = new(context.Settings);
+
+    /// <summary>The tables that have hidden columns.</summary>
+    public List<string> Tables => progress.NamesAfter(Prefix);
+
+    /// <summary>Applies changed settings to a table's offset, or creates it for a new table or one of an earlier release.</summary>
+    /// <param name="table">From the catalog, which can be ahead of the published records.</param>
+    public void Begin(SourceTable table)
+    {
+        if (Read($"{table}") is { } before)
+        {
+            var isSame = table.Id != 0 && before.Table == table.Id
+                && before.Columns.Select(old => (old.Number, old.Name)).SequenceEqual(table.Columns.Select(now => (now.Number, now.Name)));
+            if (isSame) Store(table);
+        }
+        else if (_rules.Masked.Count + _rules.Picked.Count > 0)
+        {
+            var (shape, published) = (progress[table].Shape, history.Of(table));
+            var columns = published?.Columns.Select(old => new Column(old.Name, old.Number, old.Name))
+                ?? NameInShape().Matches(shape).Select(match => match.Groups[1].Value).Select(name => new Column(name, 0, name));
+            if (shape.Length == 0 || shape == table.Shape) Store(table);
+            else Write($"{table}", new(published?.Table ?? 0, context.Lineage, [.. columns]));
+        }
+    }
+
+    /// <summary>Call it before rows with these columns are published.</summary>
+    /// <exception cref="TableProblemException">They would reveal a hidden column.</exception>
+    public void Check(SourceTable table)
+    {
+        if (ProblemWith(table) is { } problem) throw new TableProblemException($"{table}", new(problem, TableProblem.Mask));
+        Store(table);
+    }
+
+    /// <summary>Applies a statement of a database whose columns have no numbers of their own.</summary>
+    /// <param name="rename">Gives a column's name after the statement, or null if it is dropped.</param>
+    public void Follow(string table, Func<string, string?> rename)
+    {
+        if (Read(table) is not { } before) return;
+        var columns = Array.ConvertAll(before.Columns, old => old with { LatestName = old.LatestName is { } name ? rename(name) : null });
+        Write(table, before with { Columns = columns });
+    }
+
+    public string? ProblemWith(SourceTable table)
+    {
+        if (Read($"{table}") is not { } before) return null;
+        var hasNumbers = table.Id != 0 && before.Table == table.Id;
+        var successors = Array.ConvertAll(before.Columns, old =>
+            Array.Find(table.Columns, now => hasNumbers ? now.Number == old.Number : now.Name == old.LatestName));
+        foreach (var (place, old) in before.Columns.Index())
+        {
+            if (successors[place] is not { } successor) continue;
+            if (Reveals(old, successor)) return Describe([old], [successor]);
+            if (hasNumbers || before.Lineage == context.Lineage) continue;
+
+            // A reset has skipped the statements. A rename keeps a column's place, so a name that has passed others may have left it.
+            var passed = successors[..place].OfType<SourceColumn>().ToHashSet();
+            passed.SymmetricExceptWith(table.Columns.TakeWhile(now => now.Name != successor.Name));
+            SourceColumn[] suspects = [.. passed.Where(now => !now.IsKey && Reveals(old, now))];
+            if (suspects is not []) return Describe([old], suspects, "may have");
+        }
+
+        // Any new column can have the values of a masked one that is gone.
+        Column[] gone = [.. before.Columns.Where((old, at) => successors[at] is null && IsMasked(old.Name) && table.IndexOf(old.Name) < 0)];
+        SourceColumn[] added = [.. table.Columns.Except(successors.OfType<SourceColumn>())
+            .ExceptBy(before.Columns.Select(old => old.Name), now => now.Name)];
+        return added.Count(IsHidden) < Math.Min(gone.Length, added.Length) ? Describe(gone, added) : null;
+
+        bool IsHidden(SourceColumn now) => IsMasked(now.Name) || IsExcluded(table, now);
+
+        bool Reveals(Column old, SourceColumn now) => !IsHidden(now)
+            && (IsMasked(old.Name) || (old.IsExcluded && !_rules.IsPicked(old.Name))
+                || (IsFlattened(now) && MaskedMembersOf(old.Name).Except(MaskedMembersOf(now.Name)).Any()));
+
+        string Describe(Column[] lost, SourceColumn[] found, string verb = "has")
+        {
+            var (from, to) = (string.Join(", ", lost.Select(old => old.Name)), string.Join(", ", found.Select(now => now.Name)));
+            return lost[0].IsExcluded && !IsMasked(lost[0].Name)
+                ? $"{table} {verb} lost the excluded column {from}, and has {to} now: take {to} out of the setting pick; "
+                    + $"if the values of {from} may be published, add it there"
+                : $"{table} {verb} lost the masked column {from}, and has {to} now: add {to} to the setting mask; "
+                    + $"if {from} was dropped, take it out there";
+        }
+    }
+
+    [GeneratedRegex(@"(.+?):\d+(?:\(\d+\))?(?: |$)")]
+    private static partial Regex NameInShape();
+
+    private bool IsMasked(string name) => _rules.Masked.Contains(name);
+
+    /// <summary>In an outbox, <c>pick</c> names fields of the payload.</summary>
+    private bool IsExcluded(SourceTable table, SourceColumn column) =>
+        !table.IsOutbox && !_rules.IsPicked(column.Field) && !(IsFlattened(column) && MembersOf(column.Name, _rules.Picked).Any());
+
+    private bool IsFlattened(SourceColumn column) => _rules.Flattens && column.Type.Data.Kind is DataKind.Row or DataKind.Json;
+
+    private IEnumerable<string> MaskedMembersOf(string column) => MembersOf(column, _rules.Masked);
+
+    private IEnumerable<string> MembersOf(string column, IEnumerable<string> fields) => fields
+        .Where(name => _rules.Flattens && name.StartsWith($"{column}_", StringComparison.Ordinal)).Select(name => name[column.Length..]);
+
+    private CheckedTable? Read(string table) =>
+        progress[Prefix + table] is { } text ? JsonSerializer.Deserialize<CheckedTable>(text, JsonText.Options) : null;
+
+    private void Store(SourceTable table) => Write($"{table}", new(table.Id, context.Lineage, Array.ConvertAll(
+        table.Columns, now => new Column(now.Name, now.Number, now.Name, IsExcluded(table, now)))));
+
+    private void Write(string name, CheckedTable table)
+    {
+        var hidesAny = Array.Exists(table.Columns, each => each.IsExcluded || IsMasked(each.Name) || MaskedMembersOf(each.Name).Any());
+        progress[Prefix + name] = hidesAny ? JsonSerializer.Serialize(table, JsonText.Options) : null;
+    }
+
+    /// <param name="Table">The ID to which the numbers of the columns belong, or 0.</param>
+    /// <param name="Lineage">Changes with a reset.</param>
+    private sealed record CheckedTable(uint Table, string Lineage, Column[] Columns);
+
+    /// <param name="LatestName">See <see cref="Follow"/>.</param>
+    /// <param name="IsExcluded">The settings cannot tell, because <c>pick</c> also lacks the earlier name of a published column.</param>
+    private sealed record Column(string Name, int Number, string? LatestName, bool IsExcluded = false);
+}

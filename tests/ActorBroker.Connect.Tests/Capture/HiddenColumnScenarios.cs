@@ -1,0 +1,50 @@
+namespace ActorBroker.Connect.Tests.Capture;
+
+/// <summary>The ways in which a masked or excluded column can get a name that is published, for every SQL source.</summary>
+public static class HiddenColumnScenarios
+{
+    public const string Cards = "CREATE TABLE cards (id int PRIMARY KEY, pin text, note text); INSERT INTO cards VALUES (1, 'secret', '');";
+    public const string Swap = $"{Rename} pin TO code; {Rename} note TO pin; {Rename} code TO note";
+    private const string Rename = "ALTER TABLE cards RENAME COLUMN";
+
+    /// <summary>A rule, the steps, and the setting that the alarm asks for.</summary>
+    public static TheoryData<string, string, string> All => new()
+    {
+        { "mask=pin", "swap", "mask=pin,note" },
+        { "pick=id,note", "swap", "pick=id,pin" },
+        { "mask=pin", "DROP note; RENAME COLUMN pin TO note", "mask=pin,note" },
+        { "mask=pin", "exclude; rename; ADD pin text; include", "mask=pin,code" },
+        { "mask=pin", "exclude; swap; include", "mask=pin,note" },
+    };
+
+    /// <summary>Expects that <c>cards</c> is left out until the remedy, while <c>items</c> continues.</summary>
+    internal static async Task ExpectHiddenAsync(
+        ConnectHarness harness, string connector, string schema, Func<string, Task> run, string steps, string remedy)
+    {
+        var user = new RemedyDriver(harness, connector);
+        foreach (var step in steps.Split("; "))
+        {
+            await (step switch
+            {
+                "rename" => run($"{Rename} pin TO code"),
+                "swap" => run(Swap),
+                "exclude" => user.RunAsync("restart", "--set", $"exclude-tables={schema}.cards"),
+                "include" => user.RunAsync("restart", "--set", "exclude-tables="),
+                _ => run($"ALTER TABLE cards {step}"),
+            });
+        }
+
+        await run("UPDATE cards SET id = 5; INSERT INTO items VALUES (77, 'b')");
+
+        await Eventually.TrueAsync(
+            async () => (await PublishedAsync("items")).Contains("\"id\":77", StringComparison.Ordinal), ConnectHarness.TimeLimit);
+        Assert.DoesNotContain("secret", await PublishedAsync("cards"), StringComparison.Ordinal);
+        await user.ExpectAsync("lost the");
+        await user.RunAsync("restart", "--set", remedy);
+        await user.ExpectEqualAsync(1, 2);
+        Assert.DoesNotContain("secret", await PublishedAsync("cards"), StringComparison.Ordinal);
+
+        async Task<string> PublishedAsync(string table) =>
+            string.Concat((await harness.ReadAsync($"{connector}.{schema}.{table}", 1)).Select(record => record.Value));
+    }
+}
