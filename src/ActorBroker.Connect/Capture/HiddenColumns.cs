@@ -6,11 +6,11 @@ using ActorBroker.Connect.Running;
 namespace ActorBroker.Connect.Capture;
 
 /// <summary>Keeps a column that <c>mask</c> or <c>pick</c> hides from being published under another name.</summary>
-/// <remarks>A table with such a column has an offset with the columns that last passed the check. It stays while the table is left out,
-/// and only columns that pass replace it.</remarks>
+/// <remarks>A table with such a column has an offset with the columns that last passed the check. It stays while the table is left out
+/// and through a reset, and only columns that pass replace it.</remarks>
 internal sealed partial class HiddenColumns(ConnectorContext context, SourceProgress progress, ColumnHistory history)
 {
-    private const string Prefix = "lasting columns ";
+    private const string Prefix = $"{SourceResources.LastingPrefix}columns ";
     private readonly FieldRules _rules = new(context.Settings);
 
     /// <summary>The tables that have hidden columns.</summary>
@@ -40,7 +40,7 @@ internal sealed partial class HiddenColumns(ConnectorContext context, SourceProg
     /// <exception cref="TableProblemException">They would reveal a hidden column.</exception>
     public void Check(SourceTable table)
     {
-        if (ProblemWith(table) is { } problem) throw new TableProblemException($"{table}", new(problem, TableProblem.Mask));
+        if (ProblemWith(table) is { } problem) throw new TableProblemException($"{table}", new(problem));
         Store(table);
     }
 

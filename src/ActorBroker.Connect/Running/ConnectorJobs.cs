@@ -41,6 +41,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                     ?? (connector as SelfRunningConnector)?.RemoveAsync(ct) ?? Task.CompletedTask);
             }
 
+            await _resources.DeleteLastingAsync(ct);
             if (offsets.ContainsKey(SourceResources.Name)) await _resources.StoreAsync(null, ct);
             await _copies.DeleteAsync(ct);
             await workerContext.Catalog.ForgetAsync(description, ct);

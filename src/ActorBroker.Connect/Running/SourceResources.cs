@@ -10,6 +10,9 @@ internal sealed class SourceResources(BrokerClient client, ConnectorCatalog cata
     /// <summary>The name under which the source finds the entry among its offsets.</summary>
     public const string Name = "resources";
 
+    /// <summary>Begins the names of offsets that are copied here, and with which the source begins after a reset.</summary>
+    public const string LastingPrefix = "lasting ";
+
     private readonly CompactedTopic _topic = new(client, $"{catalog.GroupId}.{Name}");
     private readonly string _key = $"{connector.Kind} {connector.Name}";
 
@@ -31,4 +34,22 @@ internal sealed class SourceResources(BrokerClient client, ConnectorCatalog cata
 
     /// <param name="resources">Null deletes the entry.</param>
     public Task StoreAsync(string? resources, CancellationToken ct) => _topic.WriteAsync(_key, resources, ct);
+
+    public Dictionary<string, string> LastingIn(Dictionary<string, string> all) => all
+        .Where(each => each.Key.StartsWith($"{_key} {LastingPrefix}", StringComparison.Ordinal))
+        .ToDictionary(each => each.Key[(_key.Length + 1)..], each => each.Value);
+
+    /// <summary>Call it before the offsets are committed. It stays out of their transaction, as all connectors read this topic.</summary>
+    public async Task CopyLastingAsync(IEnumerable<KeyValuePair<string, string?>> offsets, CancellationToken ct)
+    {
+        var lasting = offsets.Where(each => each.Key.StartsWith(LastingPrefix, StringComparison.Ordinal)).ToList();
+        if (lasting.Count == 0) return;
+        await _topic.EnsureAsync(ct);
+        await using var producer = client.CreateProducer<string, string>(new() { IsTraced = false });
+        await Task.WhenAll(lasting.Select(each => producer.SendAsync(new(_topic.Name, $"{_key} {each.Key}", each.Value), ct)))
+            .WaitAsync(ct);
+    }
+
+    public async Task DeleteLastingAsync(CancellationToken ct) =>
+        await CopyLastingAsync(LastingIn(await ReadAllAsync(ct)).Keys.ToDictionary(name => name, _ => (string?)null), ct);
 }

@@ -52,6 +52,7 @@ internal sealed class SourceRun(
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
         var entries = source.StoresLosses || source.CreatesResources ? await resources.ReadAllAsync(ct) : [];
         var inherited = source.StoresLosses ? await ReviewWrittenAsync(entries.Keys, targets, ct) : [];
+        foreach (var (name, value) in transactions.Positions.IsEmpty ? resources.LastingIn(entries) : []) inherited[name] = value;
         var positions = transactions.Positions.SetItems(inherited).SetItems(_problems);
         if (source.CreatesResources) positions = resources.AddTo(positions, entries);
         await foreach (var batch in source.ReadAsync(positions, ct))
@@ -69,6 +70,7 @@ internal sealed class SourceRun(
                 if (batch.Rejections.Count > rejected) RaiseAlarm(batch, batch.Records[i].Topic, batch.Details[i]);
             }
 
+            if (source.StoresLosses) await resources.CopyLastingAsync(batch.Positions, ct);
             foreach (var (name, value) in inherited) batch.Positions.TryAdd(name, value);
             inherited.Clear();
             await written.StoreAsync(ct);

@@ -5,10 +5,10 @@ namespace ActorBroker.Connect.Running;
 
 /// <summary>Why a source cannot publish a table.</summary>
 /// <param name="Cause">Says how to test whether the problem lasts. Null if the checks of the database's catalog find it.</param>
-/// <param name="Names">The topic of <see cref="Schema"/>, or the lost columns of <see cref="Mask"/>.</param>
+/// <param name="Names">The topic of <see cref="Schema"/>.</param>
 internal sealed record TableProblem(string Text, string? Cause = null, string[]? Names = null)
 {
-    public const string Schema = "schema", Mask = "mask", Lock = "lock";
+    public const string Schema = "schema", Lock = "lock";
 
     /// <summary>With a table, names the entry among its offsets in which a source finds the problem that ended its last attempt. It is
     /// not stored.</summary>

@@ -15,6 +15,10 @@ public static class HiddenColumnScenarios
         { "mask=pin", "DROP note; RENAME COLUMN pin TO note", "mask=pin,note" },
         { "mask=pin", "exclude; rename; ADD pin text; include", "mask=pin,code" },
         { "mask=pin", "exclude; swap; include", "mask=pin,note" },
+        { "mask=pin", "rename; alarm; reset", "mask=pin,code" },
+        { "mask=pin", "pause; rename; reset; resume", "mask=pin,code" },
+        { "mask=pin", "pause; rename; ADD pin text; reset; resume", "mask=pin,code,note" },
+        { "pick=id,note", "pause; swap; reset; resume", "pick=id,pin" },
     };
 
     /// <summary>Expects that <c>cards</c> is left out until the remedy, while <c>items</c> continues.</summary>
@@ -30,6 +34,9 @@ public static class HiddenColumnScenarios
                 "swap" => run(Swap),
                 "exclude" => user.RunAsync("restart", "--set", $"exclude-tables={schema}.cards"),
                 "include" => user.RunAsync("restart", "--set", "exclude-tables="),
+                "alarm" => user.ExpectAsync("lost the"),
+                "reset" => user.ResetAsync("truncate-first=on"),
+                "pause" or "resume" => user.RunAsync(step),
                 _ => run($"ALTER TABLE cards {step}"),
             });
         }

@@ -64,6 +64,18 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await HiddenColumnScenarios.ExpectHiddenAsync(shared.Harness, capture.Name, "public", capture.RunAsync, steps, remedy);
     }
 
+    [SkippableFact]
+    public async Task A_hidden_column_is_forgotten_with_its_connector()
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, Cards);
+        var user = await StartAsync(capture, [1], "mask=pin");
+
+        await user.RunAsync("delete");
+        await capture.RunAsync("ALTER TABLE cards RENAME pin TO code");
+
+        await StartAsync(capture, [1], "mask=pin", "truncate-first=on");
+    }
+
     [SkippableTheory]
     [InlineData("DROP TABLE outbox", Outbox)]
     [InlineData($"DROP TABLE outbox; {Outbox}", "SELECT")]
