@@ -81,7 +81,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         var (eraser, rewrittenBefore) = (_erasers[id], _erasers[id].RewrittenFiles);
         keys.Map(receipts, Offset.Zero);
         _reader.ForgetPositions();
-        _storage.Bucket.Cache.Forget(each => RemoteObjects.PartitionOf(each) == (topicId, name.Partition));
+        ForgetCached(erased: (topicId, name.Partition));
         try
         {
             return Reply(!Holds(topicId, name.Partition) && _storage.Files.FolderExists(_storage.FolderOf(name))
@@ -96,10 +96,13 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         ErasureChecked Reply(string? pending) => new(request.Id, pending, eraser.RewrittenFiles - rewrittenBefore);
     }
 
+    /// <summary>Only a replica learns of erasures, so nothing may stay cached without one, such as what a restore has read.</summary>
+    private void ForgetCached((Guid TopicId, int Number)? erased) => _storage.Bucket.Cache.Forget(
+        name => RemoteObjects.PartitionOf(name) is var (topicId, number) && ((topicId, number) == erased || !Holds(topicId, number)));
+
     private void Collect()
     {
-        // Only a replica learns of erasures, so nothing may stay cached without one.
-        _storage.Bucket.Cache.Forget(name => RemoteObjects.PartitionOf(name) is var (topicId, number) && !Holds(topicId, number));
+        ForgetCached(erased: null);
         try
         {
             // Before the node has registered, its image has no entries, which is no decision to purge them.
