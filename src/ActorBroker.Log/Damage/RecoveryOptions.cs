@@ -18,6 +18,10 @@ public sealed record RecoveryOptions(bool HasKeptPower = false, int EpochMax = i
     /// inside that range are unknown.</summary>
     public bool KeepsLostOffsets { get; init; }
 
+    /// <summary>The log is not opened if damage has taken the producers of its deleted segments, because it would store their retries
+    /// again. Only for a log whose earlier records still exist elsewhere, and that its owner can replace.</summary>
+    public bool NeedsEarlierProducers { get; init; }
+
     /// <summary>Called on any thread with the path of each segment file that the log start has passed, just before the file is deleted.
     /// It may move the file away.</summary>
     public Action<string>? BeforeSegmentDeletion { get; init; }

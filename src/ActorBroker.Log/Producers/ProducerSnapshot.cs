@@ -64,7 +64,7 @@ internal static class ProducerSnapshot
             || version is not (FirstVersion or Version)
             || body.Length < headerBytes
             || BinaryPrimitives.ReadInt64BigEndian(bytes[10..]) != expected.Value
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes[^CrcBytes..]) != Crc32C.Of(body))
+            || !HasValidChecksum(bytes))
         {
             return false;
         }
@@ -86,6 +86,12 @@ internal static class ProducerSnapshot
         table.Clear();
         return false;
     }
+
+    /// <summary>A snapshot without producers is never flushed, so one of that size may merely be torn.</summary>
+    public static bool HasDamagedProducers(ReadOnlySpan<byte> bytes) => bytes.Length > HeaderBytes + CrcBytes && !HasValidChecksum(bytes);
+
+    private static bool HasValidChecksum(ReadOnlySpan<byte> bytes) =>
+        BinaryPrimitives.ReadUInt32BigEndian(bytes[^CrcBytes..]) == Crc32C.Of(bytes[..^CrcBytes]);
 
     private static Span<byte> Write(Span<byte> at, ProducerState producer)
     {

@@ -85,6 +85,19 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
         }
     }
 
+    /// <summary>Requires that no power failure can have torn a snapshot. A crash or a full disk leaves only an empty file.</summary>
+    /// <exception cref="LogCorruptException">Every snapshot with the producers of the deleted segments is damaged.</exception>
+    public void RequireIntact(Offset firstSegment, Offset end, AbortedTransactions aborted)
+    {
+        if (firstSegment > Offset.Zero && Read(new ProducerTable(), end, aborted) < firstSegment
+            && KnownOffsets.Where(offset => firstSegment <= offset && offset <= end).Select(PathOf)
+                .FirstOrDefault(path => ProducerSnapshot.HasDamagedProducers(files.ReadAll(path))) is { } damaged)
+        {
+            throw new LogCorruptException(
+                damaged, 0, "the producers' state is lost. If no other replica has it, delete this file; a retry may then be stored twice");
+        }
+    }
+
     /// <summary>As <see cref="Load"/> into an empty table, but deletes nothing.</summary>
     public Offset Read(ProducerTable table, Offset end, AbortedTransactions? aborted) => Enumerable.Reverse(KnownOffsets).FirstOrDefault(
         offset => offset <= end && files.ReadAll(PathOf(offset)) is { } bytes && ProducerSnapshot.TryDecode(bytes, offset, table, aborted),

@@ -460,6 +460,11 @@ internal sealed class LogOpener
         var aborted = new AbortedTransactions(_files, _folder, segments);
         if (!isClean) aborted.Repair();
         snapshots.RestoreFrom(_facts, segments.First.BaseOffset, end, aborted);
+        if (_options is { NeedsEarlierProducers: true } && (isClean || _options.HasKeptPower))
+        {
+            snapshots.RequireIntact(segments.First.BaseOffset, end, aborted);
+        }
+
         var producers = new ProducerTable(aborted);
         ProducerReplay.Run(segments, snapshots, producers, end, _clock, _settings, _rebuilt, _checkpoints.SmallClose?.LastWriteMs);
         if (hasCleanMarker && _settings.DefersCheckpoints)

@@ -119,6 +119,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         {
             Deferred = Deferred,
             KeepsLostOffsets = !actor.HasPeers,
+            NeedsEarlierProducers = actor.Topic.Tiering.IsEnabled && identity.State!.Memberships is [.., { Membership.Voters.Length: > 2 }],
             Facts = actor.Stored.Facts?.Log,
             KnownStart = closedStart is { } start ? (start, new Offset(summary?.RaftLog.Start ?? start.Value)) : default,
         };
