@@ -101,6 +101,16 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         Enter(Stored.Recover()).Restart(assignment with { Suspended = null }, wasCompacting);    // its passivated role is out of date
     }
 
+    /// <summary>Gives up an outdated log, and recovers like any replica whose directory is missing.</summary>
+    public void RecoverWithoutLog(ReplicaAssignment assignment, bool wasCompacting)
+    {
+        Logger.Warning("{0}: is older than the last compaction, as after a restore: copying it again", PartitionContext.Name);
+        Abandon();
+        var recovering = Enter(Stored.Recover());
+        recovering.HasOutdatedLog = true;
+        recovering.Restart(assignment with { Suspended = null }, wasCompacting);
+    }
+
     /// <summary>A log that cannot be closed cleanly is only abandoned, because recovery repairs it.</summary>
     public void TryClose(Action close)
     {

@@ -49,7 +49,9 @@ internal sealed class ReplicaJournal(PartitionActor actor)
             : _stored is null ? null
             : Decode(_stored);
         DurableTerm = Math.Max(DurableTerm, stored?.Epoch ?? 0);
-        Facts = summary is null ? stored?.Facts : new ReplicaFacts(summary.LogFacts, summary.Log.Remote?.Encode(), Flushing.BeforeAck);
+        Facts = summary is null
+            ? stored?.Facts
+            : new ReplicaFacts(summary.LogFacts, summary.Log.Remote?.Encode(), Flushing.BeforeAck, CleanedByAll: summary.TombstonesMax);
         return new RecoveringState(actor, stored, summary);
     }
 

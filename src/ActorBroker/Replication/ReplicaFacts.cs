@@ -9,11 +9,13 @@ namespace ActorBroker.Replication;
 /// <param name="Root">The encoded root of the remote tier; null if the log was never tiered.</param>
 /// <param name="Flushing">Unlike the others, this fact is durable before it applies.</param>
 /// <param name="Losses">The accepted losses that the replica has yet to announce or apply.</param>
+/// <param name="CleanedByAll">How far all replicas have compacted. It exposes one that is restored from before that.</param>
 internal readonly record struct ReplicaFacts(
     [property: JsonPropertyName("Log"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Log = null,
     [property: JsonPropertyName("Root"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Root = null,
     [property: JsonPropertyName("Flushing")] Flushing Flushing = Flushing.AfterAck,
-    [property: JsonPropertyName("Losses"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LostRange[]? Losses = null);
+    [property: JsonPropertyName("Losses"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LostRange[]? Losses = null,
+    [property: JsonPropertyName("CleanedByAll"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long CleanedByAll = 0);
 
 /// <summary>Whether a power failure can take records that a replica has acknowledged. Stored by number.</summary>
 internal enum Flushing

@@ -18,6 +18,7 @@ internal sealed class LogMaintenance(
     private CompactionScheduler? _cleaning;
     private DelayScheduler? _delivery;
     private ErasureScheduler? _erasure;
+    private ReplicaCompactionOffsets? _cleaned;
     private bool _awaitsRollFlush;
 
     /// <summary>The last <see cref="TombstonesMax"/> that this leader has sent to its followers.</summary>
@@ -36,7 +37,10 @@ internal sealed class LogMaintenance(
 
     private ErasureScheduler Erasure => _erasure ??= new(actor, replica, Cleaning);
 
-    private ReplicaCompactionOffsets Cleaned => field ??= new ReplicaCompactionOffsets();
+    /// <summary>See <see cref="ReplicaFacts.CleanedByAll"/>.</summary>
+    public long CleanedByAll => _cleaned?.Known.Value ?? actor.Stored.Facts?.CleanedByAll ?? 0;
+
+    private ReplicaCompactionOffsets Cleaned => _cleaned ??= new(Offset.Min(new Offset(CleanedByAll), log.CleanedTo));
 
     /// <summary>Tombstones stay from this offset on: other replicas or the remote tier may still hold what they delete.</summary>
     public Offset TombstonesMax => Offset.Min(
@@ -115,6 +119,15 @@ internal sealed class LogMaintenance(
     /// sends how far its own log is compacted.</summary>
     public long CompactionOffsetFor(RaftMessage message) =>
         !actor.Topic.IsCompacted ? 0 : message is AppendRequest ? (_announced = TombstonesMax).Value : log.CleanedTo.Value;
+
+    /// <summary>Whether this log ends before an offset to which all replicas have compacted, as a restored copy can. The tombstones in
+    /// between may be gone, so catching up would keep the records that they have deleted.</summary>
+    /// <remarks>A replica that is being filled from the start is that short too, but never got those records.</remarks>
+    public bool HasMissedTombstones(ReplicaEnvelope received) =>
+        received.CleanedTo > log.Offsets.End.Value && received.CleanedTo > log.CleanedTo.Value
+        && received.Message is AppendRequest request && request.Epoch >= raft.Epoch
+        && log.Recovery.End.Value > Math.Max(log.Offsets.Start.Value, received.LogStart)
+        && raft.Membership.IsVoter(raft.Self) && !replica.Assignment.HasLostLog;
 
     public void OnPeerMessage(ReplicaEnvelope received)
     {

@@ -70,7 +70,8 @@ internal sealed class Replica : IReplicatedLogHost
     public LostTailReporter LostTail { get; }
 
     public ReplicaFacts Facts => new(
-        Log.Facts, Tier.Encoded, LostTail.IsInterrupted ? Flushing.Interrupted : FlushingOf(_actor.Topic), _repair?.Losses.Pending);
+        Log.Facts, Tier.Encoded, LostTail.IsInterrupted ? Flushing.Interrupted : FlushingOf(_actor.Topic), _repair?.Losses.Pending,
+        Maintenance.CleanedByAll);
 
     /// <summary>The log is empty, and has yet to adopt its records in the object store.</summary>
     public bool AwaitsRestore => _actor.Topic.Tiering.Restores && Tier.Root is null && Log.Offsets.End == Offset.Zero;

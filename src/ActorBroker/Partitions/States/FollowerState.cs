@@ -113,6 +113,13 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
     /// <see cref="Replicas.Replica.TryReceive"/>.</summary>
     private void OnPeerMessage(ReplicaEnvelope received)
     {
+        if (replica.Maintenance.HasMissedTombstones(received) && !Raft.IsBusy)
+        {
+            received.Records?.Dispose();
+            actor.RecoverWithoutLog(replica.Assignment, replica.Maintenance.IsCompacting);
+            return;
+        }
+
         if (!replica.TryReceive(received))
         {
             return;

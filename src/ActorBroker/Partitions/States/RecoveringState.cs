@@ -31,6 +31,9 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     /// <summary>The replica was the only voter and led a moment ago, so there is no other leader to wait for.</summary>
     public bool CampaignsAtOnce { get; init; }
 
+    /// <summary>The directory is to be removed as soon as the cleaner has left it.</summary>
+    public bool HasOutdatedLog { get; set; }
+
     private PartitionContext PartitionContext => actor.PartitionContext;
 
     public bool Handle(object message, IActorRef sender)
@@ -76,6 +79,12 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     private void Start(ReplicaAssignment assignment)
     {
+        if (HasOutdatedLog)
+        {
+            HasOutdatedLog = false;
+            PartitionContext.Storage.Disposal.RemoveFolder(PartitionContext.Folder, Removal.Outdated, PartitionContext.TopicId);
+        }
+
         actor.HasPeers = assignment.IsGroup;
         if (actor.HasPeers && stored is { Boot: not null }
             && LogFolders.HasFailedFlush(PartitionContext.Storage.Files, PartitionContext.Folder))
@@ -169,7 +178,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         // A member without a log gets the root from its leader. A sole voter has no other way to its records in the object store.
         var (before, root) = (actor.Stored.Facts?.Flushing, log is null && actor.HasPeers ? null : actor.Stored.Facts?.Root);
         actor.Stored.Facts = new ReplicaFacts(
-            log?.Facts, root, isInterrupted ? Flushing.Interrupted : Replica.FlushingOf(actor.Topic), actor.Stored.Facts?.Losses);
+            log?.Facts, root, isInterrupted ? Flushing.Interrupted : Replica.FlushingOf(actor.Topic), actor.Stored.Facts?.Losses,
+            actor.Stored.Facts?.CleanedByAll ?? 0);
         if (!actor.HasPeers)
         {
             Lead(assignment, start, log ?? _inspection.Create());

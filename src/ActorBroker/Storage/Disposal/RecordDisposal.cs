@@ -70,6 +70,10 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         {
             Move(folder, Begin(SetAsideKind.Records, folder, $"{Path.GetFileName(folder)} of topic ID {id}, because {doubt}"));
         }
+        else if (reason == Removal.Outdated && TailRetention > TimeSpan.Zero && space.Shortage is null)
+        {
+            Move(folder, Begin(SetAsideKind.Tail, folder, $"{Path.GetFileName(folder)}, because it is older than the last compaction"));
+        }
         else if (fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
             && Trash.LogOf(entry, PartitionOf(folder)) is var target && !files.FolderExists(target))
         {

@@ -21,6 +21,9 @@ internal enum Removal
     /// <summary>The directory holds no intact record.</summary>
     Unusable,
 
+    /// <summary>The directory is an old copy, which may have records whose tombstones the leader has removed.</summary>
+    Outdated,
+
     /// <summary>The directory belongs to no partition that the metadata knows.</summary>
     Unknown,
 
