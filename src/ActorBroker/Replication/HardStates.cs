@@ -36,6 +36,7 @@ internal sealed class HardStates : IDisposable
         var stored = StoredHardStates.Read(storage);
         (_storage, _states, Damage) = (storage, stored.States, stored.Damage);
         (_needsRewrite, _generation, _end) = (stored.NeedsRewrite, stored.Generation, stored.End);
+        storage.HadTornJournal |= stored.IsTorn;
     }
 
     /// <summary>What was found when the files were opened; null if they were intact.</summary>

@@ -24,6 +24,7 @@ internal sealed class StoredHardStates
         }
 
         (States, Generation, End) = (StatesOf(content.Events), content.Generation, content.End);
+        IsTorn = content.End < Math.Max(first?.Length ?? 0, second?.Length ?? 0);
         NeedsRewrite = !first.AsSpan().SequenceEqual(second) || content.DamagedAt >= 0 || content.End != first?.Length
             || setAside is not null;
         if (content.DamagedAt >= 0)
@@ -55,6 +56,9 @@ internal sealed class StoredHardStates
 
     /// <summary>The copies differ or are incomplete, which a crash explains unless there is <see cref="Damage"/>.</summary>
     public bool NeedsRewrite { get; }
+
+    /// <summary>The files end inside an event. That is an interrupted write, or the place where both were cut off.</summary>
+    public bool IsTorn { get; }
 
     public HardStatesDamage? Damage { get; }
 

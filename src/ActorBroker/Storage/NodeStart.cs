@@ -9,6 +9,5 @@ internal sealed record NodeStart(long At, bool HasRebooted, long ProducerIdsEnd)
     /// <summary>How long elections wait for a node that starts later.</summary>
     public static readonly TimeSpan WaitForAllReplicas = TimeSpan.FromSeconds(10);
 
-    /// <summary>A restored volume snapshot looks like a reboot. See <see cref="Raft.RaftCore.MayBeRestored"/>.</summary>
-    public bool MayBeRestored(TimeProvider clock) => HasRebooted && clock.GetElapsedTime(At) < WaitForAllReplicas;
+    public bool IsRecent(TimeProvider clock) => clock.GetElapsedTime(At) < WaitForAllReplicas;
 }

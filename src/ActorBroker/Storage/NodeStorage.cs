@@ -25,8 +25,11 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     internal bool HasRebooted => Start?.HasRebooted == true;
 
-    /// <inheritdoc cref="NodeStart.MayBeRestored"/>
-    internal bool MayBeRestored => Start?.MayBeRestored(Clock) == true;
+    internal bool HadTornJournal { get; set; }
+
+    /// <summary>A restored volume snapshot looks like a reboot, and a journal that was cut off like an interrupted write. See
+    /// <see cref="Raft.RaftCore.MayBeRestored"/>.</summary>
+    internal bool MayBeRestored => (HasRebooted || HadTornJournal) && Start?.IsRecent(Clock) == true;
 
     /// <summary>Null for storage that no node has claimed.</summary>
     internal DataIdentity? Identity { get; init; }
