@@ -62,41 +62,45 @@ internal sealed partial class HiddenColumns(ConnectorContext context, SourceProg
         foreach (var (place, old) in before.Columns.Index())
         {
             if (successors[place] is not { } successor) continue;
-            if (Reveals(old, successor)) return Describe([old], [successor]);
+            if (Reveals(old, successor)) return Describe(table, [old], [successor]);
             if (hasNumbers || before.Lineage == context.Lineage) continue;
 
             // A reset has skipped the statements. A rename keeps a column's place, so a name that has passed others may have left it.
             var passed = successors[..place].OfType<SourceColumn>().ToHashSet();
             passed.SymmetricExceptWith(table.Columns.TakeWhile(now => now.Name != successor.Name));
             SourceColumn[] suspects = [.. passed.Where(now => !now.IsKey && Reveals(old, now))];
-            if (suspects is not []) return Describe([old], suspects, "may have");
+            if (suspects is not []) return Describe(table, [old], suspects, "may have");
         }
 
         // Any new column can have the values of a masked one that is gone.
         Column[] gone = [.. before.Columns.Where((old, at) => successors[at] is null && IsMasked(old.Name) && table.IndexOf(old.Name) < 0)];
         SourceColumn[] added = [.. table.Columns.Except(successors.OfType<SourceColumn>())
             .ExceptBy(before.Columns.Select(old => old.Name), now => now.Name)];
-        return added.Count(IsHidden) < Math.Min(gone.Length, added.Length) ? Describe(gone, added) : null;
+        return added.Count(IsHidden) < Math.Min(gone.Length, added.Length) ? Describe(table, gone, added) : null;
 
         bool IsHidden(SourceColumn now) => IsMasked(now.Name) || IsExcluded(table, now);
 
         bool Reveals(Column old, SourceColumn now) => !IsHidden(now)
             && (IsMasked(old.Name) || (old.IsExcluded && !_rules.IsPicked(old.Name))
                 || (IsFlattened(now) && MaskedMembersOf(old.Name).Except(MaskedMembersOf(now.Name)).Any()));
-
-        string Describe(Column[] lost, SourceColumn[] found, string verb = "has")
-        {
-            var (from, to) = (string.Join(", ", lost.Select(old => old.Name)), string.Join(", ", found.Select(now => now.Name)));
-            return lost[0].IsExcluded && !IsMasked(lost[0].Name)
-                ? $"{table} {verb} lost the excluded column {from}, and has {to} now: take {to} out of the setting pick; "
-                    + $"if the values of {from} may be published, add it there"
-                : $"{table} {verb} lost the masked column {from}, and has {to} now: add {to} to the setting mask; "
-                    + $"if {from} was dropped, take it out there";
-        }
     }
 
     [GeneratedRegex(@"(.+?):\d+(?:\(\d+\))?(?: |$)")]
     private static partial Regex NameInShape();
+
+    /// <summary>The settings apply to all tables, so the remedy must neither reveal another's column nor leave its copy stale.</summary>
+    private string Describe(SourceTable table, Column[] lost, SourceColumn[] found, string verb = "has")
+    {
+        var (from, to) = (string.Join(", ", lost.Select(old => old.Name)), string.Join(", ", found.Select(now => now.Name)));
+        var (kind, hide, harmless, publish) = lost[0].IsExcluded && !IsMasked(lost[0].Name)
+            ? ("excluded", $"take {to} out of the setting pick", $"the values of {from} may be published", "add it there")
+            : ("masked", $"add {to} to the setting mask", $"{from} was dropped", "take it out there");
+        var other = Tables.Find(
+            name => name != $"{table}" && Read(name)!.Columns.IntersectBy(lost.Select(old => old.Name), each => each.Name).Any());
+        return $"{table} {verb} lost the {kind} column {from}, and has {to} now: {hide}, and run `connect snapshot` for each table with "
+            + $"{to}; if {harmless}, "
+            + (other is null ? $"{publish} instead" : $"undo that afterwards and repeat the snapshots ({other} must still hide {from})");
+    }
 
     private bool IsMasked(string name) => _rules.Masked.Contains(name);
 

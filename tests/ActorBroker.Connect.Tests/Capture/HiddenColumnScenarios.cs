@@ -4,6 +4,9 @@ namespace ActorBroker.Connect.Tests.Capture;
 public static class HiddenColumnScenarios
 {
     public const string Cards = "CREATE TABLE cards (id int PRIMARY KEY, pin text, note text); INSERT INTO cards VALUES (1, 'secret', '');";
+    public const string TwoTables =
+        $"{Cards} CREATE TABLE keycards (id int PRIMARY KEY, pin text, code text); INSERT INTO keycards VALUES (1, 'secret', 'a');";
+
     public const string Swap = $"{Rename} pin TO code; {Rename} note TO pin; {Rename} code TO note";
     private const string Rename = "ALTER TABLE cards RENAME COLUMN";
 
@@ -20,6 +23,28 @@ public static class HiddenColumnScenarios
         { "mask=pin", "pause; rename; ADD pin text; reset; resume", "mask=pin,code,note" },
         { "pick=id,note", "pause; swap; reset; resume", "pick=id,pin" },
     };
+
+    /// <summary>Expects that the remedy for <c>cards</c> leaves <c>keycards</c>, which shares its names, masked and equal.</summary>
+    internal static async Task ExpectOthersHiddenAsync(ConnectHarness harness, string connector, string schema, Func<string, Task> run)
+    {
+        var user = new RemedyDriver(harness, connector);
+        await run("ALTER TABLE cards DROP pin, ADD code text; UPDATE cards SET id = 5");
+
+        var alarm = await user.ExpectAsync("lost the");
+
+        Assert.Matches("add code to the setting mask.*connect snapshot.*undo that.*keycards", alarm);
+        Assert.Contains(await user.VerifyAsync(), result => result is { Error: null, Equal: 1 });
+        foreach (var setting in (string[])["mask=pin,code", "mask=pin"])
+        {
+            await user.RunAsync("restart", "--set", setting);
+            await user.ExpectHealthyAsync();
+            await user.RunAsync("snapshot", $"{schema}.*");
+            await user.ExpectEqualAsync(1, 1);
+        }
+
+        var published = await harness.ReadAsync($"{connector}.{schema}.keycards", 3);
+        Assert.DoesNotContain("secret", string.Concat(published.Select(record => record.Value)), StringComparison.Ordinal);
+    }
 
     /// <summary>Expects that <c>cards</c> is left out until the remedy, while <c>items</c> continues.</summary>
     internal static async Task ExpectHiddenAsync(

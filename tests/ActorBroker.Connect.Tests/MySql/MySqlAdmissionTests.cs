@@ -38,6 +38,14 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         await HiddenColumnScenarios.ExpectHiddenAsync(capture.Connect, capture.Name, capture.Name, capture.RunAsync, steps, remedy);
     }
 
+    [SkippableFact]
+    public async Task The_remedy_for_a_dropped_masked_column_unmasks_no_other_table()
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, HiddenColumnScenarios.TwoTables, "mask=pin");
+
+        await HiddenColumnScenarios.ExpectOthersHiddenAsync(capture.Connect, capture.Name, capture.Name, capture.RunAsync);
+    }
+
     [SkippableTheory]
     [InlineData("ALTER TABLE cards ADD city text AFTER id, RENAME COLUMN note TO remark")]
     [InlineData("ALTER TABLE cards DROP pin")]

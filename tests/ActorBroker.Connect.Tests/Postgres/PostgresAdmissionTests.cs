@@ -65,6 +65,15 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
     }
 
     [SkippableFact]
+    public async Task The_remedy_for_a_dropped_masked_column_unmasks_no_other_table()
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, HiddenColumnScenarios.TwoTables);
+        await StartAsync(capture, [1, 1], "mask=pin");
+
+        await HiddenColumnScenarios.ExpectOthersHiddenAsync(shared.Harness, capture.Name, "public", capture.RunAsync);
+    }
+
+    [SkippableFact]
     public async Task A_hidden_column_is_forgotten_with_its_connector()
     {
         await using var capture = await CaptureHarness.CreateAsync(server, shared, Cards);
