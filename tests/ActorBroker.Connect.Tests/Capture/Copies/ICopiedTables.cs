@@ -27,6 +27,8 @@ internal interface ICopiedTables
     /// <summary>Creates the source's <c>u</c>, unless it exists.</summary>
     Task RecreateAsync();
 
+    Task EmptyCopiesAsync();
+
     /// <summary>The oracle: a line for each row of both tables, read without any of the product's code.</summary>
     Task<string[]> ReadAsync(bool isCopy);
 }

@@ -57,7 +57,18 @@ internal sealed partial class ModelOperator(ConnectHarness harness, ICopiedTable
             return true;
         }
 
-        var result = await CliRun.OfAsync([.. remedy.Split(' '), "--bootstrap", harness.Node.Bootstrap, "--timeout", "60"]);
+        if (remedy != $"connect offsets {SinkName} --reset") return await RunAsync(remedy);
+
+        // These steps surround the reset in a sink's remedy. Without them, it keeps its loss.
+        if (!await RunAsync($"connect pause {SinkName}")) return false;
+        await tables.EmptyCopiesAsync();
+        var isReset = await RunAsync(remedy);
+        return await RunAsync($"connect resume {SinkName}") && isReset;
+    }
+
+    private async Task<bool> RunAsync(string command)
+    {
+        var result = await CliRun.OfAsync([.. command.Split(' '), "--bootstrap", harness.Node.Bootstrap, "--timeout", "60"]);
         if (result.ExitCode != 0) note($"{result}".TrimEnd());
         var stored = await harness.Catalog.ListAsync();
         foreach (var connector in Connectors) _connectors[connector.Name] = stored[connector.Name];

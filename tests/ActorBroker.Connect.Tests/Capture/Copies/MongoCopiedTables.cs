@@ -66,6 +66,9 @@ internal sealed class MongoCopiedTables(MongoModelServers servers, ModelSeed see
         if (!(await ListAsync()).Contains("u")) await RunAsync(Create("u"));
     }
 
+    public Task EmptyCopiesAsync() =>
+        Task.WhenAll(Tables.Select(table => Target.GetCollection<BsonDocument>(CopyOf(table)).DeleteManyAsync("{}")));
+
     public async Task<string[]> ReadAsync(bool isCopy)
     {
         List<string> rows = [];

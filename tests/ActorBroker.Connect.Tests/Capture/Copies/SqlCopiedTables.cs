@@ -50,6 +50,8 @@ internal abstract class SqlCopiedTables(ModelSeed seed, int number) : ICopiedTab
 
     public Task RecreateAsync() => RunAsync(isCopy: false, Create("u", false));
 
+    public Task EmptyCopiesAsync() => RunAsync(isCopy: true, $"DELETE FROM {TableOf("t", true)}", $"DELETE FROM {TableOf("u", true)}");
+
     public abstract Task<string[]> ReadAsync(bool isCopy);
 
     protected string TableOf(string table, bool isCopy) => isCopy ? $"{Name}.{Name}_{Name}_{table}" : $"{Name}.{table}";
