@@ -25,7 +25,7 @@ public sealed class EraseTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
         using var folder = new TemporaryFolder();
         var file = folder["cy"];
         await File.WriteAllTextAsync(file, "bob");
-        string[] keys = ["false", $"@{file}", $"@{folder.Name}", "@nobody", "\"bob\"", " bob", "[bob]", "bob,ann", "bob=1", "erase", "-7"];
+        string[] keys = ["false", $"@{file}", $"@{folder.Name}", "@absent", "\"bob\"", " bob", "[bob]", "bob,ann", "bob=1", "erase", "-7"];
         (await broker.RunAsync("topics", "create", "handles", "--config", "key.index=true")).Ok();
         var records = string.Concat(keys.Append("bob").Select(key => $"{key}|of {key}\n"));
         (await broker.RunAsync(records, ["produce", "handles", "--key-separator", "|"])).Ok();
