@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Security.Access;
 using ActorBroker.WebConsole.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -17,7 +18,7 @@ internal sealed class ConsoleApp(ConsoleHost host) : IAsyncDisposable
     public Task ShowPageAsync(HttpContext context) => _pages.ServeAsync(context);
 
     /// <inheritdoc cref="ConsoleSessions.UserOf"/>
-    public string? UserOf(HttpContext context) => _services.Sessions.UserOf(context);
+    public UserIdentity? UserOf(HttpContext context) => _services.Sessions.UserOf(context);
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 

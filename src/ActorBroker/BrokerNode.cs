@@ -285,10 +285,6 @@ public sealed class BrokerNode : IAsyncDisposable
         };
     }
 
-    /// <inheritdoc cref="NodeSecurity.LogIn"/>
-    internal Security.Access.ClientPermissions? LogIn(string? user, string password, string address) =>
-        _security.LogIn(user, password, address);
-
     /// <summary>Stops serving clients, flushes and closes everything.</summary>
     public async Task StopAsync()
     {

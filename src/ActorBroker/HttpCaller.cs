@@ -1,7 +1,9 @@
+using System.Net;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Sessions;
 using ActorBroker.Sessions.Authorization;
 
@@ -15,6 +17,8 @@ internal sealed class HttpCaller(NodeServices node, string clientId, ClientPermi
 {
     public string User => permissions.User;
 
+    public UserIdentity Identity => permissions.Identity;
+
     public string Address => address;
 
     /// <summary>The user that per-user limits apply to, or null if the caller is unrestricted.</summary>
@@ -25,20 +29,30 @@ internal sealed class HttpCaller(NodeServices node, string clientId, ClientPermi
 
     public bool CanDescribeCluster => HasPermission(RequiredPermission.OnCluster(AccessOperation.Describe));
 
-    /// <summary>Verifies a password and audits the result.</summary>
-    /// <param name="user">Null for an unauthenticated client.</param>
-    /// <param name="how">The authentication method, for the audit log.</param>
-    /// <returns>Null: user or password are wrong.</returns>
-    public static HttpCaller? LogIn(BrokerNode node, string clientId, string? user, string password, string address, string how)
-    {
-        if (node.LogIn(user, password, address) is not { } permissions)
-        {
-            node.Clients.Audit?.Add(user!, address, clientId, AuditTrail.Authentication, how, "wrong user or password");
-            return null;
-        }
+    /// <summary>A caller that is anonymous, or has authenticated before.</summary>
+    public static HttpCaller Of(BrokerNode node, string clientId, UserIdentity user, string address) => new(
+        node.Services, clientId,
+        new ClientPermissions(node.Clients.Access, () => node.Metadata.Current.Access, address) { Identity = user }, address);
 
-        if (user is not null) node.Clients.Audit?.AddRepeatedAuthentication(user, address, clientId, how);
-        return new HttpCaller(node.Services, clientId, permissions, address);
+    /// <summary>Verifies a password and audits the result.</summary>
+    /// <param name="how">The authentication method, for the audit log.</param>
+    /// <exception cref="HttpRefusal">The user or password is wrong.</exception>
+    public static HttpCaller LogIn(BrokerNode node, string clientId, string user, string password, string address, string how)
+    {
+        if (node.Clients.Sasl!.Users.Verify(user, password) is not null) return Admit(node, clientId, new UserIdentity(user), address, how);
+
+        ReportFailure(node, clientId, user, address, how, "wrong user or password");
+        throw HttpRefusal.WrongAuthentication();
+    }
+
+    /// <summary>Applies and audits the verdict on a token.</summary>
+    /// <exception cref="HttpRefusal">The token was refused. The message is that of the Kafka port.</exception>
+    public static HttpCaller LogIn(BrokerNode node, string clientId, TokenVerdict verdict, string address, string how)
+    {
+        if (verdict.User is { } user) return Admit(node, clientId, user, address, how);
+
+        ReportFailure(node, clientId, verdict.Claimed ?? ClientPermissions.Anonymous, address, how, verdict.Refusal!);
+        throw new HttpRefusal((int)HttpStatusCode.Unauthorized, $"authentication failed: {verdict.Refusal}");
     }
 
     /// <summary>Audits the rejection of an unidentified caller.</summary>
@@ -93,4 +107,16 @@ internal sealed class HttpCaller(NodeServices node, string clientId, ClientPermi
     /// <summary>The operations allowed on a resource, so that the console offers only those.</summary>
     public AccessOperation[] OperationsOn(ResourceKind resource, string name) =>
         [.. AccessRule.OperationsOn(resource).Where(operation => permissions.Allows(operation, resource, name))];
+
+    private static HttpCaller Admit(BrokerNode node, string clientId, UserIdentity user, string address, string how)
+    {
+        node.Clients.Audit?.AddRepeatedAuthentication(user.Name, address, clientId, how);
+        return Of(node, clientId, user, address);
+    }
+
+    private static void ReportFailure(BrokerNode node, string clientId, string claimedUser, string address, string how, string why)
+    {
+        node.Clients.WarnOfHttpRefusal(address, why);
+        node.Clients.Audit?.Add(claimedUser, address, clientId, AuditTrail.Authentication, how, why);
+    }
 }

@@ -7,6 +7,7 @@ using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
 using ActorBroker.Sessions.Transport;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -20,19 +21,17 @@ namespace ActorBroker;
 internal sealed class NodeSecurity
 {
     private readonly SecuritySettings _settings;
-    private readonly LogRateLimiter _wrongPasswords;
+    private readonly LogRateLimiter _httpRefusals;
     private readonly LogRateLimiter _warnings;
     private AccessSettings _access;
     private ActorSystem? _system;
-    private PublishedImage? _image;
-    private SaslMechanisms? _mechanisms;
 
     /// <exception cref="NodeStartException">A certificate cannot be used; the message names the file.</exception>
     public NodeSecurity(SecuritySettings settings, TimeProvider clock)
     {
         (_settings, _access) = (settings, settings.Access);
         _warnings = new LogRateLimiter(clock, TimeSpan.FromMinutes(1), linesMax: 20);
-        _wrongPasswords = new LogRateLimiter(clock, TimeSpan.FromSeconds(5), linesMax: 5, sourceLinesMax: 1);
+        _httpRefusals = new LogRateLimiter(clock, TimeSpan.FromSeconds(5), linesMax: 20, sourceLinesMax: 10);
         try
         {
             Certificates = settings.Tls is { } tls ? new NodeCertificates(tls, clock, what => _system?.Log.Warning("{0}", what)) : null;
@@ -80,52 +79,44 @@ internal sealed class NodeSecurity
 
     public ClientSecurity ForClients(PublishedImage image, TimeProvider clock)
     {
-        _image = image;
 #pragma warning disable RS0030 // a secret must not be predictable
-        _mechanisms = new SaslMechanisms(
+        var mechanisms = new SaslMechanisms(
             _settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes,
             _ => TokenKeySource.ReadAsync(_settings.Logins.Tokens!), clock)
         {
             Warn = Warn,
         };
 #pragma warning restore RS0030
+        mechanisms.Tokens?.Prepare();
+        if (_settings.Logins.Tokens?.GroupsClaim is not null)
+        {
+            // An older node would ignore a group's deny, and a rollback would end it.
+            var tooEarly = ClusterFeature.GroupAcls.Refusal;
+            _access = _access with { WhyGroupsAreIgnored = () => image.Current.Supports(ClusterFeature.GroupAcls) ? null : tooEarly };
+        }
+
         if (_settings is { IsAudited: true, IsAuditTopicAuto: true })
         {
             _access = _access with { FindAuditTopic = () => AuditTopic.NameIn(image.Current) };
         }
 
-        return new ClientSecurity(_access, _settings.CertificateUser, _mechanisms)
+        return new ClientSecurity(_access, _settings.CertificateUser, mechanisms)
         {
             ReadExpiry = Certificates is null ? null : Certificates.ReadExpiry,
             CertificateRules = _settings.CertificateRules,
             DisconnectsOnPasswordChange = _settings.DisconnectsOnPasswordChange,
+            WarnOfHttpRefusal = WarnOfHttpRefusal,
             Warn = Warn,
         };
     }
 
-    /// <summary>Authenticates a caller of the HTTP port, and returns its permissions.</summary>
-    /// <param name="user">Null for an anonymous caller.</param>
-    /// <returns>Null if the user or password is wrong.</returns>
-    public ClientPermissions? LogIn(string? user, string password, string address)
+    /// <summary>Logs a failed authentication at the HTTP port, at a limited rate.</summary>
+    private void WarnOfHttpRefusal(string address, string why)
     {
-        var permissions = new ClientPermissions(_access, () => _image!.Current.Access, address);
-        if (user is not null)
+        if (_httpRefusals.TryPass(out var suppressed, address, subject: (address, why)))
         {
-            if (_mechanisms!.Users.Verify(user, password) is null)
-            {
-                if (_wrongPasswords.TryPass(out var suppressed, address))
-                {
-                    _system!.Log.Warning(
-                        "HTTP client {0}: wrong user or password{1}", address, LogRateLimiter.SuppressedSuffix(suppressed));
-                }
-
-                return null;
-            }
-
-            permissions.User = user;
+            _system!.Log.Warning("HTTP client {0}: {1}{2}", address, Printable(why), LogRateLimiter.SuppressedSuffix(suppressed));
         }
-
-        return permissions;
     }
 
     /// <summary>Warns about advertised hosts that the certificate does not cover, because clients would reject it.</summary>
@@ -184,9 +175,9 @@ internal sealed class NodeSecurity
     {
         if (_warnings.TryPass(out var suppressed, subject: text))
         {
-            _system!.Log.Warning(
-                "{0}{1}", string.Concat(text.Select(character => char.IsControl(character) ? '?' : character)),
-                LogRateLimiter.SuppressedSuffix(suppressed));
+            _system!.Log.Warning("{0}{1}", Printable(text), LogRateLimiter.SuppressedSuffix(suppressed));
         }
     }
+
+    private static string Printable(string text) => string.Concat(text.Select(character => char.IsControl(character) ? '?' : character));
 }

@@ -52,11 +52,13 @@ internal static class MigrationObstacles
 
     public static IEnumerable<string> OfAcls(IEnumerable<AccessRule> rules) =>
         from rule in rules
-        let reason = !rule.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? "only User principals are enforced here"
+        let reason = GroupAcls.IsForGroup(rule) ? "groups come only from tokens, by broker.security.oauth.groups-claim"
+            : !rule.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? "only users and groups are enforced here"
             : !Enum.IsDefined(rule.Resource) || !Enum.IsDefined(rule.Operation) ? "there are no delegation tokens or two-phase commits"
             : null
         where reason is not null
-        select $"differs: {reason}, so this ACL has no effect: {rule.Principal} from {rule.Host} {(rule.IsAllowed ? "may" : "must not")} "
+        let effect = GroupAcls.IsForGroup(rule) ? "no effect on other clients" : "no effect"
+        select $"differs: {reason}, so this ACL has {effect}: {rule.Principal} from {rule.Host} {(rule.IsAllowed ? "may" : "must not")} "
             + $"{AclSyntax.NameOf(rule.Operation)} {AclSyntax.NameOf(rule.Resource)} {rule.Name}{(rule.IsPrefix ? "*" : "")}";
 
     public static IEnumerable<string> OfNodeSettings(Dictionary<string, string> there, Dictionary<string, string> here)

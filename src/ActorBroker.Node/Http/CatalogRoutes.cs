@@ -107,7 +107,7 @@ internal sealed class CatalogRoutes(BrokerNode node, InternalClient client, Requ
         var endpoints = standard.Select(route => $"{route.Method} /v1/{{prefix}}{route.Path}");
         var config = new { defaults = StorageConfig(), overrides = new { }, endpoints };
         var (routes, tokens) = (all.MapGroup($"/{Name}/v1"), new CatalogTokenRoute(node, pipeline));
-        var api = Api with { TokenUser = tokens.UserOf };
+        var api = Api with { SessionUser = tokens.UserOf };
         Array.ForEach(standard, route => routes.MapMethods(route.Path, [route.Method], Serve(route.Handle)));
         routes.MapGet("/config", Serve((context, _, ct) => SendAsync(context, config, ct)));
         routes.MapGet(Table + "/file", Serve(ReadFileAsync));

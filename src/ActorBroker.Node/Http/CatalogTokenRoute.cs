@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Security.Access;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -16,14 +17,14 @@ internal sealed class CatalogTokenRoute(BrokerNode node, RequestPipeline pipelin
     })
     { Anonymous = AnonymousAccess.Public };
 
-    private const string Bearer = "Bearer ", Exchange = "urn:ietf:params:oauth:grant-type:token-exchange";
+    private const string Exchange = "urn:ietf:params:oauth:grant-type:token-exchange";
     private readonly CatalogTokens _tokens = new(user => node.Clients.Sasl!.Users.SigningKeyOf(user), TimeProvider.System);
 
-    /// <returns>Null if the request has no bearer token.</returns>
+    /// <returns>Null if the request has no bearer token, or one for the trusted issuer's validator.</returns>
     /// <exception cref="HttpRefusal">Its token is not valid.</exception>
-    public string? UserOf(HttpContext context) =>
-        context.Request.Headers.Authorization is [{ } header] && header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
-            ? _tokens.UserOf(header[Bearer.Length..].Trim()) ?? throw InvalidToken(context)
+    public UserIdentity? UserOf(HttpContext context) =>
+        HttpAuthentication.BearerToken(context.Request) is { } token && (CatalogTokens.HasForm(token) || node.Clients.Sasl!.Tokens is null)
+            ? new UserIdentity(_tokens.UserOf(token) ?? throw InvalidToken(context))
             : null;
 
     public async Task IssueAsync(HttpContext context, HttpCaller anonymous, CancellationToken ct)
@@ -42,8 +43,7 @@ internal sealed class CatalogTokenRoute(BrokerNode node, RequestPipeline pipelin
             : BasicAuth.Read(context.Request.Headers.Authorization);
         var user = HttpAuthentication.IsUnsecured(node, anonymous.Address) ? anonymous.User
             : name is null && grant == Exchange ? _tokens.UserOf(Field("subject_token")) ?? throw InvalidToken(context)
-            : HttpCaller.LogIn(node, Api.Name, name ?? "", password, anonymous.Address, "OAuth")?.User
-                ?? throw HttpRefusal.WrongAuthentication();
+            : HttpCaller.LogIn(node, Api.Name, name ?? "", password, anonymous.Address, "OAuth").User;
         var token = new
         {
             access_token = _tokens.Issue(user),

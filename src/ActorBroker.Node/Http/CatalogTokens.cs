@@ -16,6 +16,9 @@ internal sealed class CatalogTokens(Func<string, byte[]?> keyOf, TimeProvider cl
     /// <summary>Not a dot: clients take a token with three dotted parts for a JWT.</summary>
     private const char Separator = '~';
 
+    /// <summary>Tells these tokens from JWTs, which never contain the separator.</summary>
+    public static bool HasForm(string token) => token.Contains(Separator, StringComparison.Ordinal);
+
     public string Issue(string user) => Sign(keyOf(user) ?? [], user, (clock.GetUtcNow() + Lifetime).ToUnixTimeSeconds());
 
     /// <returns>Null if the token is malformed, forged, expired or revoked.</returns>

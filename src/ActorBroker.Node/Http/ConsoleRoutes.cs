@@ -60,7 +60,7 @@ internal sealed class ConsoleRoutes(NodeApis apis, InternalClient client) : IAsy
         {
             foreach (var route in RouteTable.All)
             {
-                var api = route.IsPublic ? Api with { Anonymous = AnonymousAccess.Public } : Api with { TokenUser = _console.UserOf };
+                var api = route.IsPublic ? Api with { Anonymous = AnonymousAccess.Public } : Api with { SessionUser = _console.UserOf };
                 routes.MapMethods(RouteTable.Root + route.Path, [route.Method], context =>
                     apis.Pipeline.ServeAsync(context, api, (_, caller, ct) => _console.ServeAsync(context, route, caller, ct)));
             }

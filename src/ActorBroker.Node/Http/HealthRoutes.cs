@@ -30,7 +30,8 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
         var node = current();
         var reason = node is null ? null : await ReplicasOf(node).WhyNotReadyAsync();
         await (node is not null && reason is null ? SendAsync(context, new { status = "ready" }, isHealthy: true)
-            : node is not null && ShowsDetails(node, context) ? SendAsync(context, new { status = "not ready", reason }, isHealthy: false)
+            : node is not null && await ShowsDetailsAsync(node, context)
+                ? SendAsync(context, new { status = "not ready", reason }, isHealthy: false)
             : NotReadyAsync(context));
     }
 
@@ -56,8 +57,8 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
         var all = found.Where(blocker => !(allowsDowntime && blocker.IsByDesign)).ToArray();
         var status = all.Length == 0 ? "ok to stop" : "not ok to stop";
         var blockers = all.Take(BlockersMax).Select(blocker => new { blocker.Subject, blocker.Reason });
-        await SendAsync(
-            context, ShowsDetails(node, context) ? new { status, count = all.Length, blockers } : new { status }, all.Length == 0);
+        var showsDetails = await ShowsDetailsAsync(node, context);
+        await SendAsync(context, showsDetails ? new { status, count = all.Length, blockers } : new { status }, all.Length == 0);
     }
 
     /// <summary>Responds when this node may be stopped, or with 503 after <c>wait</c> seconds. It stops nothing itself.</summary>
@@ -77,16 +78,20 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
     }
 
     /// <summary>503 if a partition is offline.</summary>
-    public Task HealthAsync(HttpContext context)
+    public async Task HealthAsync(HttpContext context)
     {
-        if (current() is not { } node) return NotReadyAsync(context);
+        if (current() is not { } node)
+        {
+            await NotReadyAsync(context);
+            return;
+        }
         var health = node.Health();
-        return SendAsync(context, ShowsDetails(node, context) ? health : new { health.Status }, health.Status == "ok");
+        await SendAsync(context, await ShowsDetailsAsync(node, context) ? health : new { health.Status }, health.Status == "ok");
     }
 
     public async Task MetricsAsync(HttpContext context)
     {
-        if (authorizes && RefusalOf(context) is { } refusal)
+        if (authorizes && await RefusalOfAsync(context) is { } refusal)
         {
             await HttpApi.Data.RefuseAsync(context, refusal);
             return;
@@ -111,20 +116,34 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
     /// catch up again before it is ready.</summary>
     private ReplicaHealth ReplicasOf(BrokerNode node) => _replicas is { } known && known.Node == node ? known : _replicas = new(node);
 
-    private bool ShowsDetails(BrokerNode node, HttpContext context) =>
-        !authorizes || HttpAuthentication.Identify(node, HttpApi.Data, context) is { CanDescribeCluster: true };
+    private static async Task<(HttpCaller? Caller, HttpRefusal? Refusal)> TryIdentifyAsync(BrokerNode node, HttpContext context)
+    {
+        try
+        {
+            return (await HttpAuthentication.IdentifyAsync(node, HttpApi.Data, context), null);
+        }
+        catch (HttpRefusal refusal)
+        {
+            return (null, refusal);
+        }
+    }
 
-    private HttpRefusal? RefusalOf(HttpContext context)
+    private async Task<bool> ShowsDetailsAsync(BrokerNode node, HttpContext context) =>
+        !authorizes || await TryIdentifyAsync(node, context) is { Caller.CanDescribeCluster: true };
+
+    private async Task<HttpRefusal?> RefusalOfAsync(HttpContext context)
     {
         const string Needed = "Metrics require permission to describe the cluster. Send user and password.";
         if (current() is not { } node) return new(StatusCodes.Status401Unauthorized, "Users cannot be verified until the node is ready.");
-        return HttpAuthentication.Identify(node, HttpApi.Data, context) switch
+        return await TryIdentifyAsync(node, context) switch
         {
-            null => HttpRefusal.WrongAuthentication(),
-            { CanDescribeCluster: true } => null,
-            var caller when caller.User != ClientPermissions.Anonymous =>
+            (null, var refusal) => refusal,
+            { Caller.CanDescribeCluster: true } => null,
+            ({ } caller, _) when caller.User != ClientPermissions.Anonymous =>
                 caller.Forbid("Metrics", RequiredPermission.OnCluster(AccessOperation.Describe)),
-            _ => HttpAuthentication.Reject(node, HttpApi.Data, context, StatusCodes.Status401Unauthorized, Needed),
+            _ => HttpAuthentication.Reject(
+                node, HttpApi.Data, context, StatusCodes.Status401Unauthorized,
+                Needed + HttpAuthentication.TokenAdvice(node, HttpApi.Data, context)),
         };
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Security.Access;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
@@ -24,6 +25,8 @@ internal enum AnonymousAccess
 /// <param name="ErrorBody">The JSON error that the API's clients expect.</param>
 internal sealed record HttpApi(string Name, int BodyBytesMax, Func<HttpRefusal, object> ErrorBody)
 {
+    private const string BearerChallenge = "Bearer realm=\"ActorBroker\", error=\"invalid_token\"";
+
     /// <summary>Escapes little, because responses are read in terminals.</summary>
     public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
@@ -36,8 +39,8 @@ internal sealed record HttpApi(string Name, int BodyBytesMax, Func<HttpRefusal, 
 
     public AnonymousAccess Anonymous { get; init; }
 
-    /// <summary>Returns the user of the request's session cookie or bearer token, or null if it has no valid one.</summary>
-    public Func<HttpContext, string?> TokenUser { get; init; } = _ => null;
+    /// <summary>Returns the user of the request's session cookie, or of a token that this API issued; otherwise null.</summary>
+    public Func<HttpContext, UserIdentity?> SessionUser { get; init; } = _ => null;
 
     /// <summary>The WWW-Authenticate header of a 401 response.</summary>
     public Func<HttpRequest, string> Challenge { get; init; } = _ => HttpServer.BasicChallenge;
@@ -59,7 +62,8 @@ internal sealed record HttpApi(string Name, int BodyBytesMax, Func<HttpRefusal, 
         }
         else if (refusal.Status == StatusCodes.Status401Unauthorized)
         {
-            response.Headers.WWWAuthenticate = Challenge(context.Request);
+            response.Headers.WWWAuthenticate =
+                HttpAuthentication.BearerToken(context.Request) is null ? Challenge(context.Request) : BearerChallenge;
             await Task.Delay(HttpServer.ChallengeDelay, TimeProvider.System, context.RequestAborted);
         }
 

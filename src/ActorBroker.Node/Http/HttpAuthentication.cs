@@ -1,38 +1,62 @@
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
 
-/// <summary>Identifies the caller of every request to the HTTP port: by Basic credentials, by the API's token, or as anonymous.</summary>
+/// <summary>Identifies the caller of every request to the HTTP port: by a password, a token or a session, or as anonymous.</summary>
 internal static class HttpAuthentication
 {
-    /// <exception cref="HttpRefusal">The credentials are wrong, or required and missing.</exception>
-    public static HttpCaller Authenticate(BrokerNode node, HttpApi api, HttpContext context)
-    {
-        var address = AddressOf(context);
-        if (api.Anonymous == AnonymousAccess.Public) return CallerOf(node, api, ClientPermissions.Anonymous, address);
+    private const string Bearer = "Bearer ";
 
+    /// <exception cref="HttpRefusal">The credentials are wrong, or required and missing.</exception>
+    public static async ValueTask<HttpCaller> AuthenticateAsync(BrokerNode node, HttpApi api, HttpContext context)
+    {
         // Clients that are configured with credentials also work against an unsecured node, which has no users.
-        if (api.Anonymous == AnonymousAccess.AsKafka && IsUnsecured(node, address))
+        var address = AddressOf(context);
+        if (api.Anonymous == AnonymousAccess.Public || (api.Anonymous == AnonymousAccess.AsKafka && IsUnsecured(node, address)))
         {
-            return CallerOf(node, api, ClientPermissions.Anonymous, address);
+            return HttpCaller.Of(node, api.Name, UserIdentity.Anonymous, address);
         }
 
-        var caller = Identify(node, api, context) ?? throw HttpRefusal.WrongAuthentication();
+        var caller = await IdentifyAsync(node, api, context);
         return caller.User == ClientPermissions.Anonymous && WhyNotAnonymous(node, api, caller) is { } why
-            ? throw Reject(node, api, context, StatusCodes.Status401Unauthorized, why)
+            ? throw Reject(node, api, context, StatusCodes.Status401Unauthorized, why + TokenAdvice(node, api, context))
             : caller;
     }
 
     /// <summary>Verifies the credentials, if there are any, and leaves anonymous callers to the ACLs.</summary>
-    /// <returns>Null: the user or password is wrong.</returns>
-    public static HttpCaller? Identify(BrokerNode node, HttpApi api, HttpContext context) =>
-        BasicAuth.Read(context.Request.Headers.Authorization) is ({ } user, var password)
-            ? HttpCaller.LogIn(node, api.Name, user, password, AddressOf(context), "Basic")
-            : CallerOf(node, api, api.TokenUser(context) ?? ClientPermissions.Anonymous, AddressOf(context));
+    /// <exception cref="HttpRefusal">The credentials are wrong.</exception>
+    public static async ValueTask<HttpCaller> IdentifyAsync(BrokerNode node, HttpApi api, HttpContext context)
+    {
+        var address = AddressOf(context);
+        if (BasicAuth.Read(context.Request.Headers.Authorization) is ({ } user, var password))
+        {
+            return HttpCaller.LogIn(node, api.Name, user, password, address, "Basic");
+        }
+
+        var known = api.SessionUser(context);
+        return known is null && node.Clients.Sasl!.Tokens is { } tokens && BearerToken(context.Request) is { } token
+            ? HttpCaller.LogIn(node, api.Name, await tokens.ValidateAsync(token), address, SaslMechanisms.Token)
+            : HttpCaller.Of(node, api.Name, known ?? UserIdentity.Anonymous, address);
+    }
+
+    public static string? BearerToken(HttpRequest request) =>
+        request.Headers.Authorization is [{ } header] && header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
+            ? header[Bearer.Length..].Trim()
+            : null;
+
+    /// <summary>A sentence to append to the rejection of an anonymous caller, or nothing.</summary>
+    public static string TokenAdvice(BrokerNode node, HttpApi api, HttpContext context) =>
+        (node.Clients.Sasl!.Tokens, BearerToken(context.Request)) switch
+        {
+            (null, not null) => " The bearer token was ignored, because this node trusts no issuer (broker.security.oauth).",
+            (not null, null) when api.Anonymous != AnonymousAccess.Console => " A bearer token works too.",
+            _ => "",
+        };
 
     /// <summary>Writes the rejection of an unidentified caller to the audit log, and builds its response.</summary>
     /// <param name="node">Null: it is starting or stopping.</param>
@@ -47,11 +71,6 @@ internal static class HttpAuthentication
     public static bool IsUnsecured(BrokerNode node, string address) => IsAccessibleFrom(node, address) && !node.Clients.Access.IsOn;
 
     private static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
-
-    private static HttpCaller CallerOf(BrokerNode node, HttpApi api, string user, string address) =>
-        new(node.Services, api.Name,
-            new ClientPermissions(node.Clients.Access, () => node.Metadata.Current.Access, address) { User = user },
-            address);
 
     private static string? WhyNotAnonymous(BrokerNode node, HttpApi api, HttpCaller caller)
     {

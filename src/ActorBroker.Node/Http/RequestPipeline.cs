@@ -42,7 +42,7 @@ internal sealed class RequestPipeline(BrokerNode node) : IAsyncDisposable
         AllowBody(context, api);
         try
         {
-            var caller = HttpAuthentication.Authenticate(node, api, context);
+            var caller = await HttpAuthentication.AuthenticateAsync(node, api, context);
 
             // The limit protects the node from too much work, so a request still counts after its client disconnects, until the
             // handler returns.

@@ -16,7 +16,7 @@ internal sealed record Problem(int Status, string Message);
 /// <summary>Turns the routes into endpoint metadata, from which ASP.NET Core generates the OpenAPI 3.1 document.</summary>
 internal static class OpenApi
 {
-    private const string Json = "application/json", Document = "v1", Scheme = "user";
+    private const string Json = "application/json", Document = "v1", Scheme = "user", TokenScheme = "token";
 
     public static string Version { get; } =
         typeof(OpenApi).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
@@ -93,7 +93,14 @@ internal static class OpenApi
         document.Servers = [new OpenApiServer { Url = RouteTable.Root.TrimEnd('/') }];
         document.AddComponent<IOpenApiSecurityScheme>(
             Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "basic" });
-        document.Security = [new() { [new OpenApiSecuritySchemeReference(Scheme, document)] = [] }, []];
+        document.AddComponent<IOpenApiSecurityScheme>(
+            TokenScheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer", BearerFormat = "JWT" });
+        document.Security =
+        [
+            new() { [new OpenApiSecuritySchemeReference(Scheme, document)] = [] },
+            new() { [new OpenApiSecuritySchemeReference(TokenScheme, document)] = [] },
+            [],
+        ];
         return Task.CompletedTask;
     }
 

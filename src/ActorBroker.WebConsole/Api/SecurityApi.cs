@@ -16,7 +16,7 @@ internal sealed record NewPassword(string Password)
 }
 
 internal sealed record Acl(
-    [property: Description("NAME or User:NAME; * for all users.")] string Principal,
+    [property: Description("NAME, User:NAME or Group:NAME; * for all users.")] string Principal,
     [property: Description("Topic, Group, Cluster or TransactionalId.")] string Resource,
     string Name,
     [property: Description("Kafka's name, such as Read, DescribeConfigs or All.")] string Operation,
@@ -57,7 +57,7 @@ internal static class SecurityApi
             .ThenBy(rule => rule.Name, StringComparer.Ordinal).ThenBy(rule => rule.Operation);
         return new(access.IsOn, call.PageOf(rules, rule => new AclRow(
             new(rule.Principal, $"{rule.Resource}", rule.Name, $"{rule.Operation}", rule.IsPrefix, rule.IsAllowed, rule.Host),
-            (access with { IsOn = true }).WhyIneffective(rule) ?? WarningAbout(rule.Principal))));
+            (access with { IsOn = true }).WhyIneffective(rule) ?? (GroupAcls.IsForGroup(rule) ? null : WarningAbout(rule.Principal)))));
 
         string? WarningAbout(string principal) => NameOf(principal) is AccessRule.Everything or ClientPermissions.Anonymous
             || call.Image.Users.ContainsKey(NameOf(principal)) || access.SuperUsers.Contains(principal)
@@ -68,7 +68,9 @@ internal static class SecurityApi
     public static Task CreateAclsAsync(ApiCall call, Acl[] acls)
     {
         var rules = RulesOf(call, acls);
-        return rules.Select(rule => rule.FindProblem() ?? WildcardIn(rule)).OfType<string>().FirstOrDefault() is { } problem
+        var whyIgnored = AccessOf(call).WhyGroupsAreIgnored();
+        var problems = rules.Select(rule => GroupAcls.FindProblem(rule, whyIgnored) ?? WildcardIn(rule));
+        return problems.OfType<string>().FirstOrDefault() is { } problem
             ? throw Refusal.BadRequest($"No ACL was added: {problem}.")
             : call.Admin.CreateAclsAsync(rules, ct: call.Ct);
 

@@ -38,7 +38,7 @@ export function addAcls(view) {
     style: 'large',
     content: [
       row(
-        field('User', input('principal', { required: true, placeholder: 'a name, or * for all' })),
+        field('User', input('principal', { required: true, placeholder: 'a name, Group:NAME, or * for all' })),
         field('Permission', select('permission', [['allow', 'Allow'], ['deny', 'Deny']])),
         field('Host', input('host', { placeholder: 'any IP address' }))),
       row(field('Resource', select('resource', Object.keys(operations).map(each => [each, each]), 'Topic', { onchange: event => showFor(event.target.value) })), name),

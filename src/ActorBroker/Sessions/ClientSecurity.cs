@@ -21,6 +21,9 @@ internal sealed record ClientSecurity(AccessSettings Access, CertificateUser Cer
     /// <summary>Logs a warning about what a client configures, at a limited rate.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
+    /// <summary>Logs the address and the cause of a failed authentication at the HTTP port.</summary>
+    public Action<string, string> WarnOfHttpRefusal { get; init; } = (_, _) => { };
+
     /// <summary>Null without TLS.</summary>
     public Func<CertificateExpiry>? ReadExpiry { get; init; }
 

@@ -139,18 +139,13 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
             return $"it was {Permissions.User}, and now authenticates as {step.User}";
         }
 
-        if (step.Password is null && node.Security.Sasl!.IsAdministrator(step.User!))
-        {
-            return NoPassword(step.User!, "token");
-        }
-
         var identity = node.Metadata.Current.Users.GetValueOrDefault(step.User!)?.Identity;
         if (step.Password is { } password && !IsValid(step.User!, password, _usersAtHandshake?.GetValueOrDefault(step.User!)?.Identity))
         {
             return "its password was changed while it authenticated";
         }
 
-        Permissions.User = step.User!;
+        Permissions.Identity = new UserIdentity(step.User!) { Groups = step.Groups, Until = step.Until };
         (_identity, _usersAtHandshake) = (identity, null);
         (_isAuthenticated, _password, _lastCheckedUsers, _isCredentialRevoked) = (true, step.Password, null, false);
         _expiresAt = lifetime == TimeSpan.MaxValue ? lifetime : node.Now() + lifetime;
@@ -160,11 +155,6 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
     private string NoAuthentication(ApiKey request) =>
         $"it has not authenticated, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to "
             + $"{string.Join(" or ", _mechanisms)}";
-
-    /// <summary>The error for a token or certificate that names an administrator. An external issuer or CA can put any name into those, and
-    /// must not be able to impersonate an administrator.</summary>
-    private static string NoPassword(string administrator, string proof) =>
-        $"its {proof} names {administrator}, who is one of broker.security.administrators and authenticates by password alone";
 
     /// <summary>Takes the user from the client's certificate, once.</summary>
     /// <returns>Why the certificate is rejected, or null.</returns>
@@ -180,7 +170,7 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
             }
             else if (node.Security.Sasl?.IsAdministrator(user) == true)
             {
-                _certificateRefusal = NoPassword(user, "certificate");
+                _certificateRefusal = SaslMechanisms.PasswordOnly(user, "certificate");
             }
             else
             {

@@ -14,7 +14,8 @@ internal sealed record BrokerRelease(string Name, int Version, int Format, param
 
     public static readonly BrokerRelease Current = new(
         "1.4.0", 12, Format: 7, "broker.cluster.auto-finalize", "broker.cluster.trash-retention", "broker.disk-probe-dispatcher",
-        "broker.flush-dispatcher", "broker.storage.ack-flush-threads");
+        "broker.flush-dispatcher", "broker.storage.ack-flush-threads", "broker.security.oauth.console",
+        "broker.security.oauth.groups-claim");
 
     public static readonly IReadOnlyList<BrokerRelease> All =
         [OldestPeer, new("1.1.0", 9, Format: 4), new("1.2.0", 10, Format: 5), OldestRollbackTarget, Current];

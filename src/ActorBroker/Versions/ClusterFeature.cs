@@ -41,6 +41,7 @@ internal sealed record ClusterFeature(int Version, string Name)
     public static readonly ClusterFeature ReplicatedLosses = Add(12, "accepted losses that all replicas apply");
     public static readonly ClusterFeature ReplicaComparison = Add(12, "the comparison of replicas by a scrub");
     public static readonly ClusterFeature Erasure = Add(12, "the erasure of keys");
+    public static readonly ClusterFeature GroupAcls = Add(12, "ACLs for the groups in a token");
 
     public static IReadOnlyList<ClusterFeature> All => Table;
 

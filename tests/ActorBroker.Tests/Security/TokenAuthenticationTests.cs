@@ -22,7 +22,7 @@ public sealed class TokenAuthenticationTests : IDisposable
     {
         _key = new RsaSecurityKey(_rsa) { KeyId = "1" };
         _published = Publish(_key);
-        _authentication = new OAuthSaslServer(
+        _authentication = new OAuthSaslServer(new TokenValidator(
             Settings,
             new TokenKeys(
                 () =>
@@ -31,7 +31,7 @@ public sealed class TokenAuthenticationTests : IDisposable
                     return Task.FromResult(_published);
                 },
                 TimeProvider.System),
-            TimeProvider.System);
+            TimeProvider.System));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class TokenAuthenticationTests : IDisposable
     public async Task A_token_needs_one_of_the_audiences_unless_any_is_allowed(string allowed, string audience, string? user)
     {
         var keys = new TokenKeys(() => Task.FromResult(_published), TimeProvider.System);
-        _authentication = new OAuthSaslServer(Settings with { Audience = allowed }, keys, TimeProvider.System);
+        _authentication = new OAuthSaslServer(new TokenValidator(Settings with { Audience = allowed }, keys, TimeProvider.System));
         Assert.Equal(user, (await StepAsync(Token(_key, audience: audience))).User);
     }
 
@@ -103,7 +103,7 @@ public sealed class TokenAuthenticationTests : IDisposable
         List<string> reported = [];
         var keys = new TokenKeys(
             () => Task.FromResult(response ?? throw new HttpRequestException("404")), TimeProvider.System, reported.Add);
-        _authentication = new OAuthSaslServer(Settings, keys, TimeProvider.System);
+        _authentication = new OAuthSaslServer(new TokenValidator(Settings, keys, TimeProvider.System));
         await ExpectRefusalAsync("could not read the issuer's keys", Token(_key));
         Assert.Contains(problem, reported);
     }

@@ -6,8 +6,24 @@ namespace ActorBroker.Cli.Commands.Security;
 /// <summary>Warns about stored ACLs that do not do what they seem to. Checks that the user is not authorized for are skipped.</summary>
 internal static class AclWarnings
 {
-    /// <summary>Why no request can ever match the ACL, or null.</summary>
-    public static string? WhyUnmatchable(AccessRule acl) => acl.FindProblem()
+    /// <summary>Why one of the ACLs would match no request, or null.</summary>
+    public static async Task<string?> WhyUnmatchableAsync(CommandContext context, IReadOnlyList<AccessRule> acls)
+    {
+        var settings = acls.Any(GroupAcls.IsForGroup) ? await BrokerSettingsAsync(context).OrNullAsync() ?? [] : [];
+        return acls.Select(acl => WhyUnmatchable(acl, settings)).FirstOrDefault(why => why is not null);
+    }
+
+    /// <summary>Null if every node enforces ACLs for groups. Older versions and other brokers do not have the setting.</summary>
+    private static string? WhyGroupsAreIgnored(ConfigEntry[] settings)
+    {
+        var reasons = Array.FindAll(settings, setting => setting.Name == GroupAcls.IgnoredSetting);
+        return settings.Length > 0 && reasons.Length == 0
+            ? GroupAcls.NoClaim
+            : Array.Find(reasons, reason => reason.Value is { Length: > 0 })?.Value;
+    }
+
+    private static string? WhyUnmatchable(AccessRule acl, ConfigEntry[] settings) =>
+        GroupAcls.FindProblem(acl, GroupAcls.IsForGroup(acl) ? WhyGroupsAreIgnored(settings) : null)
         ?? (acl is { Resource: ResourceKind.Topic, Name: not (AccessRule.Everything or "." or "..") }
             && TopicNameRule.ProblemWith(acl.Name) is { } why
             ? $"no topic can match '{acl.Name}': {why}. Repeat --topic for several topics; * is a wildcard only at the end"
@@ -28,7 +44,7 @@ internal static class AclWarnings
             var why = acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal)
                 ? $"it has the prefix {AccessRule.UserPrefix} twice. Remove it, and add it again with one"
                 : !acl.IsAllowed && superUsers.Contains(acl.Principal) ? $"{acl.Principal} is a super-user"
-                : WhyUnmatchable(acl);
+                : WhyUnmatchable(acl, settings);
             if (why is not null)
             {
                 await context.Io.WarnAsync($"the ACL '{acl}' has no effect: {why}");
@@ -37,7 +53,8 @@ internal static class AclWarnings
 
         if (areNew && await context.Admin.ListUsersAsync(ct: context.Cancellation).OrNullAsync() is { } users)
         {
-            var named = acls.Select(acl => acl.Principal).Except(superUsers).Select(Principals.UserOf);
+            var named = acls.Where(acl => !GroupAcls.IsForGroup(acl)).Select(acl => acl.Principal).Except(superUsers)
+                .Select(Principals.UserOf);
             foreach (var user in named.Except([.. users.Keys, AccessRule.Everything, "ANONYMOUS"]))
             {
                 await context.Io.WarnAsync($"there is no SCRAM user {user}: {AdviceFor(user)}");
@@ -50,6 +67,7 @@ internal static class AclWarnings
         _ when user.Contains("CN=", StringComparison.OrdinalIgnoreCase) =>
             "a certificate's user is its common name, so this ACL has no effect unless broker.security.certificate-user = subject",
         _ when user.Contains('*', StringComparison.Ordinal) => "a * within a user name is no wildcard. Add one ACL for each user",
+        _ when user.StartsWith(GroupAcls.Prefix, StringComparison.OrdinalIgnoreCase) => $"for a group, write {GroupAcls.Prefix}NAME",
         _ when user != user.Trim() => "the name begins or ends with a space, which counts as part of it",
         _ => "unless it uses mTLS or OAuth, check the name (actorbroker users list)",
     };

@@ -25,7 +25,7 @@ internal static class AclsChangeCommand
 
     private static async Task AddAsync(CommandContext context, IReadOnlyList<AccessRule> acls)
     {
-        if (acls.Select(AclWarnings.WhyUnmatchable).FirstOrDefault(why => why is not null) is { } problem)
+        if (await AclWarnings.WhyUnmatchableAsync(context, acls) is { } problem)
         {
             throw new UsageException(problem);
         }
@@ -39,7 +39,7 @@ internal static class AclsChangeCommand
     {
         var user = new Argument<string>(
             "USER")
-        { Description = "NAME or User:NAME; '*' for all users, ANONYMOUS for unauthenticated clients." };
+        { Description = "NAME, User:NAME or Group:NAME; '*' for all users, ANONYMOUS for unauthenticated clients." };
         var what = new Argument<string>("WHAT") { Description = AclSyntax.Help };
         var topics = OptionFactory.Many("--topic", "Topic name, or a prefix such as 'orders*'.", "NAME");
         var groups = OptionFactory.Many("--group", "Consumer group name or prefix.", "NAME");

@@ -10,7 +10,7 @@ internal static class Principals
         text.StartsWith(AccessRule.UserPrefix, StringComparison.OrdinalIgnoreCase) ? text[AccessRule.UserPrefix.Length..] : text;
 
     public static string Parse(string text) =>
-        text.StartsWith("Group:", StringComparison.Ordinal) ? text : AccessRule.UserPrefix + UserOf(text);
+        text.StartsWith(GroupAcls.Prefix, StringComparison.Ordinal) ? text : AccessRule.UserPrefix + UserOf(text);
 
     /// <summary>Returns the name without the <c>User:</c> prefix if it parses back to the same principal, and otherwise the full
     /// principal.</summary>

@@ -38,6 +38,7 @@ data ConsumerGroupMemberMetadataValue versions=0 flexible=0+
   EndsWithConnection bool 0+ tag=1000:0+ default=false
   ReaderPrincipal string 0+ tag=1001:0+
   ReaderHost string 0+ tag=1002:0+
+  ReaderGroups []string 0+ tag=1003:0+
 
 data ConsumerGroupTargetAssignmentMetadataKey versions=6 flexible=none
   GroupId string 6

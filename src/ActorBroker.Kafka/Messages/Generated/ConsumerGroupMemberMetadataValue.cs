@@ -14,6 +14,8 @@ public sealed class ConsumerGroupMemberMetadataValue
 {
     private List<string>? _subscribedTopicNames;
 
+    private List<string>? _readerGroups;
+
     public string? InstanceId { get; set; } = "";
 
     public string? RackId { get; set; } = "";
@@ -37,6 +39,8 @@ public sealed class ConsumerGroupMemberMetadataValue
     public string ReaderPrincipal { get; set; } = "";
 
     public string ReaderHost { get; set; } = "";
+
+    public List<string> ReaderGroups { get => _readerGroups ??= []; set => _readerGroups = value; }
 
     public static ConsumerGroupMemberMetadataValue Read(ref WireReader reader, short version)
     {
@@ -101,6 +105,26 @@ public sealed class ConsumerGroupMemberMetadataValue
                     message.ReaderHost = reader.ReadString(true);
                     reader.ExpectAt(end);
                     break;
+                case 1003:
+                    {
+                        var count = reader.ReadArrayCount(true, 1);
+                        if (count < 0)
+                        {
+                            reader.NotNull();
+                        }
+                        else if (count > 0)
+                        {
+                            var list = new List<string>(Math.Min(count, 1024));
+                            for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                            {
+                                list.Add(reader.ReadString(true));
+                            }
+
+                            message.ReaderGroups = list;
+                        }
+                    }
+                    reader.ExpectAt(end);
+                    break;
                 default:
                     reader.SkipTo(end);
                     break;
@@ -153,6 +177,11 @@ public sealed class ConsumerGroupMemberMetadataValue
             tags++;
         }
 
+        if (_readerGroups?.Count > 0)
+        {
+            tags++;
+        }
+
         writer.WriteUnsignedVarInt(tags);
         if (ClassicMemberMetadata is not null)
         {
@@ -184,6 +213,18 @@ public sealed class ConsumerGroupMemberMetadataValue
             writer.WriteTag(1002, (Message: this, Version: version), static (inner, state) =>
             {
                 inner.WriteString(state.Message.ReaderHost, true);
+            });
+        }
+
+        if (_readerGroups?.Count > 0)
+        {
+            writer.WriteTag(1003, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteArrayCount(state.Message._readerGroups?.Count ?? 0, true);
+                foreach (var element in CollectionsMarshal.AsSpan(state.Message._readerGroups))
+                {
+                    inner.WriteString(element, true);
+                }
             });
         }
 

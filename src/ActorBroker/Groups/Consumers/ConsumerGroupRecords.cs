@@ -160,6 +160,7 @@ internal static class ConsumerGroupRecords
         SubscribedTopicRegex = profile.Subscription.Pattern,
         ReaderPrincipal = profile.Subscription.Reader?.Principal ?? "",
         ReaderHost = profile.Subscription.Reader?.Host ?? "",
+        ReaderGroups = [.. (profile.Subscription.Reader?.Groups ?? []).Order(StringComparer.Ordinal)],
         RebalanceTimeoutMs = (int)profile.RebalanceTimeout.TotalMilliseconds,
         ServerAssignor = profile.Assignor,
         EndsWithConnection = profile.EndsWithConnection,
@@ -218,7 +219,9 @@ internal static class ConsumerGroupRecords
         value.ClientHost,
         Subscription.Create(
             value.SubscribedTopicNames, value.SubscribedTopicRegex,
-            value.ReaderPrincipal.Length > 0 ? new AclSubject(value.ReaderPrincipal, value.ReaderHost) : null),
+            value.ReaderPrincipal.Length > 0
+                ? new AclSubject(value.ReaderPrincipal, value.ReaderHost) { Groups = [.. value.ReaderGroups] }
+                : null),
         TimeSpan.FromMilliseconds(value.RebalanceTimeoutMs),
         value.ServerAssignor,
         value.ClassicMemberMetadata is not { } classic ? null : new ClassicProfile(

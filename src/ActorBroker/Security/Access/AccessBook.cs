@@ -27,10 +27,14 @@ public sealed class AccessBook
 
     /// <summary>Whether a principal may perform an operation on a resource.</summary>
     /// <param name="host">The client's address.</param>
-    public bool Allows(string principal, string host, AccessOperation operation, ResourceKind resource, string name)
+    public bool Allows(string principal, string host, AccessOperation operation, ResourceKind resource, string name) =>
+        Allows(new AclSubject(principal, host), operation, resource, name);
+
+    /// <summary>A deny for the user or for any of its groups overrides every allow.</summary>
+    internal bool Allows(AclSubject client, AccessOperation operation, ResourceKind resource, string name)
     {
         if (ReservedNames.Has(resource, name)
-            && !Allows(principal, host, AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
+            && !Allows(client, AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
         {
             return false;
         }
@@ -39,7 +43,7 @@ public sealed class AccessBook
         var isRead = operation is AccessOperation.Read or AccessOperation.DescribeConfigs;
         var onCluster = isRead ? AccessOperation.Describe : AccessOperation.Alter;
         if (resource == ResourceKind.Topic && name == CausalEvent.Topic && operation != AccessOperation.Describe
-            && !Allows(principal, host, onCluster, ResourceKind.Cluster, AccessRule.ClusterName))
+            && !Allows(client, onCluster, ResourceKind.Cluster, AccessRule.ClusterName))
         {
             return false;
         }
@@ -47,8 +51,7 @@ public sealed class AccessBook
         var isAllowed = false;
         foreach (var rule in Matching(resource, name))
         {
-            // IsAbout tests whether the ACL matches the principal and host.
-            if (!rule.IsAbout(principal, host))
+            if (!client.IsMatchedBy(rule))
             {
                 continue;
             }
@@ -65,9 +68,12 @@ public sealed class AccessBook
     }
 
     /// <summary>Whether the principal may perform the operation on at least one resource of this type.</summary>
-    public bool AllowsSome(string principal, string host, AccessOperation operation, ResourceKind resource)
+    public bool AllowsSome(string principal, string host, AccessOperation operation, ResourceKind resource) =>
+        AllowsSome(new AclSubject(principal, host), operation, resource);
+
+    internal bool AllowsSome(AclSubject client, AccessOperation operation, ResourceKind resource)
     {
-        var own = Rules.Where(rule => rule.Resource == resource && rule.IsAbout(principal, host)).ToArray();
+        var own = Rules.Where(rule => rule.Resource == resource && client.IsMatchedBy(rule)).ToArray();
         return own.Any(rule => rule.Gives(operation) && !own.Any(other => other.Forbids(operation) && IsWithin(rule, other)));
     }
 

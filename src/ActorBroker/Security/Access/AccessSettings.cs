@@ -19,11 +19,14 @@ public sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperUse
     /// <summary>The topic that audit entries are written to now; null: none.</summary>
     internal string? CurrentAuditTopic => FindAuditTopic?.Invoke() ?? AuditTopic;
 
+    /// <summary>Returns null while ACLs for the groups in a token are enforced.</summary>
+    internal Func<string?> WhyGroupsAreIgnored { get; init; } = () => GroupAcls.NoClaim;
+
     /// <summary>Why a valid ACL does not have the intended effect, or null if it does.</summary>
     internal string? WhyIneffective(AccessRule acl) =>
         !IsOn ? "authorization is off (broker.security.authorization)"
         : acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal)
         ? "its principal has the prefix twice"
         : !acl.IsAllowed && SuperUsers.Contains(acl.Principal) ? "ACLs do not apply to super-users"
-        : (acl with { IsPrefix = false }).FindProblem();
+        : GroupAcls.FindProblem(acl with { IsPrefix = false }, WhyGroupsAreIgnored());
 }

@@ -1,12 +1,23 @@
+using System.Collections.Frozen;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
 
-/// <summary>The identity of a client that is subject to ACLs, for checks made after its request has completed.</summary>
+/// <summary>Everything about a client that an ACL can match.</summary>
 internal sealed record AclSubject(string Principal, string Host)
 {
-    // An AccessBook is the set of a cluster's ACLs.
+    /// <inheritdoc cref="UserIdentity.Groups"/>
+    public FrozenSet<string> Groups { get; init; } = [];
+
+    public bool IsMatchedBy(AccessRule acl) => acl.IsAbout(Groups.Contains(acl.Principal) ? acl.Principal : Principal, Host);
+
     public bool MayRead(string topic, AccessBook acls) =>
-        acls.Allows(Principal, Host, AccessOperation.Read, ResourceKind.Topic, topic)
-            && acls.Allows(Principal, Host, AccessOperation.Describe, ResourceKind.Topic, topic);
+        acls.Allows(this, AccessOperation.Read, ResourceKind.Topic, topic)
+        && acls.Allows(this, AccessOperation.Describe, ResourceKind.Topic, topic);
+
+    public bool Equals(AclSubject? other) =>
+        other is not null && Principal == other.Principal && Host == other.Host
+        && (ReferenceEquals(Groups, other.Groups) || Groups.SetEquals(other.Groups));
+
+    public override int GetHashCode() => HashCode.Combine(Principal, Host, Groups.Count);
 }

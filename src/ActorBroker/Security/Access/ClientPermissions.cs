@@ -15,41 +15,43 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
     private readonly Dictionary<(AccessOperation, ResourceKind, string), bool> _cache = [];
     private AccessBook _cachedAcls = AccessBook.Empty;
     private (AccessBook? Acls, bool HasNone) _lastScan;
-    private string _user = Anonymous;
+    private UserIdentity _identity = UserIdentity.Anonymous;
+    private AclSubject _subject = new(AccessRule.UserPrefix + Anonymous, host);
     private bool _isSubjectToAcls = settings.IsOn && !settings.SuperUsers.Contains(AccessRule.UserPrefix + Anonymous);
 
     /// <summary>The user name of an unauthenticated client.</summary>
     public const string Anonymous = "ANONYMOUS";
 
+    /// <summary>Setting it authenticates a user without groups.</summary>
     public string User
     {
-        get => _user;
-        set
-        {
-            _user = value;
-            _isSubjectToAcls = settings.IsOn && !settings.SuperUsers.Contains(Principal);
-            _cache.Clear();
-            _lastScan = default;
-        }
+        get => _identity.Name;
+        set => Identity = new UserIdentity(value);
     }
 
-    public string Principal => AccessRule.UserPrefix + _user;
+    public UserIdentity Identity
+    {
+        get => _identity;
+        set
+        {
+            _identity = value;
+            SetSubject(new AclSubject(AccessRule.UserPrefix + value.Name, host));
+            _isSubjectToAcls = settings.IsOn && !settings.SuperUsers.Contains(_subject.Principal);
+        }
+    }
 
     /// <summary>Whether ACLs apply to this client. If not, it may do everything.</summary>
     public bool IsSubjectToAcls => _isSubjectToAcls;
 
     /// <summary>The identity to check ACLs against later; null if ACLs do not apply to this client.</summary>
-    public AclSubject? Subject => _isSubjectToAcls ? new AclSubject(Principal, host) : null;
+    public AclSubject? Subject => _isSubjectToAcls ? CurrentSubject() : null;
 
     /// <summary>Whether no ACL allows this client anything.</summary>
     public bool HasNoPermissions()
     {
-        if (_isSubjectToAcls && acls() is var current && !ReferenceEquals(current, _lastScan.Acls))
+        if (Subject is { } subject && acls() is var current && !ReferenceEquals(current, _lastScan.Acls))
         {
-            var principal = Principal;
-
-            // IsAbout tests whether the ACL matches the principal and host.
-            _lastScan = (current, !current.Rules.Any(rule => rule.IsAllowed && rule.IsAbout(principal, host)));
+            _lastScan = (current, !current.Rules.Where(rule => rule.IsAllowed).Any(subject.IsMatchedBy));
         }
 
         return _lastScan.HasNone;
@@ -68,10 +70,10 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
             return false;
         }
 
-        var current = acls();
+        var (current, subject) = (acls(), CurrentSubject());
         if (name.Length > CachedNameLengthMax)
         {
-            return current.Allows(Principal, host, operation, resource, name);
+            return current.Allows(subject, operation, resource, name);
         }
 
         if (!ReferenceEquals(current, _cachedAcls) || _cache.Count >= CacheSizeMax)
@@ -83,7 +85,7 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
         var key = (operation, resource, name);
         if (!_cache.TryGetValue(key, out var isAllowed))
         {
-            isAllowed = current.Allows(Principal, host, operation, resource, name);
+            isAllowed = current.Allows(subject, operation, resource, name);
             _cache.Add(key, isAllowed);
         }
 
@@ -96,9 +98,9 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
             || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName) && !ChangesAudit(operation, resource, name)
             && (!ReservedNames.Has(resource, name) || Allows(AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName)));
 
-    /// <inheritdoc cref="AccessBook.AllowsSome"/>
+    /// <inheritdoc cref="AccessBook.AllowsSome(string, string, AccessOperation, ResourceKind)"/>
     public bool AllowsSome(AccessOperation operation, ResourceKind resource) =>
-        !_isSubjectToAcls || acls().AllowsSome(Principal, host, operation, resource);
+        !_isSubjectToAcls || acls().AllowsSome(CurrentSubject(), operation, resource);
 
     /// <summary>The authorized operations on a resource, as a bit field (KIP-430).</summary>
     public int OperationsOn(ResourceKind resource, string name)
@@ -110,6 +112,23 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
         }
 
         return bits;
+    }
+
+    /// <summary>Includes the user's groups once the cluster supports them, which can begin while the client is connected.</summary>
+    private AclSubject CurrentSubject()
+    {
+        if (_subject.Groups.Count != _identity.Groups.Count && settings.WhyGroupsAreIgnored() is null)
+        {
+            SetSubject(_subject with { Groups = _identity.Groups });
+        }
+
+        return _subject;
+    }
+
+    private void SetSubject(AclSubject subject)
+    {
+        (_subject, _lastScan) = (subject, default);
+        _cache.Clear();
     }
 
     private bool ChangesAudit(AccessOperation operation, ResourceKind resource, string name) =>

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using ActorBroker.Security.Login;
 
 namespace ActorBroker.Security.Sasl;
@@ -22,6 +23,9 @@ internal sealed record SaslStep(
 {
     /// <summary>The credential that authenticated the user, or null if no password was used.</summary>
     public ScramCredential? Password { get; init; }
+
+    /// <inheritdoc cref="Access.UserIdentity.Groups"/>
+    public FrozenSet<string> Groups { get; init; } = [];
 
     public static SaslStep Refused(string why, string? claimed = null) => new([], Refusal: why, Claimed: claimed);
 }

@@ -16,8 +16,6 @@ internal sealed class SaslMechanisms
 
     private readonly LoginSettings _settings;
     private readonly Func<int, byte[]> _random;
-    private readonly TimeProvider _clock;
-    private readonly TokenKeys? _keys;
 
     /// <param name="find">Looks up the users that are stored in the cluster; see <see cref="UserDirectory"/>.</param>
     /// <param name="random">Returns that many cryptographically random bytes.</param>
@@ -26,11 +24,15 @@ internal sealed class SaslMechanisms
         LoginSettings settings, Func<string, ImmutableArray<ScramCredential>> find, Func<int, byte[]> random,
         Func<Uri, Task<string>> readKeys, TimeProvider clock)
     {
-        (_settings, _random, _clock) = (settings, random, clock);
+        (_settings, _random) = (settings, random);
         Users = new UserDirectory(
             user => settings.Administrators.TryGetValue(user, out var administrator) ? [administrator] : find(user),
             SecretOf(settings) ?? random(SecretBytes));
-        _keys = settings.Tokens is { } tokens ? new TokenKeys(() => readKeys(tokens.Keys), clock, WarnOfKeys) : null;
+        if (settings.Tokens is { } tokens)
+        {
+            var keys = new TokenKeys(() => readKeys(tokens.Keys), clock, WarnOfKeys);
+            Tokens = new TokenValidator(tokens, keys, clock) { IsAdministrator = IsAdministrator, Warn = text => Warn?.Invoke(text) };
+        }
     }
 
     /// <summary>Derives a secret from the administrators' credentials, which all nodes share. Every node thus generates the same decoys
@@ -44,17 +46,25 @@ internal sealed class SaslMechanisms
 
     public UserDirectory Users { get; }
 
+    /// <summary>Null if no issuer is trusted.</summary>
+    public TokenValidator? Tokens { get; }
+
     /// <summary>Writes a warning to the node's log.</summary>
     public Action<string>? Warn { get; init; }
 
     /// <summary>Whether the user is defined in the node's settings. Only the password there is valid.</summary>
     public bool IsAdministrator(string user) => _settings.Administrators.ContainsKey(user);
 
+    /// <summary>The error for a token or certificate that names an administrator. An external issuer or CA can put any name into those, and
+    /// must not be able to impersonate an administrator.</summary>
+    public static string PasswordOnly(string administrator, string proof) =>
+        $"its {proof} names {administrator}, who is one of broker.security.administrators and authenticates by password alone";
+
     /// <param name="mechanism">One of <see cref="Mechanisms"/>.</param>
     public ISaslServer Begin(string mechanism) => mechanism switch
     {
         Plain => new PlainSaslServer(Users),
-        Token => new OAuthSaslServer(_settings.Tokens!, _keys!, _clock),
+        Token => new OAuthSaslServer(Tokens!),
         _ => new ScramSaslServer(
             mechanism == Mechanisms[0] ? ScramMechanism.Sha256 : ScramMechanism.Sha512, Users, Convert.ToBase64String(_random(NonceBytes))),
     };

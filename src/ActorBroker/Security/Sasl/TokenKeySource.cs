@@ -9,6 +9,17 @@ internal static class TokenKeySource
     private const int BytesMax = ByteSizes.MiB;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>A client for requests to the issuer.</summary>
+    public static HttpClient CreateClient(TokenSettings settings)
+    {
+        var policy = settings.Authorities is { } file ? CertificateFiles.PolicyFor(CertificateFiles.ReadAuthorities(file)) : null;
+        return new HttpClient(new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = policy } })
+        {
+            Timeout = Timeout,
+            MaxResponseContentBufferSize = BytesMax,
+        };
+    }
+
     public static async Task<string> ReadAsync(TokenSettings settings)
     {
         if (settings.Keys.IsFile)
@@ -18,14 +29,7 @@ internal static class TokenKeySource
 #pragma warning restore RS0030
         }
 
-        using var handler = new SocketsHttpHandler();
-        if (settings.Authorities is { } file)
-        {
-            // Read for each download, so that a renewed CA needs no restart.
-            handler.SslOptions.CertificateChainPolicy = CertificateFiles.PolicyFor(CertificateFiles.ReadAuthorities(file));
-        }
-
-        using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = BytesMax };
+        using var http = CreateClient(settings);    // one for each download, so that a renewed CA needs no restart
         try
         {
             return await http.GetStringAsync(settings.Keys).ConfigureAwait(false);

@@ -10,35 +10,57 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
 {
     /// <summary>Keeps tokens with unknown keys from causing constant requests to the issuer.</summary>
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan AgeMax = TimeSpan.FromHours(1);
+
+    /// <summary>How long old keys wait for their replacement. They serve after that, because the issuer may be down.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private Download? _last;
 
+    /// <summary>Reads the keys ahead of the first token, which may come while the issuer is down.</summary>
+    public void Prepare() => Start(null, isForToken: false);
+
     /// <param name="refresh">Requests a refresh, because no cached key matched.</param>
     /// <returns>An empty list if the keys are unavailable.</returns>
-    public Task<IReadOnlyList<SecurityKey>> GetAsync(bool refresh)
+    public async Task<IReadOnlyList<SecurityKey>> GetAsync(bool refresh)
     {
         var last = Volatile.Read(ref _last);
-        if (last is not null
-            && (!last.Keys.IsCompleted || clock.GetElapsedTime(last.At) < (refresh || last.Keys.Result.Count == 0 ? AgeMin : AgeMax)))
+        var download = last is null || IsDue(last, refresh) ? Start(last, isForToken: true) : last;
+        if (!download.Result.IsCompleted && !refresh && download.Before is { Keys.Count: > 0 } before)
         {
-            return last.Keys;
+            if (!before.HasFailed && IsOld(before) && Patience - clock.GetElapsedTime(download.At) is { Ticks: > 0 } left)
+            {
+                await ((Task)download.Result.WaitAsync(left, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (!download.Result.IsCompleted) return before.Keys;
         }
 
-        var done = new TaskCompletionSource<IReadOnlyList<SecurityKey>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var download = new Download(clock.GetTimestamp(), done.Task);
+        return (await download.Result.ConfigureAwait(false)).Keys;
+    }
+
+    private bool IsOld(KeySet keys) => clock.GetElapsedTime(keys.At) >= AgeMax;
+
+    private bool IsDue(Download last, bool refresh) => last.Result.IsCompleted && last.Result.Result is var keys
+        && (refresh || keys.HasFailed ? !last.IsForToken || clock.GetElapsedTime(last.At) >= AgeMin : IsOld(keys));
+
+    private Download Start(Download? last, bool isForToken)
+    {
+        var done = new TaskCompletionSource<KeySet>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var download = new Download(clock.GetTimestamp(), isForToken, last?.Result.Result, done.Task);
         var other = Interlocked.CompareExchange(ref _last, download, last);
-        if (other != last)
+        if (!ReferenceEquals(other, last))
         {
-            return other!.Keys;
+            return other!;
         }
 
-        _ = ReadAsync(last, done);
-        return download.Keys;
+        _ = ReadAsync(download, done);
+        return download;
     }
 
     /// <summary>Keeps the previous keys while the issuer is unreachable.</summary>
-    private async Task ReadAsync(Download? before, TaskCompletionSource<IReadOnlyList<SecurityKey>> done)
+    private async Task ReadAsync(Download download, TaskCompletionSource<KeySet> done)
     {
         IReadOnlyList<SecurityKey> keys;
         string? problem;
@@ -49,13 +71,16 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
         }
         catch (Exception cause)    // waiting callers must be completed after any failure
         {
-            keys = before?.Keys.Result ?? [];
+            keys = download.Before?.Keys ?? [];
             problem = cause is ArgumentException ? "it is not a JSON Web Key Set" : cause.GetBaseException().Message.TrimEnd('.');
         }
 
         if (problem is not null) report?.Invoke(problem);
-        done.SetResult(keys);
+        done.SetResult(new KeySet(keys, download.At, HasFailed: problem is not null));
     }
 
-    private sealed record Download(long At, Task<IReadOnlyList<SecurityKey>> Keys);
+    private sealed record KeySet(IReadOnlyList<SecurityKey> Keys, long At, bool HasFailed);
+
+    /// <param name="IsForToken">Only such a download delays the next one: the issuer may have started just after the node.</param>
+    private sealed record Download(long At, bool IsForToken, KeySet? Before, Task<KeySet> Result);
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Messages.Configuration;
+using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Security.Login;
 
@@ -13,13 +14,20 @@ public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, str
     /// <summary>The PEM file with the CAs trusted for <see cref="Keys"/>, or null for the system's trust store.</summary>
     internal string? Authorities { get; init; }
 
+    /// <summary>The claim that lists the user's groups, or null if groups are ignored.</summary>
+    internal string? GroupsClaim { get; init; }
+
+    /// <summary>Null if the console has no single sign-on.</summary>
+    internal SingleSignOnSettings? Console { get; init; }
+
     /// <returns>Null if OAuth is not configured.</returns>
     public static TokenSettings? Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
         string[] names = ["keys", "issuer", "audience"];
         var values = names.Select(at.OptionalText).ToArray();
-        if (Array.TrueForAll(values, value => value is null))
+        var (groupsClaim, console) = (at.OptionalText("groups-claim"), SingleSignOnSettings.Read(at));
+        if (Array.TrueForAll(values, value => value is null) && groupsClaim is null && console is null)
         {
             return null;
         }
@@ -30,10 +38,17 @@ public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, str
                 names[missing], "is missing: tokens are accepted only when keys, issuer and audience are all set (audience may be \"*\").");
         }
 
-        return Uri.TryCreate(values[0], UriKind.Absolute, out var keys)
-            && (keys.IsFile || keys.Scheme == Uri.UriSchemeHttps || (keys.Scheme == Uri.UriSchemeHttp && keys.IsLoopback))
-            ? new TokenSettings(keys, values[1]!, values[2]!, at.Text("user-claim")) { Authorities = at.OptionalText("authorities") }
+        return Uri.TryCreate(values[0], UriKind.Absolute, out var keys) && (keys.IsFile || IsProtected(keys))
+            ? new TokenSettings(keys, values[1]!, values[2]!, at.Text("user-claim"))
+            {
+                Authorities = at.OptionalText("authorities"),
+                GroupsClaim = groupsClaim,
+                Console = console,
+            }
             : throw at.Wrong("keys",
                 "is neither an https URL nor a file (an absolute path): an attacker who alters the keys could impersonate any user.");
     }
+
+    /// <summary>Whether other machines can neither read nor alter the traffic to this URL.</summary>
+    internal static bool IsProtected(Uri url) => url.Scheme == Uri.UriSchemeHttps || (url.Scheme == Uri.UriSchemeHttp && url.IsLoopback);
 }

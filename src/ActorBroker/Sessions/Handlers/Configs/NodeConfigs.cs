@@ -96,6 +96,9 @@ internal static class NodeConfigs
     {
         yield return StaticTextSetting(
             "audit.topic", node.Security.Access.CurrentAuditTopic ?? "", "The audit log topic; empty if there is none.");
+        yield return StaticTextSetting(
+            GroupAcls.IgnoredSetting, node.Security.Access.WhyGroupsAreIgnored() ?? "",
+            "Why the node ignores ACLs for the groups in a token; empty if it enforces them.");
         yield return StaticSetting("auto.create.topics.enable", node.AutoCreate ? "true" : "false", TopicSettingType.Boolean,
             "Creates unknown topics on first use.");
         var replicas = node.DefaultReplicas.In(node.DefaultReplicas.ForNewTopics(node.Metadata.Current))

@@ -1,0 +1,38 @@
+using ActorBroker.Messages.Configuration;
+using ActorBroker.Security.Login;
+
+namespace ActorBroker.Security.Sasl;
+
+/// <summary>broker.security.oauth.console.* – the console as a client of an OpenID Connect provider.</summary>
+/// <param name="ClientSecret">Null for a public client.</param>
+/// <param name="Origin">The scheme, host and port at which browsers reach this node, without a final slash.</param>
+/// <param name="Scopes">Separated by spaces or commas.</param>
+internal sealed record SingleSignOnSettings(string ClientId, string? ClientSecret, string Origin, string Scopes)
+{
+    public const string StartPath = "/console/login", CallbackPath = StartPath + "/callback";
+
+    public bool IsHttps => Origin.StartsWith("https:", StringComparison.Ordinal);
+
+    /// <returns>Null if single sign-on is not configured.</returns>
+    public static SingleSignOnSettings? Read(SettingsReader oauth)
+    {
+        var at = oauth.At("console");
+        var (id, secret, url) = (at.OptionalText("client-id"), at.OptionalText("client-secret"), at.OptionalText("url"));
+        if ((id ?? secret ?? url) is null) return null;
+        if (id is null) throw at.Wrong("client-id", "is missing: give the ID under which the console is registered with the provider.");
+
+        if (!Uri.TryCreate(url, UriKind.Absolute, out var origin) || !TokenSettings.IsProtected(origin)
+            || origin is not { PathAndQuery: "/", UserInfo: "", Fragment: "" })
+        {
+            throw at.Wrong("url", "must be the https URL at which browsers reach this node, without a path, such as "
+                + "https://console.example.com. Only localhost may use http.");
+        }
+
+        return Uri.TryCreate(oauth.OptionalText("issuer"), UriKind.Absolute, out var issuer) && TokenSettings.IsProtected(issuer)
+            ? new(id, secret, origin.GetLeftPart(UriPartial.Authority), at.Text("scopes"))
+            : throw oauth.Wrong("issuer", "must be the provider's https URL, at which the console discovers its endpoints.");
+    }
+
+    /// <summary>Without the secret.</summary>
+    public override string ToString() => $"{ClientId} at {Origin}";
+}

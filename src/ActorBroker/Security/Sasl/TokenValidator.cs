@@ -1,0 +1,128 @@
+using System.Buffers.Text;
+using System.Text.Json;
+using ActorBroker.Security.Access;
+using ActorBroker.Security.Login;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
+
+namespace ActorBroker.Security.Sasl;
+
+/// <summary>Has either the user or the refusal.</summary>
+/// <param name="Refusal">For the client, the log and the audit log. It never contains the token.</param>
+/// <param name="Claimed">The user that a refused token names, if its signature is valid.</param>
+internal readonly record struct TokenVerdict(UserIdentity? User, string? Refusal = null, string? Claimed = null);
+
+/// <summary>Judges the trusted issuer's tokens, for the Kafka port, the HTTP port and the console's single sign-on.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, TimeProvider clock)
+{
+    private const int LoggedLengthMax = 200;
+
+    /// <summary>How far the issuer's clock may be ahead.</summary>
+    private static readonly TimeSpan Skew = TimeSpan.FromSeconds(30);
+
+    /// <summary>Asymmetric algorithms only: any holder of a shared key could issue tokens.</summary>
+    private static readonly string[] Algorithms =
+    [
+        SecurityAlgorithms.RsaSha256, SecurityAlgorithms.RsaSha384, SecurityAlgorithms.RsaSha512,
+        SecurityAlgorithms.RsaSsaPssSha256, SecurityAlgorithms.RsaSsaPssSha384, SecurityAlgorithms.RsaSsaPssSha512,
+        SecurityAlgorithms.EcdsaSha256, SecurityAlgorithms.EcdsaSha384, SecurityAlgorithms.EcdsaSha512,
+    ];
+
+    private readonly TokenCache _cache = new(clock);
+    private volatile bool _hasSeenGroups;
+
+    /// <inheritdoc cref="SaslMechanisms.IsAdministrator"/>
+    public Func<string, bool> IsAdministrator { get; init; } = _ => false;
+
+    /// <summary>Logs what helps the operator, but is not for the client.</summary>
+    public Action<string> Warn { get; init; } = _ => { };
+
+    /// <inheritdoc cref="TokenKeys.Prepare"/>
+    public void Prepare() => keys.Prepare();
+
+    /// <summary>Judges an access token.</summary>
+    public async ValueTask<TokenVerdict> ValidateAsync(string token)
+    {
+        if (_cache.Find(token) is { } known && clock.GetUtcNow() < known.Until) return new(known);
+
+        var verdict = await JudgeAsync(token, settings.Audience, "audience").ConfigureAwait(false);
+        if (verdict.User is { } user) _cache.Add(token, user);
+        return verdict;
+    }
+
+    /// <summary>Judges an ID token, whose audience is the console. It is not cached, and so never passes as an access token.</summary>
+    public Task<TokenVerdict> ValidateIdTokenAsync(string token) => JudgeAsync(token, settings.Console!.ClientId, "console.client-id");
+
+    private async Task<TokenVerdict> JudgeAsync(string token, string audience, string audienceSetting)
+    {
+        var known = await keys.GetAsync(refresh: false).ConfigureAwait(false);
+        if (known.Count == 0) return new(null, "the node could not read the issuer's keys (broker.security.oauth.keys): see its log");
+
+        var result = await VerifyAsync(token, audience, known).ConfigureAwait(false);
+        if (result.Exception is SecurityTokenSignatureKeyNotFoundException)
+        {
+            result = await VerifyAsync(token, audience, await keys.GetAsync(refresh: true).ConfigureAwait(false)).ConfigureAwait(false);
+        }
+
+        return result.IsValid ? Identify(result) : new(null, result.Exception switch
+        {
+            SecurityTokenInvalidLifetimeException { Expires: null } => "its token has no expiry",
+            SecurityTokenInvalidLifetimeException => "its token has expired, or is not yet valid",
+            SecurityTokenInvalidIssuerException wrong => Mismatch("from another issuer", "issuer", settings.Issuer, wrong.InvalidIssuer),
+            SecurityTokenInvalidAudienceException =>
+                Mismatch("for another audience", audienceSetting, audience, string.Join(", ", new JsonWebToken(token).Audiences)),
+            SecurityTokenSignatureKeyNotFoundException =>
+                "its token is signed with a key that the issuer does not have (broker.security.oauth.keys)",
+            SecurityTokenInvalidSignatureException => "its token is invalid: it has no correct RSA or ECDSA signature",
+            _ => "its token is invalid: only a signed JWT is accepted",
+        });
+    }
+
+    private string Mismatch(string what, string setting, string expected, string? received)
+    {
+        Warn($"A token is {what}: it has '{MessageFormat.Shorten(received ?? "", LoggedLengthMax)}', and "
+            + $"broker.security.oauth.{setting} is '{expected}'");
+        return $"its token is {what} (broker.security.oauth.{setting})";
+    }
+
+    private TokenVerdict Identify(TokenValidationResult result)
+    {
+        if (!result.Claims.TryGetValue(settings.UserClaim, out var claim) || claim is not string { Length: > 0 } name)
+        {
+            return new(null, $"its token has no claim {settings.UserClaim} (broker.security.oauth.user-claim)");
+        }
+
+        if (IsAdministrator(name)) return new(null, SaslMechanisms.PasswordOnly(name, "token"), name);
+
+        var user = new UserIdentity(name) { Until = new DateTimeOffset(result.SecurityToken.ValidTo, TimeSpan.Zero) };
+        if (settings.GroupsClaim is not { } groupsClaim) return new(user);
+
+        using var claims = JsonDocument.Parse(Base64Url.DecodeFromChars(((JsonWebToken)result.SecurityToken).EncodedPayload));
+        if (TokenGroups.Read(claims.RootElement, groupsClaim, out var groups) is { } why) return new(null, why, name);
+
+        if (groups is not null)
+        {
+            _hasSeenGroups = true;
+        }
+        else if (!_hasSeenGroups)
+        {
+            Warn($"No token so far has had the claim {groupsClaim}, so no ACL for a group has applied. Check "
+                + "broker.security.oauth.groups-claim, and that the provider puts groups into its tokens");
+        }
+
+        return new(user with { Groups = groups ?? [] });
+    }
+
+    private Task<TokenValidationResult> VerifyAsync(string token, string audience, IReadOnlyList<SecurityKey> signingKeys) =>
+        new JsonWebTokenHandler().ValidateTokenAsync(token, new TokenValidationParameters
+        {
+            ValidIssuer = settings.Issuer,
+            ValidAudience = audience,
+            ValidAudiences = audience.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+            ValidateAudience = audience != TokenSettings.AnyAudience,
+            ValidAlgorithms = Algorithms,
+            IssuerSigningKeys = signingKeys,
+            LifetimeValidator = (from, until, _, _) => clock.GetUtcNow().UtcDateTime is var now && now < until && !(now + Skew < from),
+        });
+}
