@@ -60,7 +60,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Client/Links/CompactionCheck.cs", "compares with the date of a producer's last write"),
             new Allowance("src/ActorBroker.Client/Links/SkippedOffsets.cs", "an alarm is dated, and outlives the link's run"),
             new Allowance(Broker + "Gateway/", "records are dated"),
-            new Allowance(Broker + "Security/Sasl/OAuthSaslServer.cs", "compares with the dates of tokens"),
+            new Allowance(Broker + "Security/Sasl/TokenValidator.cs", "compares with the dates of tokens"),
             new Allowance(Broker + "Security/Tls/", "compares with the dates of certificates"),
             new Allowance(Broker + "Security/Audit/", "entries are dated"),
             new Allowance(Broker + "Shares/ShareServices.cs", "dead letters are dated, and back-offs outlive the node"),

@@ -11,7 +11,7 @@ internal static class HeldFormat
     [
         "NodeSettingsDeclared", "TopicsTrashed", "TrashPurged", "TrashOffsetsSaved", "TrashTrimmed", "StoredCluster.NodeSettings",
         "StoredCluster.DeletedTopics", "StoredCluster.Trash", "ReplicaState.Facts", "TermStarted.Facts", "CheckpointKind.Facts",
-        "ControlType.AcceptedLoss", "CheckpointKind.Erased", "RemoteRoot.Erasure",
+        "ControlType.AcceptedLoss", "CheckpointKind.Erased", "RemoteRoot.Erasure", "ConsumerGroupMemberMetadataValue.ReaderGroups",
     ];
 
     public static bool Includes(Type type) => !WrittenOnlyAfterFinalization.Contains(type.Name);

@@ -21,6 +21,15 @@ public sealed class SecuritySettingsTests
     [InlineData("broker.kafka.client-certificates", "broker.kafka.client-certificates=wanted")]
     [InlineData("broker.kafka.protocol", "broker.kafka.protocol=tls")]
     [InlineData("broker.kafka.mechanisms", "broker.kafka.protocol=sasl_plaintext", "broker.kafka.mechanisms=GSSAPI")]
+    [InlineData("broker.security.oauth.keys", "broker.security.oauth.groups-claim=groups")]
+    [InlineData("broker.security.oauth.console.client-id", "broker.security.oauth.console.client-secret=s")]
+    [InlineData("broker.security.oauth.console.url", "broker.security.oauth.console.client-id=c")]
+    [InlineData("broker.security.oauth.console.url",
+        "broker.security.oauth.console.client-id=c", "broker.security.oauth.console.url=http://console.example")]
+    [InlineData("broker.security.oauth.console.url",
+        "broker.security.oauth.console.client-id=c", "broker.security.oauth.console.url=https://example.com/broker")]
+    [InlineData("broker.security.oauth.issuer",
+        "broker.security.oauth.console.client-id=c", "broker.security.oauth.console.url=https://console.example")]
     [InlineData("broker.security.oauth.keys", "broker.kafka.protocol=sasl_plaintext", "broker.kafka.mechanisms=OAUTHBEARER")]
     [InlineData("broker.security.oauth.audience", "broker.security.oauth.keys=https://x/keys", "broker.security.oauth.issuer=x")]
     [InlineData(

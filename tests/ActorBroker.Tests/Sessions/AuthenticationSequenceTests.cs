@@ -149,18 +149,6 @@ public sealed class AuthenticationSequenceTests : KafkaKit
         Assert.True(authentication.IsRequired);
     }
 
-    [Fact]
-    public void Token_cannot_authenticate_as_a_configured_administrator()
-    {
-        var authentication = new SessionAuthentication(
-            Secured(new LoginSettings(ImmutableDictionary<string, ScramCredential>.Empty.Add("admin", Known[0]), null)),
-            new ProbedConnection());
-
-        Assert.Contains(
-            "by password alone", authentication.ApplyStep(new SaslStep([], "admin"), TimeSpan.FromHours(1)), StringComparison.Ordinal);
-        Assert.Null(authentication.ApplyStep(new SaslStep([], "carol"), TimeSpan.FromHours(1)));
-    }
-
     /// <summary>A node's memory is reserved for authenticated clients.</summary>
     [Fact]
     public async Task Large_request_before_authentication_closes_the_connection()

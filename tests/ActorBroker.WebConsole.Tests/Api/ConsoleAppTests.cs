@@ -84,7 +84,8 @@ public sealed class ConsoleAppTests(ConsoleFixture fixture)
         var node = (await fixture.UnsecuredAsync()).Nodes[0];
         var request = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse("10.0.0.7") } };
 
-        var refusal = Assert.Throws<HttpRefusal>(() => HttpAuthentication.Authenticate(node, ConsoleRoutes.Api, request));
+        var refusal = await Assert.ThrowsAsync<HttpRefusal>(
+            () => HttpAuthentication.AuthenticateAsync(node, ConsoleRoutes.Api, request).AsTask());
 
         Assert.Contains("console-allow-remote", refusal.Message, StringComparison.Ordinal);
     }

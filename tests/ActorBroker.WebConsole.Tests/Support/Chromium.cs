@@ -19,7 +19,7 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
         {
             ExecutablePath = program,
             Args = ["--disable-background-networking", "--disable-gpu", "--no-proxy-server",
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+                "--host-resolver-rules=MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
         }));
     }
 

@@ -40,7 +40,9 @@ internal sealed class TestCluster : IAsyncDisposable
     public string Files => _files.Path;
 
     /// <param name="isSecured">Enables authentication, authorization and the audit log.</param>
-    public static async Task<TestCluster> StartAsync(int nodes = 1, bool isSecured = false, Objects.IObjectStore? store = null)
+    /// <param name="settings">More HOCON for every node.</param>
+    public static async Task<TestCluster> StartAsync(
+        int nodes = 1, bool isSecured = false, Objects.IObjectStore? store = null, string settings = "", int httpPort = 0)
     {
         var cluster = new TestCluster();
         var config = "akka.loglevel = ERROR\nbroker { events.enabled = on, topics.auto-create = off, cluster.trash-retention = 1h }\n"
@@ -48,11 +50,11 @@ internal sealed class TestCluster : IAsyncDisposable
             broker.kafka.protocol = sasl_plaintext
             broker.security { authorization = on, audit = on, administrators.{{Administrator}} = "{{Scram.Keep(ScramMechanism.Sha256, Password, [1, 2, 3, 4])}}" }
             {{Authentication}}
-            """);
+            """) + $"\n{settings}";
         var first = await BrokerNode.StartAsync(new()
         {
             Config = config,
-            HttpPort = 0,
+            HttpPort = httpPort,
             Files = HalfFullDisk(),
             ObjectStore = store,
             Prepare = async settings => cluster._httpServer = (await NodeHttpServer.StartAsync(settings))!,

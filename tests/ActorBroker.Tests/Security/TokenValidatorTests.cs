@@ -1,0 +1,154 @@
+using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
+using ActorBroker.Tests.Support;
+using Microsoft.Extensions.Time.Testing;
+
+namespace ActorBroker.Tests.Security;
+
+/// <summary>Groups, the cache, and an issuer that changes its keys or is down.</summary>
+public sealed class TokenValidatorTests : IDisposable
+{
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
+
+    private readonly TokenIssuer _issuer = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
+    private readonly List<string> _warnings = [];
+    private Task<string> _published;
+
+    public TokenValidatorTests() => _published = Task.FromResult(_issuer.Keys);
+
+    [Theory]
+    [InlineData("groups", "'groups': ['a', '/b c', 'a']", "Group:/b c|Group:a")]
+    [InlineData("groups", "'groups': 'CN=a,DC=b'", "Group:CN=a,DC=b")]
+    [InlineData("groups", "'groups': []", "")]
+    [InlineData("realm_access.roles", "'realm_access': {'roles': ['a']}", "Group:a")]
+    [InlineData("https://example.com/groups", "'https://example.com/groups': ['a']", "Group:a")]
+    [InlineData("access.my.client.roles", "'access': {'my': 1, 'my.client': {'roles': ['a']}}", "Group:a")]
+    [InlineData("roles", "'roles': ['a'], '_claim_names': {'groups': 'src1'}, 'hasgroups': true", "Group:a")]
+    [InlineData(null, "'groups': ['a'], '_claim_names': {'groups': 'src1'}", "")]
+    public async Task Groups_come_from_the_configured_claim(string? claim, string claims, string groups)
+    {
+        var verdict = await Validator(claim).ValidateAsync(_issuer.Issue(claims));
+
+        Assert.Equal(groups, string.Join('|', verdict.User!.Groups.Order(StringComparer.Ordinal)));
+        Assert.Empty(_warnings);
+    }
+
+    [Fact]
+    public async Task A_claim_that_no_token_has_had_is_reported()
+    {
+        var validator = Validator("groups");
+        foreach (var claims in (string[])["'roles': ['a']", "'groups': ['a']", "'roles': ['b']"])
+        {
+            Assert.NotNull((await validator.ValidateAsync(_issuer.Issue(claims))).User);
+        }
+
+        Assert.StartsWith("No token so far has had the claim groups", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Id_tokens_and_access_tokens_do_not_replace_each_other()
+    {
+        var (validator, access, id) = (Validator(), _issuer.Issue(), _issuer.Issue("'aud': 'console'"));
+        Assert.NotNull((await validator.ValidateAsync(access)).User);
+        Assert.NotNull((await validator.ValidateIdTokenAsync(id)).User);
+
+        Assert.Null((await validator.ValidateAsync(id)).User);
+        Assert.Null((await validator.ValidateIdTokenAsync(access)).User);
+        Assert.Equal("A token is for another audience: it has 'console', and broker.security.oauth.audience is 'brokers'", _warnings[0]);
+    }
+
+    [Fact]
+    public async Task A_cached_token_ends_at_its_expiry()
+    {
+        var (validator, token) = (Validator(), _issuer.Issue($"'exp': {_clock.GetUtcNow().ToUnixTimeSeconds() + 5}"));
+        var first = await validator.ValidateAsync(token);
+        Assert.NotNull(first.User);
+        Assert.Same(first.User, (await validator.ValidateAsync(token)).User);
+
+        _clock.Advance(TimeSpan.FromSeconds(5));
+        Assert.Contains("has expired", (await validator.ValidateAsync(token)).Refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_cache_is_bounded()
+    {
+        var cache = new TokenCache(_clock);
+        string[] tokens = [.. "abcdefghij".Select(letter => new string(letter, TokenCache.CharactersMax / 4))];
+        Array.ForEach(tokens, token => cache.Add(token, new("alice")));
+
+        Assert.InRange(tokens.Count(token => cache.Find(token) is not null), 1, 4);
+    }
+
+    [Fact]
+    public async Task A_new_key_works_at_once_and_a_withdrawn_one_ends()
+    {
+        using var next = new TokenIssuer();
+        var (validator, old) = (Validator(), _issuer.Issue());
+        Assert.NotNull((await validator.ValidateAsync(old)).User);
+
+        _published = Task.FromResult(next.Keys);
+        Assert.NotNull((await validator.ValidateAsync(next.Issue())).User);
+        _clock.Advance(TokenCache.AgeMax);
+        Assert.Null((await validator.ValidateAsync(old)).User);
+    }
+
+    [Fact]
+    public async Task Known_keys_serve_while_the_issuer_hangs_or_fails_and_are_replaced_when_it_returns()
+    {
+        using var next = new TokenIssuer();
+        var (validator, hanging) = (Validator(), new TaskCompletionSource<string>());
+        _published = hanging.Task;
+        var unknown = validator.ValidateAsync(next.Issue());
+        Assert.True(await IsValidAsync(1));
+        hanging.SetException(new TimeoutException());
+        Assert.Null((await unknown).User);
+
+        _clock.Advance(TimeSpan.FromDays(1));
+        Assert.True(await IsValidAsync(2));
+
+        _published = Task.FromResult(next.Keys);
+        _clock.Advance(TimeSpan.FromSeconds(10));
+        Assert.False(await IsValidAsync(3));
+
+        async Task<bool> IsValidAsync(int id) =>
+            (await validator.ValidateAsync(_issuer.Issue($"'jti': '{id}'")).AsTask().WaitAsync(TimeLimit)).User is not null;
+    }
+
+    [Fact]
+    public async Task Old_keys_wait_one_second_for_their_replacement()
+    {
+        var validator = Validator();
+        _published = new TaskCompletionSource<string>().Task;
+        _clock.Advance(TimeSpan.FromHours(1));
+
+        var verdict = validator.ValidateAsync(_issuer.Issue()).AsTask();
+        Assert.False(verdict.IsCompleted);
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.NotNull((await verdict.WaitAsync(TimeLimit)).User);
+    }
+
+    [Fact]
+    public async Task The_issuer_may_start_after_the_node()
+    {
+        _published = Task.FromException<string>(new HttpRequestException());
+        var validator = Validator();
+        _published = Task.FromResult(_issuer.Keys);
+
+        Assert.NotNull((await validator.ValidateAsync(_issuer.Issue())).User);
+    }
+
+    public void Dispose() => _issuer.Dispose();
+
+    private TokenValidator Validator(string? groupsClaim = null)
+    {
+        var settings = new TokenSettings(new Uri(TokenIssuer.Name), TokenIssuer.Name, TokenIssuer.Audience, "sub")
+        {
+            GroupsClaim = groupsClaim,
+            Console = new SingleSignOnSettings("console", null, "https://console.example", ""),
+        };
+        var validator = new TokenValidator(settings, new TokenKeys(() => _published, _clock), _clock) { Warn = _warnings.Add };
+        validator.Prepare();
+        return validator;
+    }
+}
