@@ -62,6 +62,7 @@ return args switch
     ["kill", .. var rest] => await KillCommand.RunAsync(rest),
     ["abuse", .. var rest] => await AbuseBenchmark.RunAsync(rest),
     ["console", .. var rest] => await ConsoleBenchmark.RunAsync(rest),
+    ["tokens"] => await TokenBenchmark.RunAsync(),
     ["tiering", .. var rest] => await TieringBenchmark.RunAsync(rest),
     ["tiering-node"] => await TieringBenchmark.RunNodeAsync(),
     ["tiering-reader"] => await TieringBenchmark.RunReaderAsync(),
@@ -97,6 +98,7 @@ static int Usage()
           segments [--segments N]
           metadata
           console [--topics N] [--groups N] [--millions N]
+          tokens
           cluster [--partitions N] [--logs DIR] [--set path=value]
           failover [--kills N] [--logs DIR] [--set path=value] [--client name=value]
           fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value]
