@@ -20,6 +20,9 @@ internal sealed class ConsoleApp(ConsoleHost host) : IAsyncDisposable
     /// <inheritdoc cref="ConsoleSessions.UserOf"/>
     public UserIdentity? UserOf(HttpContext context) => _services.Sessions.UserOf(context);
 
+    /// <inheritdoc cref="SingleSignOn.ServeAsync"/>
+    public Task SignOnAsync(HttpContext context, HttpCaller caller) => _services.SingleSignOn.ServeAsync(context, caller.Address);
+
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
     public async Task ServeAsync(HttpContext context, Route route, HttpCaller caller, CancellationToken ct)

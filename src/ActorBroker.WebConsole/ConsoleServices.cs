@@ -12,11 +12,13 @@ internal sealed class ConsoleServices : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
     private readonly Lazy<Producer<byte[], byte[]>> _producer;
+    private readonly Lazy<SingleSignOn> _singleSignOn;
 
     public ConsoleServices(ConsoleHost host)
     {
         (Host, End) = (host, _end.Token);
         Sessions = new ConsoleSessions(host);
+        _singleSignOn = new(() => new SingleSignOn(host.Node, host.Node.Settings.Security.Logins.Tokens!, Sessions));
         Sampler = new Sampler(host, End);
         Health = new HealthChecks(host, End);
         Lineage = new LineageCache(host, End);
@@ -31,6 +33,9 @@ internal sealed class ConsoleServices : IAsyncDisposable
     public ConsoleHost Host { get; }
 
     public ConsoleSessions Sessions { get; }
+
+    /// <summary>Only for a node that has its settings.</summary>
+    public SingleSignOn SingleSignOn => _singleSignOn.Value;
 
     public Sampler Sampler { get; }
 
@@ -53,6 +58,7 @@ internal sealed class ConsoleServices : IAsyncDisposable
     {
         await _end.CancelAsync();
         await Sampler.Ended;
+        if (_singleSignOn.IsValueCreated) SingleSignOn.Dispose();
         _end.Dispose();
     }
 }

@@ -19,6 +19,9 @@ internal sealed class ConsoleRoutes(NodeApis apis, InternalClient client) : IAsy
         Challenge = request => request.Headers.ContainsKey(ConsoleSessions.PageHeader) ? "Cookie" : HttpServer.BasicChallenge,
     };
 
+    /// <summary>It has its own name, and so its own limit: logins that wait for the provider must not keep out passwords.</summary>
+    private static readonly HttpApi SignOnApi = Api with { Name = "single sign-on", Anonymous = AnonymousAccess.Public };
+
     private readonly Lazy<Loaded> _console = new(() => new Loaded(apis, client));
 
     /// <summary>A page that reloads itself until the node is ready.</summary>
@@ -31,6 +34,8 @@ internal sealed class ConsoleRoutes(NodeApis apis, InternalClient client) : IAsy
 
     public Task ShowPageAsync(HttpContext context) => _console.Value.ShowPageAsync(context);
 
+    public Task SignOnAsync(HttpContext context) => _console.Value.SignOnAsync(context);
+
     public Task ServeAsync(HttpContext context) => _console.Value.ServeAsync(context);
 
     public ValueTask DisposeAsync() => _console.IsValueCreated ? _console.Value.DisposeAsync() : ValueTask.CompletedTask;
@@ -41,6 +46,9 @@ internal sealed class ConsoleRoutes(NodeApis apis, InternalClient client) : IAsy
         private RequestDelegate? _router;
 
         public Task ShowPageAsync(HttpContext context) => _console.ShowPageAsync(context);
+
+        public Task SignOnAsync(HttpContext context) =>
+            apis.Pipeline.ServeAsync(context, SignOnApi, (_, caller, _) => _console.SignOnAsync(context, caller));
 
         public async Task ServeAsync(HttpContext context)
         {

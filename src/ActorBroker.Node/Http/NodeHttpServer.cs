@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Builder;
@@ -124,12 +125,20 @@ internal sealed class NodeHttpServer : IAsyncDisposable
             // Other sites may link to pages, which hold no data and cannot be framed.
             all.MapGet("/", ShowPageAsync);
             all.MapGet("/console/{**rest}", ShowPageAsync);
+            if (_settings.Security.SingleSignOn is not null)
+            {
+                // The browser comes back from the provider's site.
+                all.MapGet(SingleSignOnSettings.StartPath, SignOnAsync);
+                all.MapGet(SingleSignOnSettings.CallbackPath, SignOnAsync);
+            }
         }
 
         routes.Map("/{**rest}", context => HttpApi.Data.RefuseAsync(context, HttpRefusal.NotFound("There is no such route.")));
     }
 
     private Task ShowPageAsync(HttpContext context) => Apis?.Console.ShowPageAsync(context) ?? ConsoleRoutes.ShowNotReadyAsync(context);
+
+    private Task SignOnAsync(HttpContext context) => Apis?.Console.SignOnAsync(context) ?? ConsoleRoutes.ShowNotReadyAsync(context);
 
     private RequestDelegate Data(Func<DataRoutes, ApiHandler> handler) =>
         WhenReady(HttpApi.Data, (apis, context) => apis.Pipeline.ServeAsync(context, HttpApi.Data, handler(apis.Data)));
@@ -140,7 +149,8 @@ internal sealed class NodeHttpServer : IAsyncDisposable
     private RequestDelegate SameSiteOnly(RequestDelegate serve)
     {
         var isLocal = HostAddress.IsLocal(_settings.HttpHost);
-        return context => !HttpServer.IsCrossSite(context.Request, isLocal) ? serve(context) : HttpApi.Data.RefuseAsync(
+        var publicUrl = _settings.Security.SingleSignOn is { } console ? new Uri(console.Origin) : null;
+        return context => !HttpServer.IsCrossSite(context.Request, isLocal, publicUrl) ? serve(context) : HttpApi.Data.RefuseAsync(
             context,
             HttpAuthentication.Reject(Apis?.Node, HttpApi.Data, context, StatusCodes.Status403Forbidden, HttpServer.CrossSiteMessage));
     }

@@ -27,8 +27,8 @@ internal sealed class RequestPipeline(BrokerNode node) : IAsyncDisposable
     /// console.</summary>
     private readonly ConcurrentDictionary<string, ConcurrencyLimiter> _requests = [];
 
-    /// <summary>Requests to public routes, by address. Verifying a password takes milliseconds.</summary>
-    private readonly ConcurrencyLimiter _authentications = new("logins", max: 16, userMax: 8);
+    /// <summary>Requests to each API's public routes, by address. Verifying a password takes milliseconds.</summary>
+    private readonly ConcurrentDictionary<string, ConcurrencyLimiter> _authentications = [];
 
     /// <summary>Bodies being received, by address: an unsecured node has no users to limit.</summary>
     private readonly ConcurrencyLimiter _uploads = new("uploads", RequestsMax, UploadsPerAddressMax);
@@ -101,7 +101,7 @@ internal sealed class RequestPipeline(BrokerNode node) : IAsyncDisposable
     private IDisposable Admit(HttpApi api, HttpCaller caller)
     {
         var (limiter, key) = api.Anonymous == AnonymousAccess.Public
-            ? (_authentications, caller.Address)
+            ? (_authentications.GetOrAdd(api.Name, _ => new ConcurrencyLimiter("logins", max: 16, userMax: 8)), caller.Address)
             : (_requests.GetOrAdd(api.Name, _ => new ConcurrencyLimiter("requests", RequestsMax, UserRequestsMax)), caller.RateLimitedUser);
         return limiter.TryTake(key) ?? throw new HttpRefusal(Status429TooManyRequests, limiter.Refusal);
     }

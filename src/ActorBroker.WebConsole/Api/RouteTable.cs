@@ -16,6 +16,8 @@ internal static class RouteTable
     public static readonly IReadOnlyList<Route> All =
     [
         new Route("OpenApi", Get, "openapi.json", "This description.") { IsPublic = true }.Returns(_ => Description!.Value),
+        new Route("DescribeSignOn", Get, "login", "The ways to log in besides a password.") { IsPublic = true }
+            .Returns(SessionApi.DescribeSignOnAsync),
         new Route("LogIn", Post, "session", "Starts a console session and sets its cookie.") { IsPublic = true }
             .Returns<Credentials, SessionView>(SessionApi.LogInAsync),
         new Route("LogOut", Remove, "session", "Ends the session of the cookie.") { IsPublic = true }.WithHandler(SessionApi.LogOutAsync),

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Security.Sasl;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;
@@ -19,10 +20,16 @@ internal sealed record SessionView(
     [property: Description("The caller's permissions on the cluster.")] AccessOperation[] May,
     bool MayCreateTopics);
 
+internal sealed record SignOnView(
+    [property: Description("Where a browser begins a single sign-on. Absent if there is none.")] string? SingleSignOnUrl);
+
 /// <summary>Starts and ends console sessions.</summary>
 internal static class SessionApi
 {
     public static Task<SessionView> DescribeAsync(ApiCall call) => Task.FromResult(ViewOf(call, call.Caller));
+
+    public static Task<SignOnView> DescribeSignOnAsync(ApiCall call) => Task.FromResult(new SignOnView(
+        call.Services.Host.Node.Settings.Security.SingleSignOn is { } settings ? settings.Origin + SingleSignOnSettings.StartPath : null));
 
     public static Task<SessionView> LogInAsync(ApiCall call, Credentials credentials) =>
         Task.FromResult(

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Net;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 
@@ -17,6 +18,30 @@ internal sealed class StaticPages
 
     private readonly FrozenDictionary<string, PageFile> _files = typeof(StaticPages).Assembly.GetManifestResourceNames()
         .ToFrozenDictionary(name => name, Load);
+
+    /// <summary>The end of a failed single sign-on. It is no page of the application, which could be told any text by a link.</summary>
+    public static Task ShowSignOnFailureAsync(HttpContext context, Refusal refusal)
+    {
+        var response = context.Response;
+        (response.StatusCode, response.ContentType) = (refusal.Status, "text/html; charset=utf-8");
+        (response.Headers.ContentSecurityPolicy, response.Headers["Referrer-Policy"]) = (Policy, "no-referrer");
+        return response.WriteAsync(
+            $"""
+            <!doctype html>
+            <html lang="en">
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <title>Single sign-on failed · ActorBroker</title>
+            <link rel="icon" href="{Files}icon.svg">
+            <link rel="stylesheet" href="{Files}console.css">
+            <main class="standalone"><div class="card stack">
+              <h1>Single sign-on failed</h1>
+              <p>{WebUtility.HtmlEncode(refusal.Message)}</p>
+              <a class="button" href="{Root}">Try again, or use a password</a>
+            </div></main>
+            </html>
+            """,
+            context.RequestAborted);
+    }
 
     public async Task ServeAsync(HttpContext context)
     {

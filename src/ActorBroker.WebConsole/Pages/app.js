@@ -128,7 +128,9 @@ function showStandalone(title, ...content) {
   replace(document.body, h('main.standalone', h('div.card.stack', h('p.brand', brand()), h('h1', title), content)));
 }
 
-function showLogin(why) {
+async function showLogin(why) {
+  const { singleSignOnUrl } = await get('login').catch(() => ({}));
+  const signOn = () => location.assign(singleSignOnUrl + queryOf({ return: location.pathname + location.search }));
   const errorBox = h('div');
   const onsubmit = async event => {
     event.preventDefault();
@@ -139,12 +141,12 @@ function showLogin(why) {
       replace(errorBox, notice('error', failure.message));
     }
   };
-  showStandalone('Log in', h('p.about', why), h('form.stack', { onsubmit },
+  showStandalone('Log in', h('p.about', why), singleSignOnUrl && button('Use single sign-on', signOn, 'primary'), h('form.stack', { onsubmit },
     field('User', input('user', { required: true, autocomplete: 'username' })),
     field('Password', input('password', { required: true, type: 'password', autocomplete: 'current-password' })),
     errorBox,
-    h('button.primary', 'Log in')));
-  document.querySelector('input').focus();
+    h(singleSignOnUrl ? 'button' : 'button.primary', 'Log in')));
+  document.querySelector('button, input').focus();
 }
 
 async function start() {

@@ -3,6 +3,7 @@ using ActorBroker.Messages;
 using ActorBroker.Messages.Configuration;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Security;
@@ -21,6 +22,9 @@ public sealed record SecuritySettings(
     internal bool IsAuditTopicAuto { get; init; }
 
     internal bool DisconnectsOnPasswordChange { get; init; }
+
+    /// <inheritdoc cref="TokenSettings.Console"/>
+    internal SingleSignOnSettings? SingleSignOn => Logins.Tokens?.Console;
 
     public static SecuritySettings Read(SettingsReader at)
     {

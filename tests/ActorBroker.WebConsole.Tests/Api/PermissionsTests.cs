@@ -79,7 +79,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     {
         var others = RouteTable.All.Where(route => !RouteCases.Any(step => step.Route == route.Name)).ToLookup(route => route.IsPublic);
 
-        Assert.Equal(["OpenApi", "LogIn", "LogOut"], others[true].Select(route => route.Name));
+        Assert.Equal(["OpenApi", "DescribeSignOn", "LogIn", "LogOut"], others[true].Select(route => route.Name));
         Assert.Equal(
             [.. Lists.Select(path => ("GET", path)), ("POST", "trash/{entry}/restore"), ("DELETE", "trash/{entry}")],
             others[false].Select(route => (route.Method, route.Path)));
