@@ -369,7 +369,7 @@ public sealed class BrokerNode : IAsyncDisposable
             identity, new Random(options.Seed ?? data.Id.GetHashCode()), Guid.NewGuid)
 #pragma warning restore RS0030
         {
-            Security = security.ForClients(image, clock),
+            Security = security.ForClients(image, clock, options.Files!, data.Path),
         };
         var views = new NodeViews(
             image, directory, options.IsEmbedded ? new NodeFaults(system, image, directory) : null, new BrokerMeter(settings.NodeId));

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorBroker.Cluster;
 using ActorBroker.Limits;
+using ActorBroker.Log.Files;
 using ActorBroker.Security;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;
@@ -77,7 +78,7 @@ internal sealed class NodeSecurity
             validateCertificateHostname: false,
             (certificate, chain, _, _, _) => certificate is not null && certificates.IsOfNode(certificate, chain?.ChainPolicy.ExtraStore)));
 
-    public ClientSecurity ForClients(PublishedImage image, TimeProvider clock)
+    public ClientSecurity ForClients(PublishedImage image, TimeProvider clock, ILogFiles files, string dataFolder)
     {
 #pragma warning disable RS0030 // a secret must not be predictable
         var mechanisms = new SaslMechanisms(
@@ -87,7 +88,8 @@ internal sealed class NodeSecurity
             Warn = Warn,
         };
 #pragma warning restore RS0030
-        mechanisms.Tokens?.Prepare();
+        mechanisms.Tokens?.Prepare(
+            _settings.Logins.Tokens is { Keys: { IsFile: false } url } ? new TokenKeysFile(files, dataFolder, url, Warn) : null);
         if (_settings.Logins.Tokens?.GroupsClaim is not null)
         {
             // An older node would ignore a group's deny, and a rollback would end it.

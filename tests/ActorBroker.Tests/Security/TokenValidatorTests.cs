@@ -1,3 +1,4 @@
+using ActorBroker.Log.Files;
 using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Tests.Support;
@@ -138,9 +139,34 @@ public sealed class TokenValidatorTests : IDisposable
         Assert.NotNull((await validator.ValidateAsync(_issuer.Issue())).User);
     }
 
+    [Fact]
+    public async Task A_node_that_restarts_while_the_issuer_is_down_uses_its_stored_keys_unless_they_are_damaged_or_from_another_URL()
+    {
+        using var folder = new TemporaryFolder();
+        var (token, path) = (_issuer.Issue(), Path.Combine(folder.Path, TokenKeysFile.Name));
+        Assert.True(await IsValidAfterRestartAsync());
+
+        _published = Task.FromException<string>(new HttpRequestException());
+        Assert.True(await IsValidAfterRestartAsync());
+        Assert.False(await IsValidAfterRestartAsync("https://other.example"));
+
+        var whole = await File.ReadAllBytesAsync(path);
+        foreach (var at in Enumerable.Range(0, whole.Length))
+        {
+            await File.WriteAllBytesAsync(path, at % 2 == 0 ? whole[..at] : [.. whole[..at], (byte)(whole[at] ^ 1), .. whole[(at + 1)..]]);
+            Assert.False(await IsValidAfterRestartAsync());
+        }
+
+        async Task<bool> IsValidAfterRestartAsync(string url = TokenIssuer.Name)
+        {
+            var file = new TokenKeysFile(new DiskFiles(isDurable: false), folder.Path, new Uri(url), Assert.Fail);
+            return (await Validator(file: file).ValidateAsync(token)).User is not null;
+        }
+    }
+
     public void Dispose() => _issuer.Dispose();
 
-    private TokenValidator Validator(string? groupsClaim = null)
+    private TokenValidator Validator(string? groupsClaim = null, TokenKeysFile? file = null)
     {
         var settings = new TokenSettings(new Uri(TokenIssuer.Name), TokenIssuer.Name, TokenIssuer.Audience, "sub")
         {
@@ -148,7 +174,7 @@ public sealed class TokenValidatorTests : IDisposable
             Console = new SingleSignOnSettings("console", null, "https://console.example", ""),
         };
         var validator = new TokenValidator(settings, new TokenKeys(() => _published, _clock), _clock) { Warn = _warnings.Add };
-        validator.Prepare();
+        validator.Prepare(file);
         return validator;
     }
 }

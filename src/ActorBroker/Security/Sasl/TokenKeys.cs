@@ -17,9 +17,17 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private Download? _last;
+    private TokenKeysFile? _file;
 
     /// <summary>Reads the keys ahead of the first token, which may come while the issuer is down.</summary>
-    public void Prepare() => Start(null, isForToken: false);
+    /// <param name="file">Keeps the keys across restarts; null if their source is a file itself.</param>
+    public void Prepare(TokenKeysFile? file)
+    {
+        _file = file;
+        var stored = new KeySet(file?.Read() is { } document ? Parse(document) : [], At: null, HasFailed: false);
+        _last = new Download(At: 0, IsForToken: false, Before: null, Task.FromResult(stored));
+        Start(_last, isForToken: false);
+    }
 
     /// <param name="refresh">Requests a refresh, because no cached key matched.</param>
     /// <returns>An empty list if the keys are unavailable.</returns>
@@ -40,7 +48,9 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
         return (await download.Result.ConfigureAwait(false)).Keys;
     }
 
-    private bool IsOld(KeySet keys) => clock.GetElapsedTime(keys.At) >= AgeMax;
+    private static SecurityKey[] Parse(string document) => [.. new JsonWebKeySet(document).GetSigningKeys()];
+
+    private bool IsOld(KeySet keys) => keys.At is not { } at || clock.GetElapsedTime(at) >= AgeMax;
 
     private bool IsDue(Download last, bool refresh) => last.Result.IsCompleted && last.Result.Result is var keys
         && (refresh || keys.HasFailed ? !last.IsForToken || clock.GetElapsedTime(last.At) >= AgeMin : IsOld(keys));
@@ -66,7 +76,9 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
         string? problem;
         try
         {
-            keys = [.. new JsonWebKeySet(await read().ConfigureAwait(false)).GetSigningKeys()];
+            var document = await read().ConfigureAwait(false);
+            keys = Parse(document);
+            _file?.Write(document);
             problem = keys.Count == 0 ? "it has no signing keys" : null;
         }
         catch (Exception cause)    // waiting callers must be completed after any failure
@@ -79,7 +91,8 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
         done.SetResult(new KeySet(keys, download.At, HasFailed: problem is not null));
     }
 
-    private sealed record KeySet(IReadOnlyList<SecurityKey> Keys, long At, bool HasFailed);
+    /// <param name="At">When the download began; null if that was before the node started.</param>
+    private sealed record KeySet(IReadOnlyList<SecurityKey> Keys, long? At, bool HasFailed);
 
     /// <param name="IsForToken">Only such a download delays the next one: the issuer may have started just after the node.</param>
     private sealed record Download(long At, bool IsForToken, KeySet? Before, Task<KeySet> Result);

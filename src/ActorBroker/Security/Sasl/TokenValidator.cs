@@ -39,7 +39,7 @@ internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, Tim
     public Action<string> Warn { get; init; } = _ => { };
 
     /// <inheritdoc cref="TokenKeys.Prepare"/>
-    public void Prepare() => keys.Prepare();
+    public void Prepare(TokenKeysFile? file) => keys.Prepare(file);
 
     /// <summary>Judges an access token.</summary>
     public async ValueTask<TokenVerdict> ValidateAsync(string token)
