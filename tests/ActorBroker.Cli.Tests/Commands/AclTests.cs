@@ -81,5 +81,26 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
         Assert.Equal([("shop", 1), ("shop", 2)], kafka.Credentials);
     }
 
+    [Fact]
+    public async Task Acl_for_a_group_needs_the_groups_claim_and_a_full_name()
+    {
+        using var folder = new TemporaryFolder();
+        await using var node = await BrokerNode.StartAsync(new()
+        {
+            Config = $$"""
+                broker.kafka.listeners.tokens { host = "127.0.0.1", protocol = sasl_plaintext, mechanisms = OAUTHBEARER }
+                broker.security { authorization = on, super-users = ANONYMOUS }
+                broker.security.oauth { keys = "{{new Uri(folder["keys.json"])}}", issuer = i, audience = a, groups-claim = groups }
+                """,
+        });
+
+        Assert.Matches("oauth.groups-claim", (await RunAsync("acls deny Group:devs all --topic t")).Error);
+        Assert.Empty((await DenyAsync("Group:devs")).Ok().Error);
+        Assert.Matches("write Group:NAME", (await DenyAsync("group:devs")).Ok().Error);
+        (await DenyAsync("Group:*")).FailedWith(2);
+
+        Task<CliRun> DenyAsync(string who) => CliRun.OfAsync("acls", "deny", who, "all", "--topic", "t", "--bootstrap", node.Bootstrap);
+    }
+
     private Task<CliRun> RunAsync(string line) => broker.RunAsync(line.Split(' '));
 }
