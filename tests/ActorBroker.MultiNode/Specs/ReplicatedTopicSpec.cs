@@ -30,6 +30,7 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         Directory.Delete(cluster[lost].DataFolder, recursive: true);
         await load.RunFaultAsync($"node {lost} gets everything anew", () => StartAsync(cluster, lost));
         await load.AwaitCaughtUpAsync(cluster[lost]);    // until then its vote does not count without the other replicas
+        await cluster.AwaitVotersAsync(1, 2, 3);
 
         var killed = await LeaderAsync(cluster, except: lost);
         await load.RunFaultAsync($"node {killed} is killed, and node {lost} has to vote", () => cluster.Kill9Async(killed));

@@ -62,25 +62,16 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
             || (await PartitionsAsync(node)).All(partition => partition.Leader != NodeId.None && partition.InSync.Length == replicas),
         $"{replicas} replicas are in sync");
 
-    /// <summary>Waits until a node has caught up with the other replicas of both topics.</summary>
-    public async Task AwaitCaughtUpAsync(ClusterNode node)
-    {
-        var others = await Task.WhenAll(_cluster.Nodes.Where(other => other != node && other.IsUp).Select(SizesAsync));
-        await _cluster.AwaitAllAsync(
-            async each => each != node
-                || (await SizesAsync(node) is var sizes
-                    && others.SelectMany(other => other).All(other => sizes.GetValueOrDefault(other.Key) >= other.Value)),
-            $"node {node.Id} has what the others had");
-    }
-
-    private static async Task<Dictionary<(string Topic, int Partition), long>> SizesAsync(ClusterNode node)
-    {
-        await using var client = await node.ConnectAsync();
-        var folder = (await client.AskAsync<DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4)).Results[0];
-        return folder.Topics.Where(topic => topic.Name is "orders" or "payments").SelectMany(
-            topic => topic.Partitions, (topic, partition) => (topic.Name, partition))
-                .ToDictionary(each => (each.Name, each.partition.PartitionIndex), each => each.partition.PartitionSize);
-    }
+    /// <summary>Waits until a node is in the ISR of both topics and of their consumer's offsets. Having all records is not enough: the
+    /// vote of a replica that lost its log counts only after the leader has confirmed it.</summary>
+    public Task AwaitCaughtUpAsync(ClusterNode node) => _cluster.AwaitAllAsync(
+        async each =>
+        {
+            using var admin = each.Admin();
+            var topics = await admin.DescribeTopicsAsync(["orders", "payments", "__consumer_offsets"]);
+            return topics.SelectMany(topic => topic.Partitions).All(partition => partition.InSync.Contains(new NodeId(node.Id)));
+        },
+        $"node {node.Id} is in sync");
 
     /// <summary>All partitions of both topics, as a node describes them to clients.</summary>
     public static async Task<IEnumerable<PartitionDescription>> PartitionsAsync(ClusterNode node)
