@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 
 namespace ActorBroker.Connect.Tests.MySql;
 
@@ -18,6 +19,9 @@ internal sealed class LoadBalancer : IAsyncDisposable
     }
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    /// <summary>Sees what a client sends, and holds it back until it completes.</summary>
+    public Func<string, Task> OnRequest { get; init; } = _ => Task.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
@@ -41,6 +45,16 @@ internal sealed class LoadBalancer : IAsyncDisposable
         using TcpClient client = accepted, server = new();
         await server.ConnectAsync(IPAddress.Loopback, port, _stop.Token);
         var (near, far) = (client.GetStream(), server.GetStream());
-        await Task.WhenAny(near.CopyToAsync(far, _stop.Token), far.CopyToAsync(near, _stop.Token));
+        await Task.WhenAny(ForwardRequestsAsync(near, far), far.CopyToAsync(near, _stop.Token));
+    }
+
+    private async Task ForwardRequestsAsync(Stream near, Stream far)
+    {
+        var buffer = new byte[ushort.MaxValue];
+        while (await near.ReadAsync(buffer, _stop.Token) is > 0 and var count)
+        {
+            await OnRequest(Encoding.Latin1.GetString(buffer, 0, count));
+            await far.WriteAsync(buffer.AsMemory(0, count), _stop.Token);
+        }
     }
 }

@@ -89,37 +89,28 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
     {
         await using var capture = await CreateAsync(MySqlServers.MySql, $"{Items} CREATE TABLE bag (n int); INSERT INTO bag VALUES (0)");
         var user = $"{capture.Name}@localhost";
-
-        // The delay keeps a transaction between the binlog and its commit nearly all the time.
         await capture.RunAsync($"""
-            CREATE USER {user}; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {user}; GRANT SELECT ON {capture.Name}.* TO {user};
-            SET GLOBAL binlog_group_commit_sync_delay = 300000
+            CREATE USER {user}; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {user}; GRANT SELECT ON {capture.Name}.* TO {user}
             """);
-        using var stop = new CancellationTokenSource();
-        var writers = Task.WhenAll(WriteAsync(), WriteAsync());
-        try
-        {
-            await capture.PutAsync($"from={capture.Database.Address};Username={capture.Name}");
-            await capture.ExpectAlarmAsync("GRANT LOCK TABLES");
-            await capture.RunAsync("INSERT INTO items VALUES (2, 'b')");
-            await capture.ChangesAsync("items", 2);
+        await using var proxy = new LoadBalancer(capture.Server.Port) { OnRequest = WriteAsSnapshotBeginsAsync };
 
-            await capture.FollowSqlAsync("GRANT LOCK TABLES");
-            await capture.ChangesAsync("bag", 1);
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await capture.RunAsync("SET GLOBAL binlog_group_commit_sync_delay = 0");
-            await writers;
-        }
+        await capture.PutAsync($"from={capture.Database.Address};Username={capture.Name};Port={proxy.Port}");
 
+        await capture.ExpectAlarmAsync("GRANT LOCK TABLES");
+        await capture.RunAsync("INSERT INTO items VALUES (2, 'b')");
+        await capture.ChangesAsync("items", 2);
+        await capture.FollowSqlAsync("GRANT LOCK TABLES");
+        await capture.ChangesAsync("bag", 1);
+        await capture.ReconnectAsync();
         await capture.ExpectHealthyAsync(2 + int.Parse(await capture.RunAsync("SELECT count(*) FROM bag"), null));
 
-        async Task WriteAsync()
+        async Task WriteAsSnapshotBeginsAsync(string request)
         {
-            await using var session = capture.Database.Open();
-            while (!stop.IsCancellationRequested) await session.QueryAsync("INSERT INTO bag VALUES (1)", default);
+            if (!request.Contains("WITH CONSISTENT SNAPSHOT", StringComparison.Ordinal)) return;
+            var locks = await capture.RunAsync("""
+                SELECT count(*) FROM performance_schema.metadata_locks WHERE OBJECT_SCHEMA = DATABASE() AND LOCK_TYPE = 'SHARED_READ_ONLY'
+                """);
+            if (locks == "0") await capture.RunAsync("INSERT INTO bag VALUES (1)");
         }
     }
 
