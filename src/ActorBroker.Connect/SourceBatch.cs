@@ -43,6 +43,13 @@ public sealed class SourceBatch
         _bytes += BytesOf(record.Key, record.Value, record.Headers) + typedBytes;
     }
 
+    /// <summary>Saves the copies that growing to this number of records would take.</summary>
+    internal void Reserve(int count)
+    {
+        _records.EnsureCapacity(count);
+        Details.EnsureCapacity(count);
+    }
+
     /// <summary>Makes unparseable input a dead letter.</summary>
     /// <param name="origin">The input's location, for the operator.</param>
     public void Reject(byte[] content, string origin, string reason)

@@ -10,7 +10,7 @@ internal sealed class MovedRows(Transforms transforms, ChangeRecords records, So
     private readonly ConditionalWeakTable<SourceTable, Dependence> _tables = [];
 
     /// <summary>Whether an update of the table can change a row's topic, or whether the row is published.</summary>
-    public bool CanMove(SourceTable table) => DependenceOf(table) is { IsFiltered: true } or { IsRouted: true };
+    public bool CanMove(SourceTable table) => transforms.MovesRows && DependenceOf(table) is { IsFiltered: true } or { IsRouted: true };
 
     /// <summary>Whether an update of the table can change a row's topic.</summary>
     public bool CanChangeRoute(SourceTable table) => DependenceOf(table).IsRouted;

@@ -78,6 +78,9 @@ internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
     public virtual SourceBatch TakeBatch()
     {
         (var batch, Batch) = (Batch, new());
+
+        // A batch ends with a whole event, so the next one may be a little larger.
+        Batch.Reserve(batch.Records.Count + (batch.Records.Count / 16));
         return batch;
     }
 }

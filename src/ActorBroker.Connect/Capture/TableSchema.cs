@@ -18,6 +18,9 @@ internal sealed class TableSchema
     private readonly DataType _row;
     private readonly DataType _envelope;
 
+    /// <summary>The last value of the field <c>source</c>, which the rows of a snapshot share.</summary>
+    private (ChangeOrigin Origin, object?[]? Fields) _source;
+
     /// <param name="space">The namespace of the schemas.</param>
     public TableSchema(SourceTable table, SourceDialect dialect, string space)
     {
@@ -50,7 +53,8 @@ internal sealed class TableSchema
         var isKeyEnough = change.HasFullBeforeImage && _table.HasKey;
         if (mismatch is not null && isKeyEnough) return Envelope(change with { HasFullBeforeImage = false }, ref problem);
         problem ??= mismatch;
-        var source = _dialect.SourceOf(_table, change.Origin);
+        var source = _source.Origin == change.Origin ? _source.Fields : null;
+        if (source is null) _source = (change.Origin, source = _dialect.SourceOf(_table, change.Origin));
         object?[] fields = [before, Values(change.After, isKeyOnly: false, ref problem), change.Operation, change.BeforeHas, source];
         return new(_envelope, fields);
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Runtime.ExceptionServices;
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
@@ -109,19 +110,19 @@ internal sealed class ConnectorTransactions(
         IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> offsets,
         CancellationToken ct)
     {
-        List<ProducerRecord<byte[], byte[]>> all = [.. records];
-        foreach (var rejection in rejections) all.Add(await DeadLetterAsync(rejection, ct));
+        List<ProducerRecord<byte[], byte[]>> added = [];
+        foreach (var rejection in rejections) added.Add(await DeadLetterAsync(rejection, ct));
         var after = Positions;
         foreach (var (name, position) in offsets.Where(each => Positions.GetValueOrDefault(each.Key) != each.Value))
         {
-            all.Add(new(_positions.Name, Encoding.UTF8.GetBytes(name), position is null ? null : Encoding.UTF8.GetBytes(position)));
+            added.Add(new(_positions.Name, Encoding.UTF8.GetBytes(name), position is null ? null : Encoding.UTF8.GetBytes(position)));
             after = position is null ? after.Remove(name) : after.SetItem(name, position);
         }
 
-        if (all.Count > 0)
+        if (records.Count + added.Count > 0)
         {
             await using var transaction = await _producer.BeginTransactionAsync(ct);
-            await SendAsync(all, ct);
+            await SendAsync(records.Concat(added), ct);
             await transaction.CommitAsync(ct);
         }
 
@@ -149,9 +150,11 @@ internal sealed class ConnectorTransactions(
 
     /// <summary>Fails early if a topic was deleted, because the producer would wait until its records time out. The next run recreates the
     /// topic.</summary>
-    private async Task SendAsync(List<ProducerRecord<byte[], byte[]>> records, CancellationToken ct)
+    private async Task SendAsync(IEnumerable<ProducerRecord<byte[], byte[]>> records, CancellationToken ct)
     {
-        Task sent = Task.WhenAll(records.Select(record => _producer.SendAsync(record, ct)));
+        var outcome = new FirstFailure();
+        foreach (var record in records) _producer.Send(record, outcome, ct);
+        var sent = _producer.FlushAsync(ct);
         while (true)
         {
             await sent.WaitAsync(workerContext.Options.MeasureInterval, workerContext.Options.Clock, ct).ConfigureAwait(
@@ -166,6 +169,7 @@ internal sealed class ConnectorTransactions(
         }
 
         await sent;
+        if (outcome.Error is { } error) ExceptionDispatchInfo.Throw(error);
     }
 
     private async Task<ProducerRecord<byte[], byte[]>> DeadLetterAsync(Rejection rejection, CancellationToken ct)
@@ -184,5 +188,22 @@ internal sealed class ConnectorTransactions(
             { Headers = DeadLetter.HeadersFor([], $"{reason} (this is only its beginning)", origin, now) };
 
         static byte[]? Excerpt(byte[]? bytes) => bytes?[..Math.Min(bytes.Length, ExcerptMax)];
+    }
+
+    /// <summary>The outcome of all records of a transaction, which saves a task for each.</summary>
+    private sealed class FirstFailure : ISendOutcome
+    {
+        private Exception? _error;
+
+        public Exception? Error => _error;
+
+        public long TimestampMs { get; set; }
+
+        public void Succeed(in RecordMetadata metadata)
+        {
+            // The flush waits for the acknowledgements.
+        }
+
+        public void Fail(Exception error) => Interlocked.CompareExchange(ref _error, error, null);
     }
 }
