@@ -1,8 +1,10 @@
+using System.Text.RegularExpressions;
+
 namespace ActorBroker.Connect.Running;
 
 /// <summary>The offsets that say why a copy may differ from its source. Unlike an alarm about a server's state, a loss outlasts its cause:
 /// only a truncate event, a <see cref="SinkReset"/> over an empty target, or <c>connect accept</c> deletes it.</summary>
-internal static class KnownLosses
+internal static partial class KnownLosses
 {
     public const string Prefix = "alarm ";
 
@@ -28,7 +30,7 @@ internal static class KnownLosses
         if (offsets.TryGetValue(Stop, out var stop)) return stop;
         var losses = offsets.Where(each => IsLoss(each.Key)).OrderBy(each => each.Key, StringComparer.Ordinal)
             .Select(each => each.Value).Distinct().ToList();
-        return losses.Count == 0 ? null : string.Join("; ", losses.Take(ListedMax))
+        return losses.Count == 0 ? null : string.Join("; ", GroupByRemedy(losses.Take(ListedMax)))
             + (losses.Count > ListedMax ? $"; `actorbroker connect offsets {connector}` shows {losses.Count - ListedMax} more" : "")
             + $". {AcceptAdvice(connector)}";
     }
@@ -45,4 +47,17 @@ internal static class KnownLosses
     public static string ResetCommand(string connector) => $"`actorbroker connect offsets {connector} --reset`";
 
     public static string AcceptAdvice(string connector) => $"To keep the copy as it is, run `actorbroker connect accept {connector}`";
+
+    private static IEnumerable<string> GroupByRemedy(IEnumerable<string> losses) =>
+        from loss in losses
+        let cause = loss[..RemedyStart().Match(loss).Index]
+        let sentences = Sentence().Matches(loss[cause.Length..]).Select(match => match.Value)
+        group (cause, sentences) by sentences.FirstOrDefault() into alike
+        select string.Join("; ", alike.Select(each => each.cause)) + string.Concat(alike.SelectMany(each => each.sentences).Distinct());
+
+    [GeneratedRegex(@": `actorbroker |\. To start over|$")]
+    private static partial Regex RemedyStart();
+
+    [GeneratedRegex(@".+?(?=\. [A-Z]|$)", RegexOptions.Singleline)]
+    private static partial Regex Sentence();
 }
