@@ -60,14 +60,17 @@ internal sealed class LastKeys(IKeyProbe probe, TimeProvider clock)
         if (hasEvents || batch.Notes.ContainsKey(place.Note)) batch.Notes[place.Note] = hasEvents ? TextOf(next, kept) : None;
     }
 
+    /// <summary>Reports a loss that a last key has shown, and beside which the target can still be written.</summary>
+    public static ConnectorException Damage(string target, string message, bool isEmptied = false) =>
+        new(message, new SinkLossException(SinkLoss.Damaged, note => IsOf(target, note)) { Stops = false, IsEmptied = isEmptied });
+
     /// <summary>Whether a note has a last key of the target.</summary>
     public static bool IsOf(string target, string note) => note.EndsWith(SuffixOf(target), StringComparison.Ordinal);
 
     private static string SuffixOf(string target) => $" in {target}: last row";
 
-    private static ConnectorException Emptied(Place place) => new(
-        $"its target {place.Target} was emptied",
-        new SinkLossException(SinkLoss.Damaged, note => IsOf(place.Target, note)) { Stops = false });
+    private static ConnectorException Emptied(Place place) =>
+        Damage(place.Target, $"its target {place.Target} was emptied", isEmptied: true);
 
     private static string TextOf(long next, LastKey? key) => JsonSerializer.Serialize(new Entry(next, key), JsonText.Options);
 

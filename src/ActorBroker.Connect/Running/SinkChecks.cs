@@ -128,8 +128,9 @@ internal sealed class SinkChecks(
     /// <returns>False for any other failure.</returns>
     public async Task<bool> TryStoreDamageAsync(string target, Exception failure, CancellationToken ct)
     {
-        if (failure.InnerException is not SinkLossException { Stops: false }) return false;
-        await ReportAsync(Array.FindAll(_partitions, partition => TargetOf(partition) == target), failure, ct);
+        if (failure.InnerException is not SinkLossException { Stops: false } loss) return false;
+        if (loss.IsEmptied && await MayBeEmptyAsync(target, ct)) Forget(loss);
+        else await ReportAsync(Array.FindAll(_partitions, partition => TargetOf(partition) == target), failure, ct);
         await RecoverAsync(failure, ct);
         return true;
     }
@@ -188,6 +189,21 @@ internal sealed class SinkChecks(
         (_checkedAt, _checkTime) = (_clock.GetTimestamp(), _clock.GetElapsedTime(startedAt));
     }
 
+    /// <summary>With a route by field, any topic can have rows in the target.</summary>
+    private async Task<bool> MayBeEmptyAsync(string target, CancellationToken ct)
+    {
+        if (common.Transforms.RoutesByField) return false;
+        var (all, stored) = (PartitionsOf(await TopicsAsync(workerContext.Client.Admin, common, ct), ConnectorTask.Single), offsets.All);
+        var written = all.Where(each => TargetOf(each) == target)
+            .ToDictionary(each => each, each => transactions.AssignedTask.Owns(each) ? OffsetOf(stored, $"{each}") : null);
+        return await new DeletedRows(workerContext.Client, _clock).IncludeAllAsync(written, ct);
+    }
+
+    private void Forget(SinkLossException loss)
+    {
+        foreach (var note in SinkRun.SinkStateOf(offsets.All).Keys.Where(loss.Invalidates)) offsets.Deferred[SinkStatePrefix + note] = null;
+    }
+
     /// <summary>A loss of the server affects all that was written to it.</summary>
     private async Task CheckServerAsync(Func<CancellationToken, Task> check, CancellationToken ct)
     {
@@ -217,7 +233,7 @@ internal sealed class SinkChecks(
         }
 
         foreach (var partition in partitions) Losses.Raise(loss.Cause, partition, failure.Message);
-        foreach (var note in SinkRun.SinkStateOf(offsets.All).Keys.Where(loss.Invalidates)) offsets.Deferred[SinkStatePrefix + note] = null;
+        Forget(loss);
         await offsets.StoreAsync(ct);
         return failure;
     }

@@ -9,6 +9,9 @@ internal sealed class SinkLossException(SinkLoss cause, Func<string, bool>? desc
     /// so the loss must make the entry obsolete by which it was found.</summary>
     public bool Stops { get; init; } = true;
 
+    /// <summary>The target has no rows, which is no loss if <see cref="DeletedRows"/> explains it.</summary>
+    public bool IsEmptied { get; init; }
+
     public SinkLoss Cause => cause;
 
     public bool Invalidates(string note) => describesTarget?.Invoke(note) == true;

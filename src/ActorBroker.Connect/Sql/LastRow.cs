@@ -40,18 +40,17 @@ internal sealed class LastRow(ISqlTarget target, IDictionary<string, string> sin
         if (shape is null || Stored is not { } last || last.Next != next) return;
         _checked = last;
         if (!last.HasRows) return;
-        string? damage;
+        ConnectorException? damage;
         try
         {
             damage = await FindDamageAsync(shape, last, ct);
         }
         catch (Exception failure) when (failure is DataException || target.IsRowError(failure, _ => true))
         {
-            damage = $"the key of table {table} no longer takes a value that was written to it: {failure.Message}";
+            damage = Damage($"the key of table {table} no longer takes a value that was written to it: {failure.Message}");
         }
 
-        if (damage is null) return;
-        throw new ConnectorException(damage, new SinkLossException(SinkLoss.Damaged, note => LastKeys.IsOf(table, note)) { Stops = false });
+        if (damage is not null) throw damage;
     }
 
     /// <summary>Reads the row back, because the table decides what its values become.</summary>
@@ -82,16 +81,22 @@ internal sealed class LastRow(ISqlTarget target, IDictionary<string, string> sin
             new Column(name, shape.Numbers?[name] ?? (late.Contains(name) ? 1 : 0), HashOf(shape.Types.GetValueOrDefault(name))))];
     }
 
-    private async Task<string?> FindDamageAsync(TableShape shape, Entry last, CancellationToken ct)
+    private ConnectorException Damage(string message) => LastKeys.Damage(table, message);
+
+    private async Task<ConnectorException?> FindDamageAsync(TableShape shape, Entry last, CancellationToken ct)
     {
         if (Array.Find(last.Columns, column => !shape.Columns.Contains(column.Name)) is { } dropped)
         {
-            return $"column {dropped.Name} of table {table} was dropped or renamed: add it again";
+            return Damage($"column {dropped.Name} of table {table} was dropped or renamed: add it again");
         }
 
         var (columns, quoted) = (ColumnsOf(shape, last.Columns.Select(column => column.Name)), target.QuoteName(table));
         var read = await ReadAsync(shape, columns, last.Key, ct);
-        if (read is null && await target.QueryAsync($"SELECT 1 FROM {quoted} LIMIT 1", ct) is []) return $"table {table} was emptied";
+        if (read is null && await target.QueryAsync($"SELECT 1 FROM {quoted} LIMIT 1", ct) is [])
+        {
+            return LastKeys.Damage(table, $"table {table} was emptied", isEmptied: true);
+        }
+
         foreach (var (was, now) in last.Columns.Zip(read ?? columns))
         {
             var differs = read is not null && now.Value != was.Value;
@@ -101,7 +106,7 @@ internal sealed class LastRow(ISqlTarget target, IDictionary<string, string> sin
             if ((differs && now.Value is null) || ((hasMoved || (differs && now.Type == was.Type))
                 && await SampleAsync(target.TextSql(target.QuoteName(was.Name)), "GROUP BY v LIMIT 2", ct) == 1))
             {
-                return $"column {was.Name} of table {table} has lost values, as when it is overwritten, or dropped and added again";
+                return Damage($"column {was.Name} of table {table} has lost values, as when it is overwritten, or dropped and added again");
             }
         }
 

@@ -141,6 +141,48 @@ public sealed class EverySinkTests(
         await sink.ExpectCopiedAsync(isWrittenAgain ? 3 : 2);
     }
 
+    [SkippableTheory]
+    [InlineData("sqlite", 1), InlineData("postgres", 2), InlineData("redis", 2), InlineData("mongodb-sink", 1)]
+    public async Task A_target_that_another_partition_has_emptied_is_no_loss(string kind, int tasks)
+    {
+        var copy = await CopyAsync(kind);
+        await Harness.Client.Admin.EnsureTopicAsync(new NewTopic(copy.Name, 2));
+        await using var producer = Harness.Client.CreateProducer<string, string>();
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, copy.Kind, [.. copy.Settings, $"tasks={tasks}"]);
+        (string?, string?)[] changes = [Change(1, "{}"), Row(1, null), Change(2, "{}")];
+
+        foreach (var (at, (key, value)) in changes.Index())
+        {
+            await producer.SendAsync(new(copy.Name, key, value) { Partition = at % 2 });
+            await sink.StatusAsync(status => status.Records > at);
+        }
+
+        var offsets = await Harness.Catalog.ReadPositionsAsync((await Harness.Catalog.ListAsync())[copy.Name], waitsForTransactions: true);
+        Assert.DoesNotContain("emptied", string.Concat(offsets.Values), StringComparison.Ordinal);
+    }
+
+    [SkippableTheory]
+    [InlineData("postgres", 2, false), InlineData("mariadb", 2, false), InlineData("postgres", 1, true)]
+    public async Task A_table_that_a_cascade_has_emptied_is_a_loss_only_if_its_topic_keeps_a_row(string kind, int deletes, bool isLoss)
+    {
+        var copy = await CreateAsync(kind);
+        await copy.RunAsync($"""
+            CREATE TABLE parents (id int PRIMARY KEY); INSERT INTO parents VALUES (1);
+            CREATE TABLE {copy.Name} (id int PRIMARY KEY, p int DEFAULT 1, FOREIGN KEY (p) REFERENCES parents (id) ON DELETE CASCADE)
+            """);
+        await Harness.ProduceAsync(copy.Name, Change(2, "{}"), Change(1, "{}"));
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To);
+        await sink.StatusAsync(status => status.Records == 2);
+        await sink.RunAsync("pause");
+
+        await copy.RunAsync("DELETE FROM parents");
+        await Harness.ProduceAsync(copy.Name, [.. Enumerable.Range(1, deletes).Select(id => Row(id, null))]);
+        await sink.RunAsync("resume");
+
+        var lag = (await sink.StatusAsync(status => status.Lag?.Amount == 0)).Lag!;
+        Assert.Equal(isLoss, $"{lag.Alarm}".Contains("emptied", StringComparison.Ordinal));
+    }
+
     [SkippableTheory, MemberData(nameof(Sinks))]
     public async Task A_target_that_is_emptied_after_deletes_is_a_loss(string kind)
     {
