@@ -37,6 +37,7 @@ internal class CaptureSettings
         }
 
         Masked = settings.List("mask");
+        CheckedColumns = settings.List("checked-columns");
         TextColumns = [.. settings.List("text-columns"), .. Masked];
     }
 
@@ -46,6 +47,9 @@ internal class CaptureSettings
     public string? Outbox { get; }
 
     public OutboxRouter OutboxRouter { get; }
+
+    /// <summary>The codes with which the user has confirmed <see cref="HiddenColumns"/>.</summary>
+    public IReadOnlyList<string> CheckedColumns { get; }
 
     public bool SnapshotsFirst { get; }
 

@@ -12,11 +12,14 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public MovedRows Moves => field ??= new(new(Context.Settings), Records, Alarms);
 
-    public HiddenColumns HiddenColumns => field ??= new(Context, Progress, History);
+    public HiddenColumns HiddenColumns => field ??= new(Context, Settings, Progress, History, StampOf);
 
     public TableAdmission Admission => field ??= new(this);
 
     public TimeProvider Clock => Context.Clock;
+
+    /// <summary>A text that changes whenever a table's columns may have exchanged their numbers. Null if it is unknown.</summary>
+    protected virtual string? StampOf(SourceTable table) => $"{table.Id}";
 
     public void Add(in Change change)
     {

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Rows;
@@ -7,8 +9,10 @@ namespace ActorBroker.Connect.Capture;
 
 /// <summary>Keeps a column that <c>mask</c> or <c>pick</c> hides from being published under another name.</summary>
 /// <remarks>A table with such a column has an offset with the columns that last passed the check. It stays while the table is left out
-/// and through a reset, and only columns that pass replace it.</remarks>
-internal sealed partial class HiddenColumns(ConnectorContext context, SourceProgress progress, ColumnHistory history)
+/// and through a reset, and only columns that pass replace it. Once the connector has skipped a part of the log, that offset is in doubt
+/// until the table's stamp proves to be the same, or the user confirms the settings.</remarks>
+internal sealed partial class HiddenColumns(
+    ConnectorContext context, CaptureSettings settings, SourceProgress progress, ColumnHistory history, Func<SourceTable, string?> stampOf)
 {
     private const string Prefix = $"{SourceResources.LastingPrefix}columns ";
     private readonly FieldRules _rules = new(context.Settings);
@@ -24,7 +28,7 @@ internal sealed partial class HiddenColumns(ConnectorContext context, SourceProg
         {
             var isSame = table.Id != 0 && before.Table == table.Id
                 && before.Columns.Select(old => (old.Number, old.Name)).SequenceEqual(table.Columns.Select(now => (now.Number, now.Name)));
-            if (isSame) Store(table);
+            if (isSame && !IsInDoubt(before, table)) Store(table);
         }
         else if (_rules.Masked.Count + _rules.Picked.Count > 0)
         {
@@ -50,26 +54,44 @@ internal sealed partial class HiddenColumns(ConnectorContext context, SourceProg
     {
         if (Read(table) is not { } before) return;
         var columns = Array.ConvertAll(before.Columns, old => old with { LatestName = old.LatestName is { } name ? rename(name) : null });
-        Write(table, before with { Columns = columns });
+        Write(table, before with { Columns = columns, Stamp = null });
+    }
+
+    /// <summary>Records that the log may lack statements about a table.</summary>
+    /// <param name="gap">Tells this gap from others.</param>
+    public void Miss(string table, string gap)
+    {
+        if (Read(table) is { } before && before.Stretch == context.Lineage) Write(table, before with { Stretch = gap });
+    }
+
+    public bool HasMissed(string table) => Read(table) is { } before && before.Stretch != context.Lineage;
+
+    /// <summary>Records a table's present stamp. Call it once the log is read up to where the table got it.</summary>
+    public void Stamp(string table, string stamp)
+    {
+        if (Read(table) is { } before && (before.Stretch == context.Lineage || before.Stamp == stamp))
+        {
+            Write(table, before with { Stretch = context.Lineage, Stamp = stamp });
+        }
     }
 
     public string? ProblemWith(SourceTable table)
     {
         if (Read($"{table}") is not { } before) return null;
+        if (IsInDoubt(before, table) && before.Columns.Any(old => table.Columns.Any(now => Reveals(old, now)))
+            && CodeOf(before, table) is var code && !settings.CheckedColumns.Contains(code))
+        {
+            return $"{table} may have been altered in a part of the log that the connector has not read, so the values of "
+                + $"{string.Join(", ", before.Columns.Where(Hides).Select(old => old.Name))} may be in another column now: "
+                + $"look at its rows, hide any such column too with mask or pick, and add {code} to the setting checked-columns";
+        }
+
         var hasNumbers = table.Id != 0 && before.Table == table.Id;
         var successors = Array.ConvertAll(before.Columns, old =>
             Array.Find(table.Columns, now => hasNumbers ? now.Number == old.Number : now.Name == old.LatestName));
-        foreach (var (place, old) in before.Columns.Index())
+        foreach (var (old, successor) in before.Columns.Zip(successors))
         {
-            if (successors[place] is not { } successor) continue;
-            if (Reveals(old, successor)) return Describe(table, [old], [successor]);
-            if (hasNumbers || before.Lineage == context.Lineage) continue;
-
-            // A reset has skipped the statements. A rename keeps a column's place, so a name that has passed others may have left it.
-            var passed = successors[..place].OfType<SourceColumn>().ToHashSet();
-            passed.SymmetricExceptWith(table.Columns.TakeWhile(now => now.Name != successor.Name));
-            SourceColumn[] suspects = [.. passed.Where(now => !now.IsKey && Reveals(old, now))];
-            if (suspects is not []) return Describe(table, [old], suspects, "may have");
+            if (successor is not null && Reveals(old, successor)) return Describe(table, [old], [successor]);
         }
 
         // Any new column can have the values of a masked one that is gone.
@@ -89,7 +111,7 @@ internal sealed partial class HiddenColumns(ConnectorContext context, SourceProg
     private static partial Regex NameInShape();
 
     /// <summary>The settings apply to all tables, so the remedy must neither reveal another's column nor leave its copy stale.</summary>
-    private string Describe(SourceTable table, Column[] lost, SourceColumn[] found, string verb = "has")
+    private string Describe(SourceTable table, Column[] lost, SourceColumn[] found)
     {
         var (from, to) = (string.Join(", ", lost.Select(old => old.Name)), string.Join(", ", found.Select(now => now.Name)));
         var (kind, hide, harmless, publish) = lost[0].IsExcluded && !IsMasked(lost[0].Name)
@@ -97,10 +119,19 @@ internal sealed partial class HiddenColumns(ConnectorContext context, SourceProg
             : ("masked", $"add {to} to the setting mask", $"{from} was dropped", "take it out there");
         var other = Tables.Find(
             name => name != $"{table}" && Read(name)!.Columns.IntersectBy(lost.Select(old => old.Name), each => each.Name).Any());
-        return $"{table} {verb} lost the {kind} column {from}, and has {to} now: {hide}, and run `connect snapshot` for each table with "
+        return $"{table} has lost the {kind} column {from}, and has {to} now: {hide}, and run `connect snapshot` for each table with "
             + $"{to}; if {harmless}, "
             + (other is null ? $"{publish} instead" : $"undo that afterwards and repeat the snapshots ({other} must still hide {from})");
     }
+
+    private bool IsInDoubt(CheckedTable before, SourceTable table) =>
+        before.Stretch != context.Lineage && stampOf(table) != (before.Stamp ?? $"{before.Table}");
+
+    /// <summary>It holds for no later gap or alteration. It does not depend on the new offsets, as a refused reset is undone.</summary>
+    private string CodeOf(CheckedTable before, SourceTable table) =>
+        Convert.ToHexStringLower(XxHash32.Hash(Encoding.UTF8.GetBytes($"{table} {before.Stretch} {stampOf(table)}")));
+
+    private bool Hides(Column column) => column.IsExcluded || IsMasked(column.Name) || MaskedMembersOf(column.Name).Any();
 
     private bool IsMasked(string name) => _rules.Masked.Contains(name);
 
@@ -118,18 +149,20 @@ internal sealed partial class HiddenColumns(ConnectorContext context, SourceProg
     private CheckedTable? Read(string table) =>
         progress[Prefix + table] is { } text ? JsonSerializer.Deserialize<CheckedTable>(text, JsonText.Options) : null;
 
-    private void Store(SourceTable table) => Write($"{table}", new(table.Id, context.Lineage, Array.ConvertAll(
-        table.Columns, now => new Column(now.Name, now.Number, now.Name, IsExcluded(table, now)))));
-
-    private void Write(string name, CheckedTable table)
+    private void Store(SourceTable table)
     {
-        var hidesAny = Array.Exists(table.Columns, each => each.IsExcluded || IsMasked(each.Name) || MaskedMembersOf(each.Name).Any());
-        progress[Prefix + name] = hidesAny ? JsonSerializer.Serialize(table, JsonText.Options) : null;
+        var columns = Array.ConvertAll(table.Columns, now => new Column(now.Name, now.Number, now.Name, IsExcluded(table, now)));
+        var stamp = Read($"{table}")?.Stamp;
+        Write($"{table}", new(table.Id, context.Lineage, columns, stamp == stampOf(table) ? stamp : null));
     }
 
+    private void Write(string name, CheckedTable table) =>
+        progress[Prefix + name] = table.Columns.Any(Hides) ? JsonSerializer.Serialize(table, JsonText.Options) : null;
+
     /// <param name="Table">The ID to which the numbers of the columns belong, or 0.</param>
-    /// <param name="Lineage">Changes with a reset.</param>
-    private sealed record CheckedTable(uint Table, string Lineage, Column[] Columns);
+    /// <param name="Stretch">The ID of the offsets under which all statements were followed, or else the gap that has ended that.</param>
+    /// <param name="Stamp">Null if it is unknown, or is the table's ID.</param>
+    private sealed record CheckedTable(uint Table, string Stretch, Column[] Columns, string? Stamp = null);
 
     /// <param name="LatestName">See <see cref="Follow"/>.</param>
     /// <param name="IsExcluded">The settings cannot tell, because <c>pick</c> also lacks the earlier name of a published column.</param>

@@ -98,6 +98,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         _hasStatements |= changesRows;
         if (changesRows && !IsPreparing && (IsInTransaction || _progress.Reached.IsBefore(place)))
         {
+            if (next.Type == EventType.Incident) capture.Stamps.Miss($"incident {place}");
             _statements.Miss(null, next.Type switch
             {
                 EventType.Incident => $"the server has logged an incident before {place}: it could not log some changes",
@@ -118,6 +119,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         _progress.Mark = reader.Scan.Mark;
         _published = _progress.Partial.GetValueOrDefault(Gtid);
         capture.Gaps.Check(_transaction.Gtid);
+        _tables.BeginTransaction();
         view?.Begin(_transaction.Gtid);
         if (_published is null || !reader.Scan.HasRollback || _published.ContainsKey(CommittedOnly)) return;
         foreach (var table in capture.Defined.Where(name => _published.ContainsKey($"{name}")))

@@ -73,6 +73,8 @@ internal sealed record MySqlCapture : ChangeCapture
 
     public HiddenChanges Hidden => field ??= new(this);
 
+    public TableStamps Stamps => field ??= new(this);
+
     public PreparedTransactions Prepared => field ??= new(this);
 
     /// <summary>The tables whose changes are published. A table gets its definition when its first snapshot begins.</summary>
@@ -121,6 +123,16 @@ internal sealed record MySqlCapture : ChangeCapture
     /// <summary>Schedules a truncate event and a snapshot, whatever <c>on-schema-change</c> says.</summary>
     public void ReadAgain(SourceTable table) => Progress[table] = Progress[table] with { IsStale = true, IsDone = false, After = null };
 
+    /// <summary>Reports that the binlog lacks changes, which may include alterations of tables.</summary>
+    /// <param name="isAffected">Null for all tables.</param>
+    public void RaiseGap(string cause, string because, Func<TableName, bool>? isAffected = null)
+    {
+        Alarms.RaiseForAll(Copied.Where(table => isAffected?.Invoke(TableName.Of(table)) != false), cause, because);
+        Stamps.Miss(because, isAffected);
+    }
+
     public ChangeOrigin SnapshotAt(BinlogPlace place) =>
         new((ulong)place.Offset, 0, null, Clock.GetUtcNow().ToUnixTimeMilliseconds(), new BinlogOrigin(null, place.File));
+
+    protected override string? StampOf(SourceTable table) => Stamps.Of($"{table}");
 }

@@ -11,6 +11,10 @@ internal readonly record struct TableName(string Database, string Table)
 
     public static TableName Of(SourceTable table) => new(table.Schema, table.Name);
 
+    /// <summary>The names that have this text. Both parts may contain dots.</summary>
+    public static IEnumerable<TableName> AllOf(string text) =>
+        Enumerable.Range(0, text.Length).Where(at => text[at] == '.').Select(at => new TableName(text[..at], text[(at + 1)..]));
+
     public override string ToString() => $"{Database}.{Table}";
 }
 

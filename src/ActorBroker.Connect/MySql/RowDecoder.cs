@@ -16,11 +16,19 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
     /// <summary>The server gives a table a new number whenever it opens it again.</summary>
     private const int MapsMax = 10_000;
     private readonly Dictionary<long, MappedTable> _maps = [];
+    private int _gapCount;
 
     /// <summary>Must be called between transactions.</summary>
     public void ForgetMaps(bool onlyIfMany)
     {
         if (!onlyIfMany || _maps.Count > MapsMax) _maps.Clear();
+    }
+
+    /// <summary>After a gap, a table map with the same bytes can describe other columns.</summary>
+    public void BeginTransaction()
+    {
+        if (_gapCount != capture.Stamps.GapCount) _maps.Clear();
+        _gapCount = capture.Stamps.GapCount;
     }
 
     public MappedTable TableOf(in BinlogEvent rows) =>
@@ -77,7 +85,7 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
             return;
         }
 
-        capture.HiddenColumns.Check(table);
+        await capture.Stamps.CheckAsync(table, ct);
         plan.IsOutdated |= capture.RecordShape(table, table.Shape) | !isExpected | !capture.History.KeepsKeys(table);
 
         // The table was altered without an entry in the binlog, so a column with a known name may be another one.

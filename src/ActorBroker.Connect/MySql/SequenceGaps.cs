@@ -69,7 +69,6 @@ internal sealed class SequenceGaps(MySqlCapture capture)
         if (_progress.Gtids!.Contains(gtid) || covered.Contains(gtid)) return;
         covered.Add(gtid);
         _progress[CoveredOffset] = $"{covered}";
-        capture.Alarms.RaiseForAll(
-            capture.Copied, "gap", $"the binlog lacks the transactions up to {gtid}, as when a replica has run without log_slave_updates");
+        capture.RaiseGap("gap", $"the binlog lacks the transactions up to {gtid}, as when a replica has run without log_slave_updates");
     }
 }

@@ -80,10 +80,11 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         HasUncheckedRun = true;
         if (end - run.CreatedAt <= UnseenSecondsMax) return;
         var names = capture.Server.IgnoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
-        capture.Alarms.RaiseForAll(
-            capture.Copied.Where(table => !run.Databases.Contains(table.Schema, names)), "unseen",
+        capture.RaiseGap(
+            "unseen",
             $"the server ran from {TimeOf(run.CreatedAt)} to {TimeOf(end)} without the connector, and logged no change of that database "
-            + "(either there was none, or a binlog filter left it out)");
+            + "(either there was none, or a binlog filter left it out)",
+            table => !run.Databases.Contains(table.Database, names));
     }
 
     /// <summary>InnoDB's statistics are the only lasting record of when a table was written.</summary>
@@ -105,7 +106,7 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         }
     }
 
-    private void Raise(string cause, string because) => capture.Alarms.RaiseForAll(capture.Copied, cause, because);
+    private void Raise(string cause, string because) => capture.RaiseGap(cause, because);
 
     /// <param name="StartMin">With <paramref name="StartMax"/>, encloses the Unix time of the server's start.</param>
     /// <param name="CreatedAt">Tells <paramref name="File"/> from a later one of its name.</param>

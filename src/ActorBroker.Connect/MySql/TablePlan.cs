@@ -41,6 +41,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         foreach (var name in capture.Defined.Where(name => !_settings.IsSelected(name))) capture.Retire(name);
         capture.Gaps.Check(server);
         filters ??= await server.FiltersAsync(capture.Database, ct);
+        await capture.Stamps.UpdateAsync(filters, ct);
         var listed = await ListAsync(ct);
         var candidates = await capture.Admission.ExamineAsync(await CandidatesAsync(listed, filters, ct), ct);
         var missing = PublishedNames().Except(listed.Select(each => $"{each.Name}")).Where(IsSelected).ToList();
@@ -132,9 +133,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     private IEnumerable<string> PublishedNames() => _progress.NamesAfter(SnapshotPosition.Prefix)
         .Where(name => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Shape.Length > 0);
 
-    /// <param name="name">Database and table, either of which may contain dots.</param>
-    private bool IsSelected(string name) =>
-        Enumerable.Range(0, name.Length).Any(at => name[at] == '.' && _settings.IsSelected(new(name[..at], name[(at + 1)..])));
+    private bool IsSelected(string name) => TableName.AllOf(name).Any(_settings.IsSelected);
 
     /// <param name="dropped">These have an alarm of their own.</param>
     private IEnumerable<string> Unmatched(List<TableName> names, List<string> dropped) =>

@@ -103,7 +103,7 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
     private async Task PrepareAsync(SourceTable table, SnapshotView view, CancellationToken ct)
     {
         var (at, partitions) = (_progress[table], await capture.Records.PartitionsAsync(table, ct));
-        capture.HiddenColumns.Check(table);
+        await capture.Stamps.CheckAsync(table, ct);
 
         // An alteration can rewrite the field of a route, and a snapshot does not know the rows' earlier topics.
         var hasRows = at.Shape.Length > 0;

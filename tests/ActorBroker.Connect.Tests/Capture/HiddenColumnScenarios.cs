@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ActorBroker.Connect.Tests.Capture;
 
 /// <summary>The ways in which a masked or excluded column can get a name that is published, for every SQL source.</summary>
@@ -8,6 +10,7 @@ public static class HiddenColumnScenarios
         $"{Cards} CREATE TABLE keycards (id int PRIMARY KEY, pin text, code text); INSERT INTO keycards VALUES (1, 'secret', 'a');";
 
     public const string Swap = $"{Rename} pin TO code; {Rename} note TO pin; {Rename} code TO note";
+    public const string SwapInPlace = "CHANGE pin note text AFTER id, CHANGE note pin text AFTER id";
     private const string Rename = "ALTER TABLE cards RENAME COLUMN";
 
     /// <summary>A rule, the steps, and the setting that the alarm asks for.</summary>
@@ -22,7 +25,12 @@ public static class HiddenColumnScenarios
         { "mask=pin", "pause; rename; reset; resume", "mask=pin,code" },
         { "mask=pin", "pause; rename; ADD pin text; reset; resume", "mask=pin,code,note" },
         { "pick=id,note", "pause; swap; reset; resume", "pick=id,pin" },
+        { "mask=pin", "pause; DROP note; RENAME COLUMN pin TO note; restore; reset; resume", "mask=pin,note" },
     };
+
+    /// <summary>The setting with the code that an alarm asks for, or with none.</summary>
+    public static string ConfirmationIn(string alarm) =>
+        $"checked-columns={Regex.Match(alarm, @"\w+(?= to the setting checked-columns)").Value}";
 
     /// <summary>Expects that the remedy for <c>cards</c> leaves <c>keycards</c>, which shares its names, masked and equal.</summary>
     internal static async Task ExpectOthersHiddenAsync(ConnectHarness harness, string connector, string schema, Func<string, Task> run)
@@ -57,6 +65,10 @@ public static class HiddenColumnScenarios
             {
                 "rename" => run($"{Rename} pin TO code"),
                 "swap" => run(Swap),
+                "restore" => run("""
+                    CREATE TABLE dump AS SELECT * FROM cards; DROP TABLE cards;
+                    ALTER TABLE dump RENAME TO cards; ALTER TABLE cards ADD PRIMARY KEY (id)
+                    """),
                 "exclude" => user.RunAsync("restart", "--set", $"exclude-tables={schema}.cards"),
                 "include" => user.RunAsync("restart", "--set", "exclude-tables="),
                 "alarm" => user.ExpectAsync("lost the"),
@@ -71,8 +83,9 @@ public static class HiddenColumnScenarios
         await Eventually.TrueAsync(
             async () => (await PublishedAsync("items")).Contains("\"id\":77", StringComparison.Ordinal), ConnectHarness.TimeLimit);
         Assert.DoesNotContain("secret", await PublishedAsync("cards"), StringComparison.Ordinal);
-        await user.ExpectAsync("lost the");
-        await user.RunAsync("restart", "--set", remedy);
+        var alarm = await user.ExpectAsync("not captured");
+        Assert.Matches(steps.Contains("reset", StringComparison.Ordinal) ? "lost the|may have been altered" : "lost the", alarm);
+        await user.RunAsync("restart", "--set", remedy, "--set", ConfirmationIn(alarm));
         await user.ExpectEqualAsync(1, 2);
         Assert.DoesNotContain("secret", await PublishedAsync("cards"), StringComparison.Ordinal);
 

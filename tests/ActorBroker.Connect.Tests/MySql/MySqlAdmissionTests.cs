@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Tests.Capture;
+using MySqlConnector;
 using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
 
 namespace ActorBroker.Connect.Tests.MySql;
@@ -7,6 +8,7 @@ namespace ActorBroker.Connect.Tests.MySql;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shared) : MySqlTests(servers, shared)
 {
+    private const string Partitioning = "ALTER TABLE cards PARTITION BY HASH (id) PARTITIONS 2";
     private const string Outbox = "CREATE TABLE outbox (aggregateid int PRIMARY KEY, payload text);";
 
     [SkippableTheory]
@@ -38,6 +40,39 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         await HiddenColumnScenarios.ExpectHiddenAsync(capture.Connect, capture.Name, capture.Name, capture.RunAsync, steps, remedy);
     }
 
+    [SkippableTheory]
+    [InlineData(MySqlServers.MariaDb, HiddenColumnScenarios.SwapInPlace), InlineData(MySqlServers.MySql, HiddenColumnScenarios.SwapInPlace)]
+    [InlineData(MySqlServers.MariaDb, "DROP note; CHANGE pin note text"), InlineData(MySqlServers.MySql, "swap")]
+    [InlineData(MySqlServers.MariaDb, "swap", Partitioning), InlineData(MySqlServers.MySql, "swap", Partitioning)]
+    public async Task A_hidden_column_that_was_altered_before_a_reset_is_not_published(string kind, string steps, string setup = "")
+    {
+        await using var capture = await StartAsync(kind, Items + HiddenColumnScenarios.Cards + setup, "mask=pin");
+        await capture.AwaitStampAsync("cards");
+
+        await HiddenColumnScenarios.ExpectHiddenAsync(
+            capture.Connect, capture.Name, capture.Name, capture.RunAsync, $"pause; {steps}; reset; resume", "mask=pin,note");
+    }
+
+    [SkippableTheory, MemberData(nameof(Kinds))]
+    public async Task A_confirmation_of_hidden_columns_holds_for_one_alteration(string kind)
+    {
+        await using var capture = await StartAsync(kind, HiddenColumnScenarios.Cards, "mask=pin");
+        foreach (var column in (string[])["city", "street"])
+        {
+            await capture.AwaitStampAsync("cards");
+            await capture.User.ResetAsync("truncate-first=on");
+            await capture.User.ExpectEqualAsync(1);
+            await capture.User.RunAsync("pause");
+            await capture.RunAsync($"ALTER TABLE cards ADD {column} text");
+            await capture.User.ResetAsync();
+            await capture.User.TryAsync("resume");
+
+            // A refused reset is undone, so the confirmation must hold for the next one.
+            await capture.User.ResetAsync(HiddenColumnScenarios.ConfirmationIn(await capture.User.ExpectAsync("may have been altered")));
+            await capture.User.ExpectEqualAsync(1);
+        }
+    }
+
     [SkippableFact]
     public async Task The_remedy_for_a_dropped_masked_column_unmasks_no_other_table()
     {
@@ -60,6 +95,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         await capture.RunAsync(change);
 
         await capture.ExpectHealthyAsync(1);
+        await capture.AwaitStampAsync("cards");
         await capture.ResetAsync();
         await capture.ExpectHealthyAsync(1);
     }
@@ -107,10 +143,14 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         async Task WriteAsSnapshotBeginsAsync(string request)
         {
             if (!request.Contains("WITH CONSISTENT SNAPSHOT", StringComparison.Ordinal)) return;
-            var locks = await capture.RunAsync("""
-                SELECT count(*) FROM performance_schema.metadata_locks WHERE OBJECT_SCHEMA = DATABASE() AND LOCK_TYPE = 'SHARED_READ_ONLY'
-                """);
-            if (locks == "0") await capture.RunAsync("INSERT INTO bag VALUES (1)");
+            try
+            {
+                await capture.RunAsync("SET lock_wait_timeout = 1; INSERT INTO bag VALUES (1)");
+            }
+            catch (MySqlException held) when (held.ErrorCode == MySqlErrorCode.LockWaitTimeout)
+            {
+                // The connector holds the writers until this request is answered.
+            }
         }
     }
 

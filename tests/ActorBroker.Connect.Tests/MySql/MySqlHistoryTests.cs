@@ -1,4 +1,5 @@
 using ActorBroker.Clients.Acceptance.Programs;
+using ActorBroker.Connect.Tests.Capture;
 using static ActorBroker.Connect.Tests.MySql.MySqlHarness;
 
 namespace ActorBroker.Connect.Tests.MySql;
@@ -135,6 +136,33 @@ public sealed class MySqlHistoryTests(MySqlServers servers, SharedHarness shared
         await capture.RunAsync("STOP SLAVE");
         await capture.ReconnectAsync();
         await capture.RepairAsync("log_slave_updates", 0);
+
+        async Task ApplyAsync(string sql) =>
+            await capture.Database.AwaitResultAsync(await primary.RunAsync($"{sql}; SELECT @@gtid_binlog_pos"), "SELECT @@gtid_slave_pos");
+    }
+
+    [SkippableFact]
+    public async Task A_hidden_column_that_a_replica_renamed_without_logging_it_is_not_published()
+    {
+        await using MySqlServer first = new(MySqlServers.MariaDb), second = new(MySqlServers.MariaDb);
+        var primary = await first.CreateAsync(Items);
+        await using var capture = await ReplicateAsync(first, primary, second);
+        await ApplyAsync($"{HiddenColumnScenarios.TwoTables} DROP TABLE items");
+        await capture.StartAsync("mask=pin");
+        foreach (var table in (string[])["cards", "keycards"]) await capture.AwaitStampAsync(table);
+
+        await capture.DisconnectAsync();
+        await ApplyAsync("UPDATE cards SET id = 2");
+        await second.RestartAsync("--server-id=2");
+        await ApplyAsync($"ALTER TABLE cards {HiddenColumnScenarios.SwapInPlace}");
+        await second.RestartAsync(Logging);
+        await ApplyAsync("UPDATE cards SET id = 5; UPDATE keycards SET code = 'b'");
+        await capture.ReconnectAsync();
+
+        await capture.ChangesAsync("keycards", 2);
+        Assert.DoesNotContain("secret", string.Concat(await capture.ChangesAsync("cards", 1)), StringComparison.Ordinal);
+        await capture.StartAsync("mask=pin,note", HiddenColumnScenarios.ConfirmationIn(await capture.User.ExpectAsync("not captured")));
+        await capture.RepairAsync("log_slave_updates", 2);
 
         async Task ApplyAsync(string sql) =>
             await capture.Database.AwaitResultAsync(await primary.RunAsync($"{sql}; SELECT @@gtid_binlog_pos"), "SELECT @@gtid_slave_pos");
