@@ -47,7 +47,7 @@ public static class ApiVersions
         [ApiKey.DeleteGroups] = (0, 2),
         [ApiKey.ElectLeaders] = (0, 2),
         [ApiKey.IncrementalAlterConfigs] = (0, 1),
-        [ApiKey.AlterPartitionReassignments] = (0, 0),
+        [ApiKey.AlterPartitionReassignments] = (0, 1),
         [ApiKey.ListPartitionReassignments] = (0, 0),
         [ApiKey.OffsetDelete] = (0, 0),
         [ApiKey.DescribeClientQuotas] = (0, 1),

@@ -9,7 +9,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>AlterPartitionReassignmentsRequest, versions 0 to 0.</summary>
+/// <summary>AlterPartitionReassignmentsRequest, versions 0 to 1.</summary>
 public sealed class AlterPartitionReassignmentsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterPartitionReassignments;
@@ -18,17 +18,24 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
 
     public int TimeoutMs { get; set; } = 60000;
 
+    public bool AllowReplicationFactorChange { get; set; } = true;
+
     public List<ReassignableTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static AlterPartitionReassignmentsRequest Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 0)
+        if (version < 0 || version > 1)
         {
             reader.Fail(WireError.UnknownVersion);
         }
 
         var message = new AlterPartitionReassignmentsRequest();
         message.TimeoutMs = reader.ReadInt32();
+
+        if (version >= 1)
+        {
+            message.AllowReplicationFactorChange = reader.ReadBool();
+        }
 
         {
             var count = reader.ReadArrayCount(true, 3);
@@ -56,6 +63,11 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
     public void Write(WireWriter writer, short version)
     {
         writer.WriteInt32(TimeoutMs);
+
+        if (version >= 1)
+        {
+            writer.WriteBool(AllowReplicationFactorChange);
+        }
 
         writer.WriteArrayCount(_topics?.Count ?? 0, true);
         foreach (var element in CollectionsMarshal.AsSpan(_topics))

@@ -9,7 +9,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>AlterPartitionReassignmentsResponse, versions 0 to 0.</summary>
+/// <summary>AlterPartitionReassignmentsResponse, versions 0 to 1.</summary>
 public sealed class AlterPartitionReassignmentsResponse : IResponse
 {
     public ApiKey Api => ApiKey.AlterPartitionReassignments;
@@ -17,6 +17,8 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
     private List<ReassignableTopicResponse>? _responses;
 
     public int ThrottleTimeMs { get; set; }
+
+    public bool AllowReplicationFactorChange { get; set; } = true;
 
     public short ErrorCode { get; set; }
 
@@ -26,13 +28,18 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
 
     public static AlterPartitionReassignmentsResponse Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 0)
+        if (version < 0 || version > 1)
         {
             reader.Fail(WireError.UnknownVersion);
         }
 
         var message = new AlterPartitionReassignmentsResponse();
         message.ThrottleTimeMs = reader.ReadInt32();
+
+        if (version >= 1)
+        {
+            message.AllowReplicationFactorChange = reader.ReadBool();
+        }
 
         message.ErrorCode = reader.ReadInt16();
 
@@ -64,6 +71,11 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
     public void Write(WireWriter writer, short version)
     {
         writer.WriteInt32(ThrottleTimeMs);
+
+        if (version >= 1)
+        {
+            writer.WriteBool(AllowReplicationFactorChange);
+        }
 
         writer.WriteInt16(ErrorCode);
 

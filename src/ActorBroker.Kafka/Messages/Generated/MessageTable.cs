@@ -48,7 +48,7 @@ internal static class MessageTable
         ApiKey.DeleteGroups => (0, 2, 2),
         ApiKey.ElectLeaders => (0, 2, 2),
         ApiKey.IncrementalAlterConfigs => (0, 1, 1),
-        ApiKey.AlterPartitionReassignments => (0, 0, 0),
+        ApiKey.AlterPartitionReassignments => (0, 1, 0),
         ApiKey.ListPartitionReassignments => (0, 0, 0),
         ApiKey.OffsetDelete => (0, 0, 32767),
         ApiKey.DescribeClientQuotas => (0, 1, 1),

@@ -25,6 +25,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
         public void Start(AlterPartitionReassignmentsRequest body)
         {
             UseTimeout(body.TimeoutMs);
+            _response.AllowReplicationFactorChange = body.AllowReplicationFactorChange;
             var targets = new Dictionary<TopicPartition, PartitionTarget>();
             foreach (var topic in body.Topics)
             {
@@ -41,6 +42,11 @@ internal sealed class AlterPartitionReassignmentsHandler()
                         Refuse(
                             response, ErrorCode.InvalidReplicaAssignment, $"{name}: a partition needs at least one replica",
                             isClientError: true);
+                    }
+                    else if (!body.AllowReplicationFactorChange && partition.Replicas is { } replicas
+                        && CheckReplicationFactor(name, replicas.Count) is var (error, message))
+                    {
+                        Refuse(response, error, message, isClientError: true);
                     }
                     else if (!targets.TryAdd(
                         name, new PartitionTarget(name, [.. (partition.Replicas ?? []).Select(node => new NodeId(node))])))
@@ -82,6 +88,20 @@ internal sealed class AlterPartitionReassignmentsHandler()
         }
 
         protected override void ApplyTimeout(int subRequest) => RefuseAll(ErrorCode.RequestTimedOut, ControllerOperation.NoResponse);
+
+        /// <summary>KIP-860. During a reassignment, its target counts. This node checks it, because a metadata leader of an earlier release
+        /// would not.</summary>
+        private (ErrorCode Error, string Message)? CheckReplicationFactor(TopicPartition name, int wanted)
+        {
+            if (Request.Node.Metadata.Current.Partition(name) is not { } partition)
+            {
+                return (ErrorCode.UnknownTopicOrPartition, $"There is no partition {name}.");
+            }
+
+            var factor = partition.Placed?.Length ?? partition.Replicas.Length;
+            return factor == wanted ? null : (ErrorCode.InvalidReplicationFactor,
+                $"{name}: the replication factor would change from {factor} to {wanted}; keep it, or allow the change in the request");
+        }
 
         private void RefuseAll(ErrorCode error, string message)
         {
