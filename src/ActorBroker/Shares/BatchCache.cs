@@ -18,10 +18,13 @@ internal sealed class BatchCache(SharedLimit memory)
     private long _readBytes;
     private long _counted;
 
+    /// <summary>Whether another read would evict an earlier one.</summary>
+    public bool IsFull => _readBytes >= BytesMax || _reads.Count >= ReadsMax || memory.IsFull;
+
     /// <summary>Takes ownership of the batches.</summary>
     public void Add(long from, Fetched fetched)
     {
-        while (_reads.Count > 0 && (_readBytes >= BytesMax || _reads.Count >= ReadsMax || memory.IsFull))
+        while (_reads.Count > 0 && IsFull)
         {
             Evict(0);
         }

@@ -16,6 +16,9 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
     private Fetch? _read;
     private long _pausedUntil;
 
+    /// <summary>Where the last read ended, if that was the end of the log at the time.</summary>
+    private long? _tail;
+
     /// <summary>When the pending lookup began, or null.</summary>
     public long? LookupStartedAt { get; private set; }
 
@@ -55,12 +58,23 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
         }
     }
 
+    /// <summary>Reads what has been appended since the last read, if a fetch of that many records would get that far. The partition replies
+    /// in order, so the records are cached before the round that begins next serves the fetch.</summary>
+    public void RefreshTail(LockWindow window, int records)
+    {
+        if (_read is null && _tail is { } tail && tail >= window.Scanned && tail - window.Scanned < records && !cache.IsFull)
+        {
+            Read(tail, window.Config.IsCommittedOnly);
+        }
+    }
+
     public void OnFetched(Fetched fetched)
     {
         var from = _read?.From ?? Offset.None;
         if (EndsRead(fetched.Id, mayRepeat: fetched.Next > from) && fetched.Next > from)
         {
             cache.Add(from.Value, fetched);
+            _tail = fetched.Next >= fetched.LastStable ? fetched.Next.Value : null;
         }
         else
         {
@@ -99,7 +113,7 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
             return false;
         }
 
-        (_read, _pausedUntil) = (null, mayRepeat ? 0 : node.Now + PauseMs);
+        (_read, _tail, _pausedUntil) = (null, null, mayRepeat ? 0 : node.Now + PauseMs);
         return true;
     }
 

@@ -115,6 +115,11 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         else
         {
             _requests.Add(command, Sender);
+            if (_loaded is not null && command.Budget is { } budget)
+            {
+                _reader.RefreshTail(_loaded.Window, budget.RecordsLeft);
+            }
+
             BeginRound();
         }
     }

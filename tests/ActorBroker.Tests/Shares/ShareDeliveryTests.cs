@@ -39,6 +39,42 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
         Assert.Equal("d1", ShareSession.TextOf(await member.SendAsync(small)));
     }
 
+    [Theory]
+    [InlineData(2, "c1 d1 e1")]
+    [InlineData(1, "b1 c1 d1 e1")]
+    public async Task A_fetch_gets_all_batches_that_were_written_since_the_last_one(int fetchedBefore, string expected)
+    {
+        var name = $"pause-{fetchedBefore}";
+        await node.CreateAsync(name, ["a", "b"]);
+        using var member = await node.ConnectAsync(name);
+        await member.FetchAsync(fetchedBefore);
+        foreach (var value in (string[])["c", "d", "e"])
+        {
+            await node.Client.ProduceAsync(name, 0, value);
+        }
+
+        await member.AcknowledgeAsync(0, fetchedBefore - 1, AcknowledgeType.Accept);
+
+        Assert.Equal(expected, await member.FetchAsync());
+    }
+
+    [Fact]
+    public async Task The_first_member_gets_epoch_2()
+    {
+        await node.CreateAsync("epoch", []);
+        Assert.Equal(2, (await node.HeartbeatAsync("epoch", "m", 0)).MemberEpoch);
+    }
+
+    [Fact]
+    public async Task A_refused_request_has_no_lock_timeout()
+    {
+        var fetch = await node.Client.AskAsync<ShareFetchResponse>(new ShareFetchRequest(), 2);
+        var acknowledge = await node.Client.AskAsync<ShareAcknowledgeResponse>(new ShareAcknowledgeRequest(), 2);
+
+        Assert.Equal((ErrorCode.InvalidRequest, 0), ((ErrorCode)fetch.ErrorCode, fetch.AcquisitionLockTimeoutMs));
+        Assert.Equal((ErrorCode.InvalidRequest, 0), ((ErrorCode)acknowledge.ErrorCode, acknowledge.AcquisitionLockTimeoutMs));
+    }
+
     [Fact]
     public async Task The_record_limit_holds_across_partitions()
     {

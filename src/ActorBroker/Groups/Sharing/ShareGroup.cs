@@ -196,7 +196,8 @@ internal sealed class ShareGroup
         }
     }
 
-    private void BumpEpoch() => (Epoch, _imageVersion) = (Epoch + 1, -1);
+    /// <summary>As in Kafka, epoch 1 is the empty group, so the first member gets epoch 2.</summary>
+    private void BumpEpoch() => (Epoch, _imageVersion) = (Math.Max(Epoch, 1) + 1, -1);
 
     private void FollowTopics(ClusterImage image)
     {

@@ -31,7 +31,7 @@ internal sealed class ShareAcknowledgeHandler() : RequestHandler<ShareAcknowledg
         {
             ErrorCode = (short)(error?.Code ?? ErrorCode.None),
             ErrorMessage = error?.Message,
-            AcquisitionLockTimeoutMs = ShareOperation.LockMsOf(request.Node, body.GroupId),
+            AcquisitionLockTimeoutMs = error is null ? ShareOperation.LockMsOf(request.Node, body.GroupId) : 0,
             Responses =
             [
                 .. parts.Where(named.Contains).GroupBy(part => part.Partition.TopicId, DataOf).Select(topic =>

@@ -61,7 +61,7 @@ internal sealed class ShareFetchHandler() : RequestHandler<ShareFetchRequest>(Ap
         {
             ErrorCode = (short)(error?.Code ?? ErrorCode.None),
             ErrorMessage = error?.Message,
-            AcquisitionLockTimeoutMs = ShareOperation.LockMsOf(node, body.GroupId),
+            AcquisitionLockTimeoutMs = error is null ? ShareOperation.LockMsOf(node, body.GroupId) : 0,
             Responses =
             [
                 .. reported.GroupBy(part => part.Partition.TopicId, DataOf)
