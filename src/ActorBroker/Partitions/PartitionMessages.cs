@@ -135,7 +135,7 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
     /// the response could not hold the data of all requested partitions. Errors and empty reads are returned as usual.</summary>
     public bool WaitsForCompletion { get; init; }
 
-    /// <summary>The client cannot handle a response with only empty batches, so they are skipped and do not complete the fetch.</summary>
+    /// <summary>The client cannot handle empty batches, so they are left out and do not complete the fetch.</summary>
     public bool NeedsRecords { get; init; }
 
     /// <summary>The client polls, or has other partitions in its request: a slow object store yields an empty response.</summary>

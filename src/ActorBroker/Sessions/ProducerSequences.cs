@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using ActorBroker.Kafka;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions;
 
@@ -55,7 +56,7 @@ internal sealed class ProducerSequences
 
     /// <summary>Records the outcome of a batch, and returns the error code for its producer.</summary>
     /// <remarks>A batch in flight behind one that failed with a retriable error is out of order through no fault of the producer. It gets
-    /// a retriable error too: after a reconnect, librdkafka 2.0 treats OUT_OF_ORDER_SEQUENCE_NUMBER there as fatal.</remarks>
+    /// a retriable error too.</remarks>
     public ErrorCode End(in SentBatch batch, ErrorCode error)
     {
         ref var progress = ref CollectionsMarshal.GetValueRefOrNullRef(_partitions, batch.Partition);
@@ -65,12 +66,12 @@ internal sealed class ProducerSequences
         }
 
         int? unwritten = error == ErrorCode.None ? null : Math.Min(progress.Unwritten ?? int.MaxValue, batch.Sequence);
-        var isReused = error == ErrorCode.UnknownProducerId && batch.IsTransactional;
+        var isReused = error == ClientWorkarounds.ReusedSequenceError && batch.IsTransactional;
         progress = progress with { Unwritten = unwritten, HasReusedSequence = progress.HasReusedSequence || isReused };
         if (error == ErrorCode.OutOfOrderSequenceNumber && progress.LaterBatchesInFlight > 0 && batch.Sequence > progress.Retriable)
         {
             progress = progress with { LaterBatchesInFlight = progress.LaterBatchesInFlight - 1 };
-            return ErrorCode.NotLeaderOrFollower;
+            return ClientWorkarounds.BehindRetriableError;
         }
 
         if (error != ErrorCode.None && error.IsRetriable())

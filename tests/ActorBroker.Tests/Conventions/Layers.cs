@@ -12,7 +12,7 @@ public static class Layers
     [
         "ActorBroker.Log", "ActorBroker.Raft", "ActorBroker.Kafka", "ActorBroker.Objects",
         "Akka",
-        "ActorBroker.Messages", "ActorBroker.Scheduling", "ActorBroker.Ranking",
+        "ActorBroker.Messages", "ActorBroker.Workarounds", "ActorBroker.Scheduling", "ActorBroker.Ranking",
         "ActorBroker.Versions",
         "ActorBroker.Configuration", "ActorBroker.Limits", "ActorBroker.Security", "ActorBroker.Observability", "ActorBroker.History",
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Cluster",

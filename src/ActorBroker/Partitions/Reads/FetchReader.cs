@@ -310,6 +310,7 @@ internal sealed class FetchReader(
             var batches = !read.HasOwnRecords ? read.Batches
                 : fetch.DelayedRecords != 0 ? CopiedBatches.WithDelayed(read.Batches!, log)
                 : OwnRecords.Without(read.Batches!);
+            batches = fetch.NeedsRecords ? EmptyBatches.Remove(batches) : batches;
             bytes = batches?.Length ?? 0;
             context.CountRead(fetch, read.Next - fetch.From, bytes);
             return (batches, read.Next);

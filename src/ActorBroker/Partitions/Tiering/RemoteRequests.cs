@@ -2,6 +2,7 @@ using ActorBroker.Limits;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
+using ActorBroker.Partitions.Reads;
 using Akka.Actor;
 using Akka.Event;
 
@@ -71,6 +72,7 @@ internal sealed class RemoteRequests(
                 : fetch.DelayedRecords == 0 ? OwnRecords.Without(read.Batches!)
                 : CopiedBatches.WithDelayed(
                     read.Batches!, empty.HighWatermark, offset => offset < localStart ? reader.Manifest.EpochAt(offset) : localEpoch);
+            batches = fetch.NeedsRecords ? EmptyBatches.Remove(batches) : batches;
             context.CountRead(fetch, read.Next - fetch.From, batches?.Length ?? 0);
             return empty with
             {

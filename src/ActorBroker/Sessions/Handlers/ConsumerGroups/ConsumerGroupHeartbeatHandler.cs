@@ -2,6 +2,7 @@ using ActorBroker.Groups;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 
@@ -11,20 +12,13 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
 {
     private const short FirstVersionWithOwnMemberId = 1;
 
-    /// <summary>How long to delay a response that revokes partitions after a subscription change. librdkafka loses its state if the
-    /// application unsubscribes during a revocation: it then never rejoins, or sends an incomplete join. If the subscription changes again
-    /// during this delay, librdkafka can still discard the response, so no revocation starts in the middle of a burst of subscription
-    /// changes.</summary>
-    private static readonly TimeSpan RevocationDelay = TimeSpan.FromMilliseconds(100);
-
     protected override void Handle(PendingRequest request, ConsumerGroupHeartbeatRequest body)
     {
-        var mayBeLibrdkafka = MayBeLibrdkafka(request.ClientSoftware);
+        var software = request.ClientSoftware;
         if (FindProblem(body, request.Header.Version) is { } clientError)
         {
-            // INVALID_REQUEST is fatal for librdkafka, while UNKNOWN_MEMBER_ID makes it join again with all fields.
-            var hasLostState = mayBeLibrdkafka && body is { MemberEpoch: ConsumerHeartbeat.Join, RebalanceTimeoutMs: < 0 };
-            Refuse(request, hasLostState ? ErrorCode.UnknownMemberId : ErrorCode.InvalidRequest, clientError);
+            var isIncomplete = body is { MemberEpoch: ConsumerHeartbeat.Join, RebalanceTimeoutMs: < 0 };
+            Refuse(request, isIncomplete ? ClientWorkarounds.IncompleteJoinError(software) : ErrorCode.InvalidRequest, clientError);
             return;
         }
 
@@ -34,7 +28,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             return;
         }
 
-        new GroupOperation<ConsumerHeartbeatResponded>(request, Respond, Refusal) { DelayOf = mayBeLibrdkafka ? DelayOf : null }
+        new GroupOperation<ConsumerHeartbeatResponded>(request, Respond, Refusal) { DelayOf = DelayOf }
             .Send(new ConsumerHeartbeat(
                 request.SubRequestId(0),
                 body.GroupId,
@@ -55,20 +49,14 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             {
                 EndsWithConnection = body.EndsWithConnection,
                 Reader = request.Authentication.Permissions.Subject,
-                MayTimeOutAtInterval = mayBeLibrdkafka,
+                MayTimeOutAtInterval = ClientWorkarounds.MayTimeOutAtHeartbeatInterval(software),
             });
+
+        TimeSpan DelayOf(ConsumerHeartbeatResponded responded) =>
+            responded.RevokesForSubscription ? ClientWorkarounds.RevocationDelay(software, responded.Interval) : TimeSpan.Zero;
     }
 
-    /// <summary>The delay stays well below the heartbeat interval, which librdkafka uses as its request timeout.</summary>
-    private static TimeSpan DelayOf(ConsumerHeartbeatResponded responded) =>
-        !responded.RevokesForSubscription ? TimeSpan.Zero
-        : responded.Interval / 4 < RevocationDelay ? responded.Interval / 4 : RevocationDelay;
-
     private static ConsumerGroupHeartbeatResponse Refusal(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
-
-    /// <summary>Treats every unknown software name as librdkafka, because it always sends a name and each of its many bindings sends a
-    /// different one.</summary>
-    private static bool MayBeLibrdkafka(string software) => software is not ("" or "actorbroker" or "apache-kafka-java");
 
     /// <returns>Why the request is invalid, or null.</returns>
     private static string? FindProblem(ConsumerGroupHeartbeatRequest body, short version) =>

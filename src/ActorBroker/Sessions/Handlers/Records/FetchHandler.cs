@@ -7,6 +7,7 @@ using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.Sessions.Fetching;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -17,10 +18,6 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 {
     private const short FirstVersionWithTopicIds = 13;
     private const sbyte CommittedOnly = 1;
-
-    /// <summary>kafka-python up to 2.0 uses this version, and throws on a response that has batches but no records. Clients of later
-    /// versions skip empty batches, so they get all of them.</summary>
-    private const short LastVersionThatNeedsRecords = 4;
 
     protected override void Handle(PendingRequest request, FetchRequest body)
     {
@@ -249,7 +246,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     Memory = request.Replies,
                     WaitsForCompletion = !_fitsInResponse,
                     IsCommittedOnly = body.IsolationLevel == CommittedOnly,
-                    NeedsRecords = request.Header.Version <= LastVersionThatNeedsRecords,
+                    NeedsRecords = ClientWorkarounds.FailsOnEmptyBatches(request.ClientSoftware, request.Header.Version),
                     // Near is the consumer's preferred read replica (KIP-392).
                     Near = PreferredReplicaOf(part),
                     PrefersEmptyToWaiting = body.MaxWaitMs > 0 || _parts.Count > 1,

@@ -1,5 +1,6 @@
 using ActorBroker.Kafka;
 using ActorBroker.Messages;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -41,9 +42,9 @@ internal static class MissingRoute
     };
 
     /// <summary>Turns a storage error of a replicated partition into NOT_LEADER_OR_FOLLOWER, because another replica will become the
-    /// leader. kafka-python up to 2.0 does not know KAFKA_STORAGE_ERROR, and would give up.</summary>
+    /// leader.</summary>
     public static ErrorCode OrNotLeader(this ErrorCode error, NodeServices node, TopicPartition partition) =>
-        error == ErrorCode.KafkaStorageError && node.Metadata.Current.Partition(partition) is { Replicas.Length: > 1 }
-            ? ErrorCode.NotLeaderOrFollower
+        error == ErrorCode.KafkaStorageError && node.Metadata.Current.Partition(partition) is { } known
+            ? ClientWorkarounds.StorageError(known.Replicas.Length)
             : error;
 }

@@ -1,6 +1,7 @@
 using ActorBroker.Kafka;
 using ActorBroker.Log;
 using ActorBroker.Partitions;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -13,7 +14,7 @@ internal static class ProduceErrors
         AppendError.TooFewInSync => ErrorCode.NotEnoughReplicas,
         AppendError.TooLargeForSegment => ErrorCode.RecordListTooLarge,
         AppendError.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
-        AppendError.SequenceReused => ErrorCode.UnknownProducerId,    // clients bump their epoch; out of order is fatal for librdkafka
+        AppendError.SequenceReused => ClientWorkarounds.ReusedSequenceError,
         AppendError.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
         AppendError.InvalidTransaction => ErrorCode.InvalidTxnState,
         AppendError.UnknownTransactionalId => ErrorCode.InvalidProducerIdMapping,
