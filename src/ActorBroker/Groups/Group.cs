@@ -30,6 +30,7 @@ internal sealed class Group(string id, GroupSettings settings)
 {
     private readonly GroupMembers _members = new();
     private readonly Dictionary<string, long> _pendingMembers = [];
+    private readonly MissingTopics _missingTopics = new(settings.Metadata);
     private long _rebalanceEndsAt = long.MaxValue;
     private bool _isInInitialDelay;
     private bool _mustStoreAgain;
@@ -185,6 +186,12 @@ internal sealed class Group(string id, GroupSettings settings)
         var member = _members.Find(heartbeat.MemberId)!;
         member.LastHeartbeatHost = heartbeat.ClientHost ?? member.LastHeartbeatHost;
         KeepAlive(member, now);
+        if (State == GroupState.Stable && _missingTopics.RemoveCreated(_members))
+        {
+            History?.AddCause("a topic that it subscribes to was created");
+            PrepareRebalance(now);
+        }
+
         return State == GroupState.PreparingRebalance ? GroupError.RebalanceInProgress : GroupError.None;
     }
 
@@ -321,6 +328,7 @@ internal sealed class Group(string id, GroupSettings settings)
     /// <summary>Starts serving the loaded group. Members get a full session, however long loading took.</summary>
     public void Resume(long now)
     {
+        _missingTopics.Reset(SubscribedTopics);
         foreach (var member in _members)
         {
             KeepAlive(member, now);
@@ -493,6 +501,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
 
         ProtocolName = _members.ChooseProtocol();
+        _missingTopics.Reset(SubscribedTopics);
         if (LeaderId is null || _members.Find(LeaderId) is not { WaitingJoin: not null })
         {
             LeaderId = present.Id;

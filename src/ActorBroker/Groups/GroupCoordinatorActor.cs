@@ -213,7 +213,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         var error = _store.Consumers.Find(command.GroupId) is { } consumers ? consumers.CheckCommit(command)
             : group is not null ? group.CheckCommit(command, Now)
             : command.Generation < 0 ? GroupError.None
-            : GroupError.IllegalGeneration;
+            : _store.ContainsGroup(command.GroupId) ? GroupError.IllegalGeneration
+            : command.UnknownGroupError;
         var image = _metadata.Current;
         var outcomes = command.Offsets
             .Select(

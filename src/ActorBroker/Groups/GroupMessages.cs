@@ -195,6 +195,9 @@ public sealed record CommitOffsets(
     /// <summary>The transaction whose commit applies the offsets; null applies them at once.</summary>
     public BatchTransaction? Transaction { get; init; }
 
+    /// <summary>The error for a member whose group does not exist, which depends on the request's version.</summary>
+    internal GroupError UnknownGroupError { get; init; } = GroupError.IllegalGeneration;
+
     /// <summary>Producers from before KIP-447 send no member information, and are fenced only by their transactional ID.</summary>
     public bool IsOfOlderProducer => Transaction is not null && this is { Generation: < 0, MemberId: "", InstanceId: null };
 }

@@ -35,11 +35,7 @@ internal sealed class GroupsActor : CoordinatorsActor
 
     private void OnGroupCommand(IGroupCommand command)
     {
-        if (Topic is not { } topic)
-        {
-            Sender.Tell(new GroupRefused(command.Id, GroupError.CoordinatorNotAvailable));
-        }
-        else if (Find(topic, command.GroupId) is { } coordinator)
+        if (Topic is { } topic && Find(topic, command.GroupId) is { } coordinator)
         {
             coordinator.Forward(command);
         }

@@ -6,6 +6,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Door;
 using ActorBroker.Partitions;
+using ActorBroker.Topics;
 using Akka.Actor;
 
 namespace ActorBroker.Testing;
@@ -103,10 +104,11 @@ internal sealed class NodeDataReader(ActorSystem system, PublishedImage image, P
         where T : class, IReply
     {
         ThrowIfStopped();
+        var hasState = image.Current.Topic(TopicNames.ConsumerOffsets) is not null;
         return await system.ActorSelection("/user/broker/groups").Ask<IReply>(request, TimeLimit).ConfigureAwait(false) switch
         {
             T response => response,
-            GroupRefused { Error: GroupError.CoordinatorNotAvailable } => null,
+            GroupRefused when !hasState => null,
             var refusal => throw new InvalidOperationException($"Groups cannot be read now: {(refusal as GroupRefused)?.Error}."),
         };
     }

@@ -176,7 +176,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeReque
         return true;
     }
 
-    /// <summary>An empty group without committed offsets expires, and the next one starts at epoch 1.</summary>
+    /// <summary>An empty group without committed offsets expires, and the next one starts its epochs again.</summary>
     private void ForgetOwnersOfExpiredGroup()
     {
         if (Array.TrueForAll(_committed, offset => offset == 0))

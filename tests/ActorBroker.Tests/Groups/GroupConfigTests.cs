@@ -53,13 +53,13 @@ public sealed class GroupConfigTests(GroupProtocolTests.SharedNode shared) : ICl
             SubscribedTopicNames = [],
             TopicPartitions = [],
         };
-        Assert.Equal((1, 0), await BeatAsync());
+        Assert.Equal((2, 0), await BeatAsync());
 
-        (heartbeat.MemberEpoch, heartbeat.SubscribedTopicNames) = (1, ["batched"]);
-        Assert.Equal((1, 0), await BeatAsync());
+        (heartbeat.MemberEpoch, heartbeat.SubscribedTopicNames) = (2, ["batched"]);
+        Assert.Equal((2, 0), await BeatAsync());
 
         Assert.Equal(ErrorCode.None, await AlterAsync("batching", Assignment, "50"));
-        await Eventually.GetAsync(BeatAsync, assigned => assigned == (2, 2));
+        await Eventually.GetAsync(BeatAsync, assigned => assigned == (3, 2));
 
         async Task<(int Epoch, int Partitions)> BeatAsync()
         {

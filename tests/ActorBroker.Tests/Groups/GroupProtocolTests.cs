@@ -1,3 +1,4 @@
+using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Tests.Support;
@@ -6,7 +7,8 @@ using ActorBroker.Tests.Transactions;
 namespace ActorBroker.Tests.Groups;
 
 /// <summary>Details of the group and transaction requests on which Kafka's clients rely.</summary>
-public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared) : IClassFixture<GroupProtocolTests.SharedNode>
+public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared, PlainNode withoutOffsetsTopic)
+    : IClassFixture<GroupProtocolTests.SharedNode>, IClassFixture<PlainNode>
 {
     private KafkaClient Client => shared.Client;
 
@@ -19,9 +21,9 @@ public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared) : I
         request.SubscribedTopicNames = byNames ? [] : null;
         request.SubscribedTopicRegex = byNames ? null : "";
         var joined = await HeartbeatAsync(request);
-        Assert.Equal((0, 1), (joined.ErrorCode, joined.MemberEpoch));
+        Assert.Equal((0, 2), (joined.ErrorCode, joined.MemberEpoch));
 
-        (request.MemberEpoch, request.SubscribedTopicNames) = (1, ["t"]);
+        (request.MemberEpoch, request.SubscribedTopicNames) = (2, ["t"]);
         Assert.Single((await HeartbeatAsync(request)).Assignment!.TopicPartitions);
     }
 
@@ -155,27 +157,61 @@ public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared) : I
     }
 
     [Fact]
-    public async Task A_refused_OffsetFetch_has_an_error_in_each_partition()
+    public async Task A_member_is_described_with_the_partitions_that_it_has_yet_to_revoke()
     {
-        await using var node = await BrokerNode.StartAsync();    // has no offsets topic yet
-        await using var client = await KafkaClient.ConnectAsync(node);
+        var first = await HeartbeatAsync(Join("revoking"));
+        await HeartbeatAsync(Join("revoking", "second"));
+        var told = await HeartbeatAsync(new() { GroupId = "revoking", MemberId = "first", MemberEpoch = first.MemberEpoch });
+        Assert.Single(told.Assignment!.TopicPartitions[0].Partitions);
+
+        var request = new ConsumerGroupDescribeRequest { GroupIds = ["revoking"] };
+        var member = (await Client.AskAsync<ConsumerGroupDescribeResponse>(request, 1)).Groups[0].Members[0];
+        Assert.Equal([0, 1], member.Assignment.TopicPartitions[0].Partitions);
+        Assert.Equal("", member.SubscribedTopicRegex);
+        var classic = await Client.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = ["revoking"] }, 5);
+        Assert.Equal(2, ConsumerSubscription.PartitionsOf("consumer", classic.Groups[0].Members[0].MemberAssignment.ToArray()).Length);
+    }
+
+    [Theory]
+    [InlineData(8, ErrorCode.IllegalGeneration)]
+    [InlineData(9, ErrorCode.GroupIdNotFound)]
+    public async Task A_members_commit_to_an_unknown_group_gets_the_error_of_its_version(short version, ErrorCode error)
+    {
+        var request = GroupRequests.Commit("absent", "t", (0, 1));
+        (request.MemberId, request.GenerationIdOrMemberEpoch) = ("m", 1);
+        Assert.Equal(error, (ErrorCode)(await Client.AskAsync<OffsetCommitResponse>(request, version)).Topics[0].Partitions[0].ErrorCode);
+    }
+
+    [Theory]
+    [InlineData("librdkafka", false, ErrorCode.UnstableOffsetCommit)]
+    [InlineData("confluent-kafka-go", false, ErrorCode.UnstableOffsetCommit)]
+    [InlineData("unknown", true, ErrorCode.UnstableOffsetCommit)]
+    [InlineData("unknown", false, ErrorCode.NotCoordinator)]
+    [InlineData("sarama", true, ErrorCode.NotCoordinator)]
+    [InlineData("apache-kafka-java", true, ErrorCode.NotCoordinator)]
+    public async Task A_refused_OffsetFetch_has_an_error_in_each_partition(string software, bool requiresStable, ErrorCode error)
+    {
+        await using var client = await KafkaClient.ConnectAsync(withoutOffsetsTopic.Node);
+        await client.AskAsync<ApiVersionsResponse>(
+            new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" }, 3);
         var request = new OffsetFetchRequest
         {
             GroupId = "g",
+            RequireStable = requiresStable,
             Topics = [new() { Name = "t", PartitionIndexes = [0] }],
             Groups = [new() { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }],
         };
-        var (unavailable, unstable) = ((short)ErrorCode.CoordinatorNotAvailable, (short)ErrorCode.UnstableOffsetCommit);
+        var (ofGroup, ofPartition) = ((short)ErrorCode.NotCoordinator, (short)error);
 
         var old = await client.AskAsync<OffsetFetchResponse>(request, 5);
-        Assert.Equal((unavailable, unavailable), (old.ErrorCode, old.Topics[0].Partitions[0].ErrorCode));
+        Assert.Equal((ofGroup, ofGroup), (old.ErrorCode, old.Topics[0].Partitions[0].ErrorCode));
         var one = await client.AskAsync<OffsetFetchResponse>(request, 7);
-        Assert.Equal((unavailable, unstable), (one.ErrorCode, one.Topics[0].Partitions[0].ErrorCode));
+        Assert.Equal((ofGroup, ofPartition), (one.ErrorCode, one.Topics[0].Partitions[0].ErrorCode));
         var many = (await client.AskAsync<OffsetFetchResponse>(request, 9)).Groups[0];
-        Assert.Equal((unavailable, unstable), (many.ErrorCode, many.Topics[0].Partitions[0].ErrorCode));
+        Assert.Equal((ofGroup, ofPartition), (many.ErrorCode, many.Topics[0].Partitions[0].ErrorCode));
     }
 
-    private static ConsumerGroupHeartbeatRequest Join(string group, string member = "first") =>
+    internal static ConsumerGroupHeartbeatRequest Join(string group, string member = "first") =>
         new() { GroupId = group, MemberId = member, RebalanceTimeoutMs = 30_000, SubscribedTopicNames = ["t"], TopicPartitions = [] };
 
     private Task<ConsumerGroupHeartbeatResponse> HeartbeatAsync(ConsumerGroupHeartbeatRequest request) =>

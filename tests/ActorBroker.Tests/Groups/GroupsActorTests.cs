@@ -97,7 +97,7 @@ public sealed class GroupsActorTests : SessionKit
     {
         var groups = Groups();
         groups.Tell(new DescribeGroup(new RequestId(1, 0), "g"), Client);
-        Client.ExpectMsg(new GroupRefused(new RequestId(1, 0), GroupError.CoordinatorNotAvailable));
+        Client.ExpectMsg(new GroupRefused(new RequestId(1, 0), GroupError.NotCoordinator));
         Topic(Offsets);
         FailPartition(Offsets);
         groups.Tell(new DescribeGroup(new RequestId(2, 0), "g"), Client);

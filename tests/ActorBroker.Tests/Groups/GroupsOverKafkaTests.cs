@@ -112,7 +112,7 @@ public sealed class GroupsOverKafkaTests
         var fetched = await client.AskAsync<OffsetFetchResponse>(
             new OffsetFetchRequest { Groups = [some, new() { GroupId = "g", Topics = null }] }, 10);
         Assert.Equal(
-            [(gone, -1, ErrorCode.UnknownTopicId), (id, 11, ErrorCode.None)],
+            [(id, 11, ErrorCode.None), (gone, -1, ErrorCode.UnknownTopicId)],
             fetched.Groups[0].Topics.Select(
                 topic => (topic.TopicId, topic.Partitions[0].CommittedOffset, (ErrorCode)topic.Partitions[0].ErrorCode)));
         Assert.Equal((id, 11), (fetched.Groups[1].Topics.Single().TopicId, fetched.Groups[1].Topics[0].Partitions[0].CommittedOffset));

@@ -39,7 +39,9 @@ internal sealed class ClassicMembers(GroupSettings settings)
     {
         var error = MemberError(group, command.MemberId, command.InstanceId, command.Generation);
         var member = group.Find(command.MemberId);
-        if (error == GroupError.None && command is { ProtocolType: not null and not ConsumerSubscription.ProtocolType })
+        if (error == GroupError.None
+            && (command.ProtocolType is not (null or ConsumerSubscription.ProtocolType)
+                || (command.ProtocolName is { } name && !member!.Profile.Classic!.Supports(name))))
         {
             error = GroupError.InconsistentProtocol;
         }
@@ -98,7 +100,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
             [.. group.Members.Select(member => new DescribedMember(
                 member.Id, member.Profile.InstanceId, member.Profile.ClientId, member.Profile.ClientHost,
                 ClassicProtocolCodec.WriteSubscription(member, group.TopicNames),
-                ClassicProtocolCodec.WriteAssignment(member.Assigned, group.TopicNames)))]);
+                ClassicProtocolCodec.WriteAssignment(member.Owned, group.TopicNames)))]);
     }
 
     private static GroupError Leave(ConsumerGroup group, LeavingMember leaving, long now)

@@ -38,6 +38,12 @@ internal static class ClassicProtocolCodec
             : ToPartitionSet(read.AssignedPartitions.Select(topic => (topic.Topic, topic.Partitions)), image);
     }
 
+    public static bool HasUserData(byte[] assignment)
+    {
+        var reader = OpenReader(assignment, out var version);
+        return ConsumerProtocolAssignment.Read(ref reader, version).UserData is { Length: > 0 };
+    }
+
     /// <param name="metadata">The member's subscription, whose version is used; null uses the newest version.</param>
     public static byte[] WriteAssignment(PartitionSet assigned, IReadOnlyDictionary<Guid, string> names, byte[]? metadata = null)
     {

@@ -327,7 +327,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
         foreach (var member in _members.Values)
         {
-            _owners.Change(member.Id, PartitionSet.Empty, member.Assigned.With(member.Revoking));
+            _owners.Change(member.Id, PartitionSet.Empty, member.Owned);
             KeepAlive(member, now);
             if (member.Profile.EndsWithConnection)
             {
@@ -602,7 +602,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         : Topics.Except(topics).FirstOrDefault() is { Name: not null } gone ? $"topic {gone.Name} was deleted, or may not be read any more"
         : "the permissions of its members have changed";
 
-    private TopicPartition[] PartitionsOwnedBy(ConsumerMember member) => ToTopicPartitions(member.Assigned.With(member.Revoking));
+    private TopicPartition[] PartitionsOwnedBy(ConsumerMember member) => ToTopicPartitions(member.Owned);
 
     private TopicPartition[] ToTopicPartitions(PartitionSet partitions) =>
     [
@@ -615,7 +615,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
     private void SetOwnedPartitions(ConsumerMember member, PartitionSet assigned, PartitionSet revoking)
     {
-        _owners.Change(member.Id, member.Assigned.With(member.Revoking), assigned.With(revoking));
+        _owners.Change(member.Id, member.Owned, assigned.With(revoking));
         member.Assigned = assigned;
         member.Revoking = revoking;
     }

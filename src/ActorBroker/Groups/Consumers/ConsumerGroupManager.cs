@@ -54,15 +54,17 @@ internal sealed class ConsumerGroupManager(
         }
 
         var classic = table.FindGroup(command.GroupId);
-        var group = table.Consumers.Find(command.GroupId)
+        var known = table.Consumers.Find(command.GroupId);
+        var group = known
             ?? (command.Epoch != ConsumerHeartbeat.Join ? null
-                : classic is null ? table.Consumers.Group(command.GroupId)
+                : classic is null ? Create(command.GroupId)
                 : GroupConversion.ToConsumers(classic, settings, metadata.Current, now()));
         if (group is null)
         {
             client.Tell(ConsumerHeartbeatResponded.Refused(command.Id, GroupError.GroupNotFound, classic is null
                 ? $"there is no group {command.GroupId}"
-                : $"group {command.GroupId} has members that are not consumers, or support only the classic protocol"));
+                : $"group {command.GroupId} has classic members that are not consumers, or whose assignor sends them user data: "
+                    + "join with group.protocol=classic, or stop those members first"));
             return;
         }
 
@@ -76,7 +78,7 @@ internal sealed class ConsumerGroupManager(
             _connections.Remove((command.GroupId, command.MemberId));
         }
 
-        if ((classic is not null && (group.Members.Count == 0 || group.IsClassic)) || group.Epoch == 0)
+        if (known is null && (group.Members.Count == 0 || group.IsClassic))
         {
             // The heartbeat was rejected, so the group is neither converted nor created.
             Send(group.Outbox);
@@ -168,7 +170,7 @@ internal sealed class ConsumerGroupManager(
         ? ConsumerGroupDescribed.Refused(command.Id, GroupError.GroupNotFound)
         : new ConsumerGroupDescribed(command.Id, GroupError.None, group.State, group.Epoch, group.TargetEpoch, group.Assignor,
             [.. group.Members.Select(
-                member => new DescribedConsumer(member.Id, member.Epoch, member.Profile, member.Assigned, member.Target))]));
+                member => new DescribedConsumer(member.Id, member.Epoch, member.Profile, member.Owned, member.Target))]));
 
     /// <summary>Expires members, applies topic and ACL changes, and retries failed writes.</summary>
     public void Tick()
@@ -251,7 +253,7 @@ internal sealed class ConsumerGroupManager(
             _saving.Remove(group.Id);
             if (isStored)
             {
-                Send(replies);
+                SendAfterConversion(group, replies);
                 Save(group);
                 return;
             }
@@ -262,6 +264,27 @@ internal sealed class ConsumerGroupManager(
         });
     }
 
+    /// <summary>As in Kafka, epoch 1 is the empty group, so the first member gets epoch 2.</summary>
+    private ConsumerGroup Create(string id)
+    {
+        var group = table.Consumers.Group(id);
+        group.Restore(epoch: 1, targetEpoch: 1);
+        return group;
+    }
+
+    /// <summary>When the last member of the new protocol learns that it has left, its group is already a classic one.</summary>
+    private void SendAfterConversion(ConsumerGroup group, (IActorRef Client, IReply Reply)[] replies)
+    {
+        if (group.IsClassic && IsSaved(group) && !transitions.Contains(group.Id))
+        {
+            MakeClassic(group, () => Send(replies));
+        }
+        else
+        {
+            Send(replies);
+        }
+    }
+
     private bool ArePatternsMatched(ConsumerGroup group) =>
         _patternsToRestore.Count == 0 || !group.Patterns.Any(_patternsToRestore.Contains);
 
@@ -269,7 +292,8 @@ internal sealed class ConsumerGroupManager(
 
     /// <summary>Converts the group to the classic protocol. The classic group is stored without members until they have rebalanced, because
     /// a new coordinator would otherwise load it as stable and skip the rebalance.</summary>
-    private void MakeClassic(ConsumerGroup group)
+    /// <param name="then">Runs when the write has ended, even if it failed.</param>
+    private void MakeClassic(ConsumerGroup group, Action? then = null)
     {
         var empty = new Group(group.Id, settings);
         empty.Restore(group.Epoch, ConsumerSubscription.ProtocolType, null, null, [], group.EmptySince ?? wallNow());
@@ -282,6 +306,8 @@ internal sealed class ConsumerGroupManager(
                 table.Consumers.Forget(group.Id);
                 GroupConversion.ToClassic(group, table.Group(group.Id), now());
             }
+
+            then?.Invoke();
         });
     }
 

@@ -58,6 +58,9 @@ internal sealed class ConsumerMember(string id)
     /// <summary>The partitions pending revocation, which the member may still be consuming.</summary>
     public PartitionSet Revoking { get; set; } = PartitionSet.Empty;
 
+    /// <summary>All partitions that the member may be consuming.</summary>
+    public PartitionSet Owned => Assigned.With(Revoking);
+
     /// <summary>The target assignment.</summary>
     public PartitionSet Target { get; set; } = PartitionSet.Empty;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Groups.Consumers;
 
@@ -6,7 +7,8 @@ namespace ActorBroker.Groups.Consumers;
 internal static class GroupConversion
 {
     /// <summary>Converts a classic group. Members keep their assignments, and the generation becomes the epoch.</summary>
-    /// <returns>Null if a member is not a consumer. The classic group is not modified.</returns>
+    /// <returns>Null if a member is not a consumer, or depends on user data from its own assignor, which the server's cannot supply.
+    /// The classic group is not modified.</returns>
     public static ConsumerGroup? ToConsumers(Group classic, GroupSettings settings, ClusterImage image, long now)
     {
         if (classic.Members.Count > 0 && classic.ProtocolType != ConsumerSubscription.ProtocolType)
@@ -19,7 +21,8 @@ internal static class GroupConversion
         foreach (var member in classic.Members)
         {
             if (ClassicProtocolCodec.ReadSubscription(member.Protocols[0].Metadata, image) is not { } parsed
-                || ClassicProtocolCodec.ReadAssignment(member.Assignment, image) is not { } assigned)
+                || ClassicProtocolCodec.ReadAssignment(member.Assignment, image) is not { } assigned
+                || (ClassicProtocolCodec.HasUserData(member.Assignment) && !ClientWorkarounds.HasDispensableUserData(classic.ProtocolName)))
             {
                 return null;
             }

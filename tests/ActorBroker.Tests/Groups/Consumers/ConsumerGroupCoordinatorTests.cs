@@ -39,12 +39,12 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         var append = _log.ExpectMsg<Append>();
         ExpectNothing(Client);
         var stored = Table(append).Consumers.Group("g");
-        Assert.Equal((1, 1, 2), (stored.Epoch, stored.TargetEpoch, stored.Find("a")!.Assigned.Count));
+        Assert.Equal((2, 2, 2), (stored.Epoch, stored.TargetEpoch, stored.Find("a")!.Assigned.Count));
         Assert.Equal("t", Assert.Single(stored.Topics).Name);
 
         Stored(append);
         Assert.Equal(2, Client.ExpectMsg<ConsumerHeartbeatResponded>().Assigned!.Count);
-        _groups.Tell(NewHeartbeat("a", 1), Client);
+        _groups.Tell(NewHeartbeat("a", 2), Client);
         Assert.Null(Client.ExpectMsg<ConsumerHeartbeatResponded>().Assigned);
         ExpectNothing(_log);
     }
@@ -60,7 +60,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         Stored(first);
         Assert.Equal("a", Client.ExpectMsg<ConsumerHeartbeatResponded>().MemberId);
         var second = _log.ExpectMsg<Append>();
-        Assert.Equal(3, Table(second).Consumers.Group("g").Epoch);
+        Assert.Equal(4, Table(second).Consumers.Group("g").Epoch);
         Stored(second);
         Assert.Equal(["b", "c"], Client.ReceiveN(2).Cast<ConsumerHeartbeatResponded>().Select(response => response.MemberId));
     }
@@ -78,7 +78,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         var again = _log.ExpectMsg<Append>();
         Assert.Equal(2, Table(again).Consumers.Group("g").Find("a")!.Assigned.Count);
         Stored(again);
-        _groups.Tell(NewHeartbeat("a", 1), Client);
+        _groups.Tell(NewHeartbeat("a", 2), Client);
         Assert.Equal(2, Client.ExpectMsg<ConsumerHeartbeatResponded>().Assigned!.Count);
     }
 

@@ -31,21 +31,21 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     {
         var join = Join("g", version == 0 ? "" : "me");
         var joined = await AskAsync(join, version);
-        Assert.Equal((ErrorCode.None, 1, 500), ((ErrorCode)joined.ErrorCode, joined.MemberEpoch, joined.HeartbeatIntervalMs));
+        Assert.Equal((ErrorCode.None, 2, 500), ((ErrorCode)joined.ErrorCode, joined.MemberEpoch, joined.HeartbeatIntervalMs));
         Assert.Equal([0, 1], Assert.Single(joined.Assignment!.TopicPartitions).Partitions);
 
-        var beat = await AskAsync(Beat("g", joined.MemberId!, 1), version);
-        Assert.Equal((0, 1), (beat.ErrorCode, beat.MemberEpoch));
+        var beat = await AskAsync(Beat("g", joined.MemberId!, 2), version);
+        Assert.Equal((0, 2), (beat.ErrorCode, beat.MemberEpoch));
         Assert.Null(beat.Assignment);
-        Assert.Equal(ErrorCode.None, await CommitAsync("g", joined.MemberId!, 1));
+        Assert.Equal(ErrorCode.None, await CommitAsync("g", joined.MemberId!, 2));
         Assert.Equal(ErrorCode.StaleMemberEpoch, await CommitAsync("g", joined.MemberId!, 0));
         Assert.Equal(ErrorCode.UnknownMemberId, await CommitAsync("g", "ghost", 1));
-        Assert.Equal(ErrorCode.StaleMemberEpoch, await FetchAsync("g", joined.MemberId!, 2));
-        Assert.Equal(ErrorCode.None, await FetchAsync("g", joined.MemberId!, 1));
+        Assert.Equal(ErrorCode.StaleMemberEpoch, await FetchAsync("g", joined.MemberId!, 3));
+        Assert.Equal(ErrorCode.None, await FetchAsync("g", joined.MemberId!, 2));
 
         Assert.Equal(
             (0, -1), (await AskAsync(Beat("g", joined.MemberId!, -1), version)) is var left ? (left.ErrorCode, left.MemberEpoch) : default);
-        Assert.Equal(ErrorCode.UnknownMemberId, (ErrorCode)(await AskAsync(Beat("g", joined.MemberId!, 1), version)).ErrorCode);
+        Assert.Equal(ErrorCode.UnknownMemberId, (ErrorCode)(await AskAsync(Beat("g", joined.MemberId!, 2), version)).ErrorCode);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         ConsumerGroupHeartbeatResponse joined = null!;
         await Eventually.TrueAsync(
             async () => (joined = await AskAsync(Join("g", "next", Static), 1)).ErrorCode == 0, within: TimeSpan.FromSeconds(20));
-        Assert.Equal(1, joined.MemberEpoch);    // no other member had to revoke anything
+        Assert.Equal(2, joined.MemberEpoch);    // no other member had to revoke anything
         Assert.Equal([0, 1], Assert.Single(joined.Assignment!.TopicPartitions).Partitions);
 
         static void Static(ConsumerGroupHeartbeatRequest request) => (request.InstanceId, request.EndsWithConnection) = ("i", true);
@@ -139,9 +139,9 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         var described = await DescribeAsync("g");
         var member = Assert.Single(described.Members);
         Assert.Equal(
-            (0, "Stable", 1, 1, "uniform"),
+            (0, "Stable", 2, 2, "uniform"),
             (described.ErrorCode, described.GroupState, described.GroupEpoch, described.AssignmentEpoch, described.AssignorName));
-        Assert.Equal(("me", "i", "r", 1), (member.MemberId, member.InstanceId, member.RackId, member.MemberEpoch));
+        Assert.Equal(("me", "i", "r", 2), (member.MemberId, member.InstanceId, member.RackId, member.MemberEpoch));
         Assert.Equal(["t"], member.SubscribedTopicNames);
         Assert.Equal("t", Assert.Single(member.Assignment.TopicPartitions).TopicName);
         Assert.Equal(ErrorCode.GroupIdNotFound, (ErrorCode)(await DescribeAsync("old")).ErrorCode);
@@ -167,7 +167,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
             (await _client.AskAsync<OffsetCommitResponse>(
                 GroupRequests.Commit("g", "unread", (0, 1)), 8)).Topics[0].Partitions[0].ErrorCode);
         await AskAsync(Join("g", "me"), 1);
-        await CommitAsync("g", "me", 1);
+        await CommitAsync("g", "me", 2);
         Assert.Equal(ErrorCode.NonEmptyGroup, await DeleteAsync());
         Assert.Equal(ErrorCode.GroupSubscribedToTopic, await DeleteOffsetAsync("t"));
         Assert.Equal(ErrorCode.None, await DeleteOffsetAsync("unread"));
@@ -222,7 +222,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         var hello = new ApiVersionsRequest { ClientSoftwareName = "librdkafka", ClientSoftwareVersion = "1" };
         await _client.AskAsync<ApiVersionsResponse>(hello, 3);
         await AskAsync(Join("g", "me"), 1);
-        var change = Beat("g", "me", 1);
+        var change = Beat("g", "me", 2);
         change.SubscribedTopicNames = [];
         var startedAt = TimeProvider.System.GetTimestamp();
 

@@ -67,7 +67,7 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
                 ClientHost = DescribeGroupsHandler.HostOf(member.Profile.ClientHost),
                 MemberType = member.Profile.Classic is null ? ConsumerMemberType : ClassicMemberType,
                 SubscribedTopicNames = [.. member.Profile.Subscription.Names],
-                SubscribedTopicRegex = member.Profile.Subscription.Pattern,
+                SubscribedTopicRegex = member.Profile.Subscription.Pattern ?? "",
                 Assignment = ToAssignment(member.Assigned),
                 TargetAssignment = ToAssignment(member.Target),
             }));

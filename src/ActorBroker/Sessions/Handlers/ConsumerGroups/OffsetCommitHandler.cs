@@ -10,6 +10,7 @@ namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 /// <summary>Commits a group's offsets.</summary>
 internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest>(ApiKey.OffsetCommit)
 {
+    private const short FirstVersionWithGroupNotFound = 9;
     private const short FirstVersionWithTopicIds = 10;
 
     protected override void Handle(PendingRequest request, OffsetCommitRequest body)
@@ -42,7 +43,11 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
             error => Respond(body, [.. offsets.Select(_ => error)]))
             .Send(
                 new CommitOffsets(
-                    request.SubRequestId(0), body.GroupId, body.GenerationIdOrMemberEpoch, body.MemberId, body.GroupInstanceId, offsets));
+                    request.SubRequestId(0), body.GroupId, body.GenerationIdOrMemberEpoch, body.MemberId, body.GroupInstanceId, offsets)
+                {
+                    UnknownGroupError =
+                        request.Header.Version >= FirstVersionWithGroupNotFound ? GroupError.GroupNotFound : GroupError.IllegalGeneration,
+                });
     }
 
     /// <summary>A commit without membership comes from a consumer that uses assign(), or from a tool that copies another cluster's offsets.

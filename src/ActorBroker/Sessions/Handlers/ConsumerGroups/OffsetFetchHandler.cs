@@ -3,6 +3,7 @@ using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 
@@ -11,7 +12,6 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
 {
     private const short FirstVersionWithTopicIds = 10;
     private const short FirstVersionWithManyGroups = 8;
-    private const short FirstVersionWithUnstableOffsets = 7;
 
     protected override void Handle(PendingRequest request, OffsetFetchRequest body)
     {
@@ -24,8 +24,10 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
         ImmutableArray<TopicPartition>? wanted = body.Topics is { } topics
             ? [.. topics.SelectMany(topic => topic.PartitionIndexes.Select(partition => new TopicPartition(topic.Name, partition)))]
             : null;
-        new GroupOperation<OffsetsFetched>(request, fetched => RespondOne(fetched), error => RefuseOne(request, wanted ?? [], error))
+        new GroupOperation<OffsetsFetched>(request, RespondOne, Refuse)
             .Send(new FetchOffsets(request.SubRequestId(0), body.GroupId, wanted) { IsStable = body.RequireStable });
+
+        OffsetFetchResponse Refuse(GroupError error) => RefuseOne(wanted ?? [], error, PartitionError(request, body, error));
     }
 
     private static OffsetFetchResponse RespondOne(OffsetsFetched fetched)
@@ -51,21 +53,18 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
     }
 
     /// <summary>The error of each partition when the whole group is refused.</summary>
-    /// <remarks>Without an error on each partition, a client that reads only the partitions would conclude that nothing is committed. After
-    /// NOT_COORDINATOR, librdkafka finds the new coordinator but repeats the request only if a partition has UNSTABLE_OFFSET_COMMIT;
-    /// otherwise it never starts to fetch (https://github.com/confluentinc/librdkafka/issues/5586).</remarks>
-    private static ErrorCode PartitionError(PendingRequest request, GroupError error) =>
-        error is GroupError.NotCoordinator or GroupError.CoordinatorNotAvailable
-        && request.Header.Version >= FirstVersionWithUnstableOffsets
-            ? ErrorCode.UnstableOffsetCommit
-            : error.ToErrorCode();
+    /// <remarks>Without an error on each partition, a client that reads only the partitions would conclude that nothing is committed.
+    /// </remarks>
+    private static ErrorCode PartitionError(PendingRequest request, OffsetFetchRequest body, GroupError error) =>
+        ClientWorkarounds.OffsetFetchPartitionError(
+            request.ClientSoftware, request.Header.Version, body.RequireStable, error.ToErrorCode());
 
-    private static OffsetFetchResponse RefuseOne(PendingRequest request, ImmutableArray<TopicPartition> wanted, GroupError error)
+    private static OffsetFetchResponse RefuseOne(ImmutableArray<TopicPartition> wanted, GroupError error, ErrorCode partitionError)
     {
         var response = RespondOne(new OffsetsFetched(default, error, [.. wanted.Select(partition => (partition, (CommittedOffset?)null))]));
         foreach (var partition in response.Topics.SelectMany(topic => topic.Partitions))
         {
-            partition.ErrorCode = (short)PartitionError(request, error);
+            partition.ErrorCode = (short)partitionError;
         }
 
         return response;
@@ -135,7 +134,7 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
             var response = _response.Groups[subRequest];
             response.ErrorCode = (short)error.ToErrorCode();
             response.Topics.AddRange(
-                (body.Groups[subRequest].Topics ?? []).Select(topic => Refused(topic, PartitionError(Request, error))));
+                (body.Groups[subRequest].Topics ?? []).Select(topic => Refused(topic, PartitionError(Request, body, error))));
         }
 
         protected override void ApplyReply(int subRequest, IReply reply)
@@ -148,9 +147,10 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
             }
 
             response.ErrorCode = (short)fetched.Error.ToErrorCode();
-            foreach (var topic in fetched.Offsets.GroupBy(offset => offset.Partition.Topic, StringComparer.Ordinal))
+            foreach (var (index, topic) in fetched.Offsets.GroupBy(offset => offset.Partition.Topic, StringComparer.Ordinal).Index())
             {
-                response.Topics.Add(new()
+                // As in Kafka, these precede the unknown topic IDs.
+                response.Topics.Insert(index, new()
                 {
                     Name = topic.Key,
                     TopicId = Request.Node.Metadata.Current.Topic(topic.Key)?.Id ?? Guid.Empty,
