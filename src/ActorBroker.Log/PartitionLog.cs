@@ -129,9 +129,7 @@ public sealed class PartitionLog : IDisposable
         _segments.First.SizeInBytes == 0 ? null : (Retention.NewestMs(_segments, 0, Time()), _segments.First.SizeInBytes);
 
     /// <summary>Idempotent and transactional producers that are remembered.</summary>
-    public IEnumerable<KnownProducer> Producers =>
-        _producers.All.Select(
-            each => new KnownProducer(each.ProducerId, each.Epoch, each.LastSequence, each.LastWriteMs, each.TransactionStart));
+    public IEnumerable<KnownProducer> Producers => _producers.All.Select(each => each.Describe());
 
     /// <summary>First offset of the oldest open transaction; <see cref="Offset.None"/> when none is open.</summary>
     public Offset FirstOpenTransaction => _producers.FirstOpenTransaction;

@@ -44,6 +44,13 @@ internal sealed class ProducerState(long producerId, short epoch)
         }
     }
 
+    public KnownProducer Describe() => new(ProducerId, Epoch, LastSequence, LastWriteMs, TransactionStart)
+    {
+        LastTimestamp =
+            BatchCount > 0 && _batches[BatchCount - 1] is var last && last.BaseOffset > LastMarkerOffset ? last.Timestamp : LastWriteMs,
+        HasMarker = LastMarkerOffset != Offset.None,
+    };
+
     /// <summary>Whether all of this state comes from batches that a cluster link copied from another cluster, whose producer IDs are
     /// unrelated. Those batches end at <paramref name="copiedEnd"/>.</summary>
     public bool IsBefore(Offset copiedEnd) => copiedEnd > Offset.Zero && TransactionStart == Offset.None && LastMarkerOffset < copiedEnd

@@ -3,6 +3,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Handlers.Records;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.Transactional;
 
@@ -52,13 +53,14 @@ internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProduc
             }
             else if (reply is ProducersListed listed)
             {
+                var needsWriteTime = ClientWorkarounds.NeedsProducerWriteTime(Request.ClientSoftware);
                 _responses[subRequest].ActiveProducers = [.. listed.Producers.Select(producer => new DescribeProducersResponse.ProducerState
                 {
                     ProducerId = producer.ProducerId,
                     ProducerEpoch = producer.Epoch,
                     LastSequence = producer.LastSequence,
-                    LastTimestamp = producer.LastWriteMs,
-                    CoordinatorEpoch = -1,
+                    LastTimestamp = needsWriteTime ? producer.LastWriteMs : producer.LastTimestamp,
+                    CoordinatorEpoch = producer.HasMarker ? 0 : -1,    // tools pass it on to WriteTxnMarkers, which accepts any
                     CurrentTxnStartOffset = producer.TransactionStart.Value,
                 })];
             }
