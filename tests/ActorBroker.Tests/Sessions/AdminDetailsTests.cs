@@ -27,15 +27,29 @@ public sealed class AdminDetailsTests(GroupProtocolTests.SharedNode shared) : IC
     }
 
     [Theory]
-    [InlineData("log.cleanup.policy", "delete", "is cluster-wide")]
-    [InlineData("sasl.enabled.mechanisms", "PLAIN", "cannot be changed while the node runs")]
-    [InlineData("broker.drain", "true", "is not a list")]
-    public async Task Appending_to_a_setting_of_one_broker_names_the_real_reason(string name, string value, string reason)
+    [InlineData("log.cleanup.policy", "delete", "is cluster-wide", ErrorCode.InvalidConfig)]
+    [InlineData("sasl.enabled.mechanisms", "PLAIN", "cannot be changed while the node runs", ErrorCode.InvalidRequest)]
+    [InlineData("broker.drain", "true", "is not a list", ErrorCode.InvalidConfig)]
+    public async Task Appending_to_a_setting_of_one_broker_names_the_real_reason(string name, string value, string reason, ErrorCode error)
     {
         var refused = await AlterAsync(Broker, "1", name, value, Append);
 
-        Assert.Equal(ErrorCode.InvalidConfig, (ErrorCode)refused.ErrorCode);
+        Assert.Equal(error, (ErrorCode)refused.ErrorCode);
         Assert.Contains(reason, refused.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("share.auto.offset.reset", "earliest", "latest")]
+    [InlineData("consumer.session.timeout.ms", "50000", "45000")]
+    public async Task A_group_setting_has_its_default_as_a_synonym(string name, string value, string fallback)
+    {
+        Assert.Equal(0, (await AlterAsync(Group, "configured", name, value)).ErrorCode);
+        var request = new DescribeConfigsRequest { IncludeSynonyms = true };
+        request.Resources.Add(new() { ResourceType = Group, ResourceName = "configured", ConfigurationKeys = [name] });
+
+        var synonyms = (await Client.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs[0].Synonyms;
+
+        Assert.Equal([(value, 8), (fallback, 5)], synonyms.Select(synonym => (synonym.Value!, (int)synonym.Source)));
     }
 
     [Fact]

@@ -10,6 +10,29 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class ClusterAdminTests : KafkaKit
 {
     [Fact]
+    public async Task A_reassignment_can_forbid_a_change_of_the_replication_factor()
+    {
+        Lead("t", 1, 1, 1, 1);
+        Change("t", 2, partition => partition with { Placed = [new(1), new(2)] });
+        var request = new AlterPartitionReassignmentsRequest { AllowReplicationFactorChange = false, Topics = [new() { Name = "t" }] };
+        foreach (var (number, replicas) in ((List<int>?[])[[2], [1, 2], [2, 3], null, [1]]).Index())
+        {
+            request.Topics[0].Partitions.Add(new() { PartitionIndex = number, Replicas = replicas });
+        }
+
+        var asked = AskAsync<AlterPartitionReassignmentsResponse>(request, 1);
+        var command = Controller.ExpectMsg<MovePartitions>();
+        Assert.Equal([0, 2, 3], command.Targets.Select(target => target.Partition.Partition));
+        Controller.Reply(new MovesPlanned(command.Id, [null, null, null]));
+
+        var response = await asked;
+        Assert.False(response.AllowReplicationFactorChange);
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.InvalidReplicationFactor, ErrorCode.None, ErrorCode.None, ErrorCode.UnknownTopicOrPartition],
+            response.Responses[0].Partitions.Select(partition => Error(partition.ErrorCode)));
+    }
+
+    [Fact]
     public async Task Reassignments_are_submitted_together_and_get_individual_results()
     {
         Lead("t", 1, 1);
@@ -133,7 +156,7 @@ public sealed class ClusterAdminTests : KafkaKit
     [Theory]
     [InlineData("7", "broker.drain", "true", 0, ErrorCode.InvalidRequest, "there are 1, 2, 3")]
     [InlineData("", "broker.drain", "true", 0, ErrorCode.InvalidConfig, "is for one node: name it")]
-    [InlineData("2", "node.id", "4", 0, ErrorCode.InvalidConfig, "node.id cannot be changed")]
+    [InlineData("2", "node.id", "4", 0, ErrorCode.InvalidRequest, "node.id cannot be changed")]
     [InlineData("2", "broker.drain", "soon", 0, ErrorCode.InvalidConfig, "'soon'")]
     [InlineData("2", "broker.drain", "true", 2, ErrorCode.InvalidConfig, "broker.drain is not a list")]
     [InlineData("2", "leader.replication.throttled.rate", "1k", 0, ErrorCode.InvalidConfig, "'1k' is not a whole number")]

@@ -107,7 +107,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         foreach (var changeable in (string[])["broker.drain", LeaderRate, "log.retention.ms", "log.segment.bytes", "message.max.bytes",
             "min.insync.replicas"])
         {
-            await RefusedAsync(client, NodeResource, ErrorCode.InvalidConfig, changeable, ("log.retention.hours", Set, "1"));
+            await RefusedAsync(client, NodeResource, ErrorCode.InvalidRequest, changeable, ("log.retention.hours", Set, "1"));
         }
 
         Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, "t", ("no.such.setting", Delete, null)));

@@ -99,13 +99,14 @@ public sealed class TopicDefaultTests
         Assert.Contains(
             "retention.ms=soon cannot be used", await RefusedAsync("", ("log.retention.ms", Set, "soon")), StringComparison.Ordinal);
         Assert.Contains("retention.ms is not a list", await RefusedAsync("", ("log.retention.ms", Append, "1")), StringComparison.Ordinal);
-        Assert.Contains("log.dirs cannot be changed", await RefusedAsync("", ("log.dirs", Set, "/tmp")), StringComparison.Ordinal);
+        var readOnly = await RefusedAsync("", ("log.dirs", Set, "/tmp"), ErrorCode.InvalidRequest);
+        Assert.Contains("log.dirs cannot be changed", readOnly, StringComparison.Ordinal);
         Assert.Empty(node.Metadata.Current.TopicDefaults);
 
-        async Task<string?> RefusedAsync(string name, (string, sbyte, string?) change)
+        async Task<string?> RefusedAsync(string name, (string, sbyte, string?) change, ErrorCode error = ErrorCode.InvalidConfig)
         {
             var response = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(NodeResource, name, change), 1)).Responses[0];
-            Assert.Equal(ErrorCode.InvalidConfig, (ErrorCode)response.ErrorCode);
+            Assert.Equal(error, (ErrorCode)response.ErrorCode);
             return response.ErrorMessage;
         }
     }

@@ -96,6 +96,7 @@ public sealed class TopicPageTests
             ? (refused.Results[1].ErrorCode, refused.Results[1].ErrorMessage)
             : (refused.ErrorCode, refused.ErrorMessage);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, (ErrorCode)error);
+        Assert.Equal(error, refused.ErrorCode);
         Assert.Contains("no feature streams.version", message, StringComparison.Ordinal);
     }
 }

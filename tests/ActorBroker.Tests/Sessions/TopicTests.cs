@@ -163,7 +163,7 @@ public sealed class TopicTests
             await using var client = await KafkaClient.ConnectAsync(node);
             await client.CreateTopicAsync("t");
             Assert.Equal(
-                ErrorCode.InvalidTopicException,
+                name == "__cluster_metadata" ? ErrorCode.InvalidRequest : ErrorCode.InvalidTopicException,
                 (ErrorCode)(await client.AskAsync<CreateTopicsResponse>(Create(Topic(name)), 7)).Topics[0].ErrorCode);
             await client.AskAsync<MetadataResponse>(
                 new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = true }, 12);

@@ -95,7 +95,8 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
 
             if (TopicNames.IsInternal(topic.Name))
             {
-                return (ErrorCode.InvalidTopicException, $"{topic.Name} is an internal topic");
+                var error = topic.Name == TopicNames.ClusterMetadata ? ErrorCode.InvalidRequest : ErrorCode.InvalidTopicException;
+                return (error, $"{topic.Name} is an internal topic");
             }
 
             if (topic.Assignments.Count == 0)

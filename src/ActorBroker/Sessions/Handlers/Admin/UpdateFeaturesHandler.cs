@@ -8,8 +8,6 @@ namespace ActorBroker.Sessions.Handlers.Admin;
 /// <summary>Finalizes an upgrade (KIP-584). Kafka's own features stay at the fixed levels of <see cref="Features"/>.</summary>
 internal sealed class UpdateFeaturesHandler() : RequestHandler<UpdateFeaturesRequest>(ApiKey.UpdateFeatures)
 {
-    private const short FirstVersionWithOneError = 2;
-
     protected override void Handle(PendingRequest request, UpdateFeaturesRequest body) => new Operation(request).Start(body);
 
     private sealed class Operation(PendingRequest request) : ControllerOperation(request)
@@ -45,10 +43,7 @@ internal sealed class UpdateFeaturesHandler() : RequestHandler<UpdateFeaturesReq
         {
             var code = (short)(error == ErrorCode.InvalidConfig ? ErrorCode.InvalidUpdateVersion : error);
             (_response.Results[subRequest].ErrorCode, _response.Results[subRequest].ErrorMessage) = (code, message);
-            if (Request.Header.Version >= FirstVersionWithOneError)
-            {
-                (_response.ErrorCode, _response.ErrorMessage) = (code, message);
-            }
+            (_response.ErrorCode, _response.ErrorMessage) = (code, message);
         }
 
         private static string? WhyFixed(UpdateFeaturesRequest.FeatureUpdateKey update) =>

@@ -65,7 +65,7 @@ internal sealed class AlterConfigsOperation(PendingRequest request, IResponse re
 
     private (ErrorCode Error, string Message)? ChangeNode(ResourceChanges resource)
     {
-        if (NodeConfigChange.Read(Request.Node, resource.Name, resource.Changes, replacesAll, out var change) is { } wrong)
+        if (NodeConfigChange.Read(Request, resource.Name, resource.Changes, replacesAll, out var change) is { } wrong)
         {
             return wrong;
         }

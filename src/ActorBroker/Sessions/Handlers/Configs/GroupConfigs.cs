@@ -38,8 +38,8 @@ internal static class GroupConfigs
         var config = settings.Shares.Of(group, image);
         foreach (var setting in ShareGroupSetting.All)
         {
-            var source = own?.Share?.ContainsKey(setting.Name) == true ? ConfigSource.Group : ConfigSource.Default;
-            yield return new NodeSetting(setting.Name, setting.Show(config), source, setting.Type, setting.Documentation, false);
+            var value = own?.Share?.ContainsKey(setting.Name) == true ? setting.Show(config) : null;
+            yield return Setting(setting.Name, value, setting.Show(settings.Shares.Defaults), setting.Type, setting.Documentation);
         }
     }
 
@@ -118,13 +118,15 @@ internal static class GroupConfigs
     private static int? ValueOf(SettingChange change) =>
         change.Operation == SettingOperation.Set && int.TryParse(change.Value, CultureInfo.InvariantCulture, out var value) ? value : null;
 
-    private static NodeSetting Setting(string name, int? own, TimeSpan fallback, string documentation) => new(
-        name,
-        (own ?? Milliseconds(fallback)).ToString(CultureInfo.InvariantCulture),
-        own is null ? ConfigSource.Default : ConfigSource.Group,
-        TopicSettingType.Int,
-        documentation,
-        IsReadOnly: false);
+    private static NodeSetting Setting(string name, int? own, TimeSpan fallback, string documentation) => Setting(
+        name, own?.ToString(CultureInfo.InvariantCulture), Milliseconds(fallback).ToString(CultureInfo.InvariantCulture),
+        TopicSettingType.Int, documentation);
+
+    private static NodeSetting Setting(string name, string? own, string fallback, TopicSettingType type, string documentation) =>
+        own is null
+            ? new(name, fallback, ConfigSource.Default, type, documentation, IsReadOnly: false)
+            : new(name, own, ConfigSource.Group, type, documentation, IsReadOnly: false,
+                [new(ConfigSource.Group, name, own), new(ConfigSource.Default, name, fallback)]);
 
     private static int Milliseconds(TimeSpan time) => (int)time.TotalMilliseconds;
 }

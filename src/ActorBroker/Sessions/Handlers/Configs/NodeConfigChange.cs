@@ -5,6 +5,7 @@ using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.Configs;
 
@@ -26,9 +27,9 @@ internal readonly record struct NodeConfigChange(
     /// <param name="replacesAll">True for AlterConfigs, which resets the dynamic settings that the request omits. <c>broker.drain</c> is
     /// not reset, because Kafka's tools do not know that setting.</param>
     public static (ErrorCode Error, string Message)? Read(
-        NodeServices node, string resource, SettingChange[] configs, bool replacesAll, out NodeConfigChange change)
+        PendingRequest request, string resource, SettingChange[] configs, bool replacesAll, out NodeConfigChange change)
     {
-        var (image, isForAll) = (node.Metadata.Current, resource.Length == 0);
+        var (node, image, isForAll) = (request.Node, request.Node.Metadata.Current, resource.Length == 0);
         change = new NodeConfigChange([], null, [], []) { ReplacesDefaults = replacesAll && isForAll };
         var one = NodeConfigs.Find(image, resource);
         if (one is null && !isForAll)
@@ -63,7 +64,8 @@ internal readonly record struct NodeConfigChange(
                 : $"{config.Name} cannot be changed while the node runs; {NodeConfigs.Changeable}";
             if (wrong is not null)
             {
-                return (ErrorCode.InvalidConfig, wrong);
+                var isReadOnly = !isDynamic && NodeConfigs.DefaultOf(config.Name) is null;
+                return (isReadOnly ? ClientWorkarounds.ReadOnlySettingError(request.ClientSoftware) : ErrorCode.InvalidConfig, wrong);
             }
         }
 
