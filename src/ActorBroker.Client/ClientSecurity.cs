@@ -1,3 +1,4 @@
+using ActorBroker.Client.Tokens;
 using ActorBroker.Kafka.Sasl;
 
 namespace ActorBroker.Client;
@@ -9,8 +10,10 @@ public sealed record ClientSecurity
     /// <summary>Plaintext, without authentication.</summary>
     public static readonly ClientSecurity None = new();
 
+    internal const string Bearer = "OAUTHBEARER";
+    internal const string ExtensionsName = "sasl.oauthbearer.extensions";
+
     private const string Plain = "PLAIN";
-    private const string Bearer = "OAUTHBEARER";
     private static readonly string[] Protocols = ["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"];
 
     /// <summary>Enables TLS, with host name verification.</summary>
@@ -32,11 +35,17 @@ public sealed record ClientSecurity
 
     public string Password { get; init; } = "";
 
-    /// <summary>Provides the token for each <c>OAUTHBEARER</c> authentication.</summary>
+    /// <summary>Provides the token for each <c>OAUTHBEARER</c> authentication, which a connection repeats before its token
+    /// expires.</summary>
     public Func<CancellationToken, Task<string>>? Token { get; init; }
 
+    /// <summary>The SASL extensions that follow the token (KIP-342), each with its terminator.</summary>
+    internal string Extensions { get; private init; } = "";
+
     /// <summary>Reads settings by their librdkafka names: <c>security.protocol</c>, <c>sasl.mechanism</c>, <c>sasl.username</c>,
-    /// <c>sasl.password</c>, <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. Others are
+    /// <c>sasl.password</c>, <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. For <c>OAUTHBEARER</c>,
+    /// <see cref="Token"/> then gets and renews tokens by client credentials: <c>sasl.oauthbearer.token.endpoint.url</c>,
+    /// <c>.client.id</c>, <c>.client.secret</c>, <c>.scope</c>, <c>.extensions</c>, and <c>https.ca.location</c>. Others are
     /// ignored.</summary>
     /// <exception cref="ArgumentException">The settings are inconsistent.</exception>
     public static ClientSecurity Of(IReadOnlyDictionary<string, string> settings) => Of(settings, token: null);
@@ -51,16 +60,23 @@ public sealed record ClientSecurity
         }
 
         var usesSasl = protocol.StartsWith("sasl", StringComparison.Ordinal);
+        var mechanism = usesSasl ? Find("sasl.mechanism") ?? Find("sasl.mechanisms") ?? Scram.NameOf(ScramMechanism.Sha256) : null;
+        if (mechanism == Bearer && token is null && TokenEndpoint.Of(Find) is { } endpoint)
+        {
+            token = TokenProvider.For(endpoint).GetAsync;
+        }
+
         return new ClientSecurity
         {
             UsesTls = protocol.EndsWith("ssl", StringComparison.Ordinal),
             Authorities = Find("ssl.ca.location"),
             Certificate = Find("ssl.certificate.location"),
             CertificateKey = Find("ssl.key.location"),
-            Mechanism = usesSasl ? Find("sasl.mechanism") ?? Find("sasl.mechanisms") ?? Scram.NameOf(ScramMechanism.Sha256) : null,
+            Mechanism = mechanism,
             User = Find("sasl.username") ?? "",
             Password = Find("sasl.password") ?? "",
             Token = token,
+            Extensions = mechanism == Bearer ? EncodeExtensions(Find(ExtensionsName) ?? "") : "",
         }.Checked();
 
         string? Find(string name) => settings.TryGetValue(name, out var value) && value.Length > 0 ? value : null;
@@ -81,7 +97,8 @@ public sealed record ClientSecurity
 
         if (Mechanism == Bearer && Token is null)
         {
-            throw new ArgumentException("authentication with OAUTHBEARER needs a token provider (ClientSecurity.Token)");
+            throw new ArgumentException($"authentication with OAUTHBEARER needs client credentials ({TokenEndpoint.UrlName}, "
+                + ".client.id and .client.secret), or in code a token provider (ClientSecurity.Token)");
         }
 
         return Certificate is null != CertificateKey is null
@@ -90,4 +107,16 @@ public sealed record ClientSecurity
     }
 
     public override string ToString() => $"{(UsesTls ? "TLS" : "no TLS")}{(Mechanism is null ? "" : $", {Mechanism} as {User}")}";
+
+    /// <summary>The token callback for a schema registry without credentials of its own. Only client credentials are shared, and a token
+    /// that TLS protects on its way to the brokers is not sent without it.</summary>
+    internal Func<CancellationToken, Task<string>>? TokenFor(Uri registry) =>
+        TokenProvider.Behind(Token) is not null && (!UsesTls || TokenEndpoint.IsConfidential(registry)) ? Token : null;
+
+    private static string EncodeExtensions(string text) => string.Concat(
+        from pair in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        select pair.Split('=', 2) is [[_, ..] and not "auth" and var name, [_, ..] value]
+            && name.All(char.IsAsciiLetter) && value.All(letter => letter is >= ' ' and <= '~')
+            ? $"{pair}\u0001"
+            : throw new ArgumentException($"{ExtensionsName} must be NAME=VALUE,… in ASCII; a name has only letters, and is not auth"));
 }

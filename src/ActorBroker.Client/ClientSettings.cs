@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using ActorBroker.Client.Tokens;
 using ActorBroker.Client.Wire;
 using ActorBroker.Messages.Configuration;
 using Akka.Actor;
@@ -29,6 +30,9 @@ public sealed record ClientSettings(
     [
         ("protocol", "security.protocol"), ("mechanism", "sasl.mechanism"), ("user", "sasl.username"), ("password", "sasl.password"),
         ("authorities", "ssl.ca.location"), ("certificate", "ssl.certificate.location"), ("certificate-key", "ssl.key.location"),
+        ("oauth.token-endpoint-url", TokenEndpoint.UrlName), ("oauth.client-id", TokenEndpoint.ClientIdName),
+        ("oauth.client-secret", TokenEndpoint.SecretName), ("oauth.scope", TokenEndpoint.ScopeName),
+        ("oauth.extensions", ClientSecurity.ExtensionsName), ("oauth.authorities", TokenEndpoint.AuthoritiesName),
     ];
 
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(24);    // the limit of timers, 2^31 ms
@@ -60,7 +64,7 @@ public sealed record ClientSettings(
         };
     }
 
-    /// <summary>A token provider cannot be expressed in HOCON, so security from the client's setup takes precedence.</summary>
+    /// <summary>A token callback cannot be expressed in HOCON, so security from the client's setup takes precedence.</summary>
     private static ClientSecurity ReadSecurity(ActorSystem system, SettingsReader at)
     {
         const string Key = $"{Path}.security";

@@ -75,7 +75,8 @@ internal sealed class RawConnection : IDisposable
             if (security.UsesTls) StartTls(security);
             if (security.Mechanism is not null)
             {
-                await SaslClient.RunAsync(request => Task.FromResult(Request(request)), security, cancellationToken);
+                var token = await SaslClient.TokenAsync(security, cancellationToken);
+                await SaslClient.RunAsync(request => Task.FromResult(Request(request)), security, token);
             }
         }
         catch (Exception failure) when (failure is IOException or AuthenticationException or ConnectionLostException)

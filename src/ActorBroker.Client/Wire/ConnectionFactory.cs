@@ -15,7 +15,7 @@ internal sealed record ConnectionFactory(
     {
         using var timeout = new CancellationTokenSource(ConnectTimeout, Clock);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, closed);
-        var connection = await KafkaConnection.OpenAsync(Network, address, ClientId, Security, end.Token).ConfigureAwait(false);
+        var connection = await KafkaConnection.OpenAsync(Network, address, ClientId, Security, end.Token, Clock).ConfigureAwait(false);
         connection.Misrouting = new MisroutingDetector(Clock);
         return connection;
     }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Threading.Channels;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Frames;
 using ActorBroker.Kafka.Messages;
@@ -21,9 +22,16 @@ internal sealed class InFlightRequest(IRequest request, bool hasResponse, Action
     /// <summary>As <see cref="KafkaConnection.ResponseBuffer"/>, for this request alone.</summary>
     public Func<int, byte[]>? ResponseBuffer { get; init; }
 
+    /// <summary>The requests that must directly follow this one. No others are written until this channel completes.</summary>
+    public ChannelReader<InFlightRequest>? Sequel { get; init; }
+
     public short Version { get; set; }
 
     public int CorrelationId { get; set; }
+
+    /// <summary>Returns a callback that completes a task.</summary>
+    public static Action<IResponse?, Exception?> Completing<T>(TaskCompletionSource<T> reply) =>
+        (response, failure) => _ = failure is null ? reply.TrySetResult((T)response!) : reply.TrySetException(failure);
 
     public void Written() => done(null, null);
 

@@ -66,9 +66,11 @@ internal sealed class KafkaConnection : IDisposable
     public Task<ConnectionLostException> Ended => _ended.Task;
 
     /// <summary>Connects, negotiates versions, and authenticates if configured.</summary>
+    /// <param name="clock">Times re-authentication; null for the system's.</param>
     /// <exception cref="ConnectionLostException">The connection, handshake or authentication failed.</exception>
     public static async Task<KafkaConnection> OpenAsync(
-        IBrokerNetwork network, BrokerAddress address, string clientId, ClientSecurity security, CancellationToken cancellationToken)
+        IBrokerNetwork network, BrokerAddress address, string clientId, ClientSecurity security, CancellationToken cancellationToken,
+        TimeProvider? clock = null)
     {
         KafkaConnection? connection = null;
         IBrokerSocket? socket = null;
@@ -89,8 +91,13 @@ internal sealed class KafkaConnection : IDisposable
             await connection.NegotiateVersionsAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             if (security.Mechanism is not null)
             {
-                await SaslClient.RunAsync(request => connection.RequestAsync<IResponse>(request), security, cancellationToken)
+                var token = await SaslClient.TokenAsync(security, cancellationToken).ConfigureAwait(false);
+                var lifetime = await SaslClient.RunAsync(request => connection.RequestAsync<IResponse>(request), security, token)
                     .WaitAsync(cancellationToken).ConfigureAwait(false);
+                if (lifetime > TimeSpan.Zero)
+                {
+                    _ = new Reauthentication(connection, clientId, security, clock ?? TimeProvider.System).RunAsync(lifetime);
+                }
             }
 
             return connection;
@@ -120,9 +127,11 @@ internal sealed class KafkaConnection : IDisposable
     /// <param name="clientId">Null for the connection's client ID.</param>
     public void Send(
         IRequest request, Action<IResponse?, Exception?> done, bool hasResponse = true, string? clientId = null,
-        Func<int, byte[]>? responseBuffer = null)
+        Func<int, byte[]>? responseBuffer = null) =>
+        Send(new InFlightRequest(request, hasResponse, done) { ClientId = clientId ?? _clientId, ResponseBuffer = responseBuffer });
+
+    public void Send(InFlightRequest pending)
     {
-        var pending = new InFlightRequest(request, hasResponse, done) { ClientId = clientId ?? _clientId, ResponseBuffer = responseBuffer };
         if (!_toWrite.Writer.TryWrite(pending))
         {
             pending.Fail(_ended.Task.Result);
@@ -136,17 +145,7 @@ internal sealed class KafkaConnection : IDisposable
         where T : IResponse
     {
         var reply = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Send(request, (response, failure) =>
-        {
-            if (failure is null)
-            {
-                reply.TrySetResult((T)response!);
-            }
-            else
-            {
-                reply.TrySetException(failure);
-            }
-        }, clientId: clientId, responseBuffer: responseBuffer);
+        Send(request, InFlightRequest.Completing(reply), clientId: clientId, responseBuffer: responseBuffer);
         return reply.Task;
     }
 
@@ -160,6 +159,19 @@ internal sealed class KafkaConnection : IDisposable
             End(new ConnectionLostException(
                 $"it has returned {error} for {MisroutingDetector.Limit.TotalSeconds} s, so its address may have led to another broker"));
         }
+    }
+
+    /// <summary>Closes the connection, and fails its requests.</summary>
+    public void End(ConnectionLostException why)
+    {
+        if (!_ended.TrySetResult(why))
+        {
+            return;
+        }
+
+        _toWrite.Writer.TryComplete();
+        _socket.Dispose();
+        FailInFlight();
     }
 
     public void Dispose() => End(new ConnectionLostException("the client has closed the connection"));
@@ -182,18 +194,32 @@ internal sealed class KafkaConnection : IDisposable
         Volatile.Write(ref _hasNegotiated, true);
     }
 
-    /// <summary>The write loop: encodes and sends the queued requests, several per socket write.</summary>
     private async Task WriteAsync()
+    {
+        await WriteAsync(_toWrite.Reader).ConfigureAwait(false);
+
+        // Fail the requests that were written or queued while the connection was closing.
+        FailInFlight();
+        while (_toWrite.Reader.TryRead(out var pending))
+        {
+            pending.Fail(_ended.Task.Result);
+        }
+    }
+
+    /// <summary>The write loop: encodes and sends the queued requests, several per socket write.</summary>
+    private async Task WriteAsync(ChannelReader<InFlightRequest> queue)
     {
         List<WireWriter> frames = [];
         List<ReadOnlyMemory<byte>> segments = [];
         List<InFlightRequest> withoutResponse = [];
         try
         {
-            while (await _toWrite.Reader.WaitToReadAsync().ConfigureAwait(false))
+            while (await queue.WaitToReadAsync().ConfigureAwait(false))
             {
-                for (var bytes = 0; bytes < SentAtOnceMax && _toWrite.Reader.TryRead(out var pending);)
+                ChannelReader<InFlightRequest>? sequel = null;
+                for (var bytes = 0; bytes < SentAtOnceMax && sequel is null && queue.TryRead(out var pending);)
                 {
+                    sequel = pending.Sequel;
                     if (Encode(pending) is { } frame)
                     {
                         (pending.HasResponse ? (Action<InFlightRequest>)_inFlight.Enqueue : withoutResponse.Add)(pending);
@@ -213,6 +239,10 @@ internal sealed class KafkaConnection : IDisposable
                 frames.Clear();
                 segments.Clear();
                 withoutResponse.Clear();
+                if (sequel is not null)
+                {
+                    await WriteAsync(sequel).ConfigureAwait(false);
+                }
             }
         }
         catch (IOException cause)
@@ -220,13 +250,6 @@ internal sealed class KafkaConnection : IDisposable
             var why = Lost(cause);
             withoutResponse.ForEach(pending => pending.Fail(why));
             End(why);
-        }
-
-        // Fail the requests that were written or queued while the connection was closing.
-        FailInFlight();
-        while (_toWrite.Reader.TryRead(out var pending))
-        {
-            pending.Fail(_ended.Task.Result);
         }
     }
 
@@ -330,18 +353,6 @@ internal sealed class KafkaConnection : IDisposable
             : Volatile.Read(ref _hasServed) ? Closed
             : Starting;
         return new ConnectionLostException(reason, isPermanent: cause is InvalidResponseException && !hasNegotiated, cause);
-    }
-
-    private void End(ConnectionLostException why)
-    {
-        if (!_ended.TrySetResult(why))
-        {
-            return;
-        }
-
-        _toWrite.Writer.TryComplete();
-        _socket.Dispose();
-        FailInFlight();
     }
 
     private void FailInFlight()

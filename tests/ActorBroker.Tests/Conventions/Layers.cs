@@ -29,8 +29,8 @@ public static class Layers
     {
         ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration",
             "DeadLetters", "Doctor", "Top", "Lineage", "Erasure", "Completion"],
-        ["ActorBroker.Client"] = ["Errors", "Serialization", "Telemetry", "Groups", "Wire", "Cluster", "Admin", "Keys", "Links",
-            "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
+        ["ActorBroker.Client"] = ["Errors", "Serialization", "Telemetry", "Groups", "Tokens", "Wire", "Cluster", "Admin", "Keys",
+            "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] =
             ["Codecs", "Columnar", "Text", "Running", "Verification", "Capture", "Files", "Http", "Postgres", "MySql", "Lake", "Mirror",
                 "Search", "Sql", "Stores", "Redis", "MongoDb", "Testing"],

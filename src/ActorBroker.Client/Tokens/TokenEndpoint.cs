@@ -1,0 +1,120 @@
+using System.Net;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using Duende.IdentityModel.Client;
+
+namespace ActorBroker.Client.Tokens;
+
+/// <summary>An identity provider's token endpoint, and the client credentials for it (RFC 6749, section 4.4).</summary>
+/// <param name="Authorities">PEM file with the CAs trusted for the URL; null for the system's.</param>
+internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, string? Scope, string? Authorities)
+{
+    public const string UrlName = "sasl.oauthbearer.token.endpoint.url";
+    public const string ClientIdName = "sasl.oauthbearer.client.id";
+    public const string SecretName = "sasl.oauthbearer.client.secret";
+    public const string ScopeName = "sasl.oauthbearer.scope";
+    public const string AuthoritiesName = "https.ca.location";
+
+    public static readonly string[] Names = [UrlName, ClientIdName, SecretName, ScopeName, AuthoritiesName];
+
+    private const int ReasonLengthMax = 300;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>For a response without <c>expires_in</c>, which is optional.</summary>
+    private static readonly TimeSpan AssumedLifetime = TimeSpan.FromMinutes(1);
+
+    /// <param name="find">Returns a setting by its librdkafka name, or null.</param>
+    /// <returns>Null if no endpoint is set.</returns>
+    /// <exception cref="ArgumentException">A setting is missing or invalid.</exception>
+    public static TokenEndpoint? Of(Func<string, string?> find)
+    {
+        if (find(UrlName) is not { } text)
+        {
+            return null;
+        }
+
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || !IsConfidential(url) || url.UserInfo.Length > 0)
+        {
+            throw new ArgumentException($"{UrlName} must be an https URL without credentials. Only a loopback address may use http");
+        }
+
+        // librdkafka's "probe" stands for the system's CAs.
+        var authorities = find(AuthoritiesName) is { } file and not "probe" ? file : null;
+        return new(url, Required(ClientIdName), Required(SecretName), find(ScopeName), authorities);
+
+        string Required(string name) => find(name) ?? throw new ArgumentException($"{name} is missing: {UrlName} needs it");
+    }
+
+    /// <summary>Whether the network cannot read what is sent to a URL.</summary>
+    public static bool IsConfidential(Uri url) => url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true };
+
+    /// <exception cref="TokenException">The provider is unreachable, or has refused.</exception>
+    public async Task<(string Token, TimeSpan Lifetime)> RequestAsync()
+    {
+        // A redirect would send the request to a host that the settings do not name.
+        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = { CertificateChainPolicy = ReadPolicy() } };
+        using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = ByteSizes.MiB };
+        using var request =
+            new ClientCredentialsTokenRequest { RequestUri = Url, ClientId = ClientId, ClientSecret = Secret, Scope = Scope };
+        var response = await http.RequestClientCredentialsTokenAsync(request).ConfigureAwait(false);
+        using var message = response.HttpResponse;
+        if (message is null)
+        {
+            throw response.Exception switch
+            {
+                OperationCanceledException => Failure($"no response within {Timeout.TotalSeconds} s", isPermanent: false),
+                { InnerException: AuthenticationException tls } =>
+                    Failure($"{tls.GetBaseException().Message.TrimEnd('.')}; a private CA belongs in {AuthoritiesName}", isPermanent: true),
+                var cause => Failure($"{cause?.GetBaseException().Message}", isPermanent: false),
+            };
+        }
+
+        var isJson = response.Json?.ValueKind == JsonValueKind.Object;
+        if (message.IsSuccessStatusCode && isJson && response.AccessToken is [_, ..] token
+            && !token.AsSpan().ContainsAnyExceptInRange('!', '~'))
+        {
+            return (token, response.ExpiresIn > 0 ? TimeSpan.FromSeconds(response.ExpiresIn) : AssumedLifetime);
+        }
+
+        // Only OAuth's error fields are shown: the rest of a body may hold a token.
+        var error = isJson && response.TryGet("error") is { } code ? Excerpt($"{code}: {response.ErrorDescription}") : null;
+        var isTransient = message.StatusCode
+            is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests;
+        var remedy = isTransient ? ""
+            : error is null || message.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed ? $"; check {UrlName}"
+            : $"; check {ClientIdName}, .client.secret and .scope";
+        throw Failure($"HTTP {(int)message.StatusCode}, {error ?? "not an OAuth response"}{remedy}", !isTransient);
+    }
+
+    /// <summary>Omits the secret, and the URL's query.</summary>
+    public override string ToString() => $"client {ClientId} at {Url.GetLeftPart(UriPartial.Path)}";
+
+    /// <summary>Reads the file for each request, so that a renewed CA needs no restart.</summary>
+    private X509ChainPolicy? ReadPolicy()
+    {
+        if (Authorities is null)
+        {
+            return null;
+        }
+
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        try
+        {
+            policy.CustomTrustStore.ImportFromPemFile(Authorities);
+            return policy;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw Failure($"{AuthoritiesName} = {Authorities} is not a readable PEM file: {cause.Message}", isPermanent: true);
+        }
+    }
+
+    /// <summary>A provider may quote the request in its error.</summary>
+    private string Excerpt(string text) => string.Concat(text
+        .Replace(Secret, "***", StringComparison.Ordinal).Replace(Uri.EscapeDataString(Secret), "***", StringComparison.Ordinal)
+        .Take(ReasonLengthMax).Select(letter => char.IsControl(letter) ? ' ' : letter)).TrimEnd(' ', ':', '.');
+
+    private TokenException Failure(string why, bool isPermanent) => new($"no token for {this}: {why.TrimEnd('.')}", isPermanent);
+}
