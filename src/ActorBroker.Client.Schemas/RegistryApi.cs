@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Client.Tokens;
 
 namespace ActorBroker.Client.Schemas;
 
@@ -41,9 +42,11 @@ internal sealed class RegistryApi : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestTimeout, TimeSpan.FromMilliseconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.RequestTimeout, TimeSpan.FromDays(1));
         (_timeout, _autoRegisters, Strategy) = (options.RequestTimeout, options.AutoRegister, options.SubjectNameStrategy);
-        _http = handler is null
-            ? new HttpClient(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
-            : new HttpClient(handler, disposeHandler: false);
+        var (token, findClient) = (options.Token, options.FindClient);
+        var bearer = new BearerHandler(
+            url => token ?? findClient?.Invoke()?.Settings.Security.TokenFor(url),
+            handler ?? new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5) });
+        _http = new HttpClient(bearer, disposeHandler: handler is null);
 
         // A registry that accepts connections and never responds must leave time for the others.
         _http.Timeout = _timeout / _urls.Length;
@@ -180,6 +183,10 @@ internal sealed class RegistryApi : IDisposable
                 }
 
                 problem = Describe(status, body);
+            }
+            catch (TokenException refused) when (refused.IsPermanent)
+            {
+                throw Refusal($"Cannot {what}: {refused.Message}.");
             }
             catch (Exception error) when (error is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
             {

@@ -16,7 +16,7 @@ public sealed class SchemaRegistryClient : ISerializerProvider, IDisposable
     {
     }
 
-    /// <param name="handler">Sends the requests, for example with a private CA or a bearer token. The caller disposes it.</param>
+    /// <param name="handler">Sends the requests, for example with a private CA. The caller disposes it.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public SchemaRegistryClient(SchemaRegistryOptions options, HttpMessageHandler? handler = null)
     {

@@ -12,15 +12,16 @@ public static class SchemaRegistryHostingExtensions
 {
     /// <summary>Registers <see cref="SchemaRegistryClient"/> and the health check <c>actorbroker.schema-registry</c>. Generated Avro and
     /// Protobuf classes then need no serializer in their options. <see cref="SchemaRegistryOptions"/> come from the configuration section
-    /// <c>ActorBroker:SchemaRegistry</c>.</summary>
+    /// <c>ActorBroker:SchemaRegistry</c>. Without a user or a token, it uses the client's OAuth client credentials.</summary>
     /// <param name="connectionName">The entry of <c>ConnectionStrings</c> with the registry's URL.</param>
     public static IServiceCollection AddSchemaRegistry(this IServiceCollection services, string connectionName = "schema-registry")
     {
         services.AddOptions<SchemaRegistryOptions>()
-            .Configure<IConfiguration>((options, configuration) =>
+            .Configure<IConfiguration, IServiceProvider>((options, configuration, provider) =>
             {
                 configuration.GetSection("ActorBroker:SchemaRegistry").Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
                 options.Url = configuration.GetConnectionString(connectionName) ?? options.Url;
+                options.FindClient = provider.GetService<BrokerClient>;
             })
             .Validate(
                 options => !string.IsNullOrWhiteSpace(options.Url),

@@ -24,6 +24,10 @@ public sealed class SchemaRegistryOptions
 
     public string? Password { get; set; }
 
+    /// <summary>Provides the bearer token for each request, unless <see cref="User"/> is set. Assign
+    /// <see cref="ClientSecurity.Token"/> to use the client's.</summary>
+    public Func<CancellationToken, Task<string>>? Token { get; set; }
+
     /// <summary>Whether serializers register their schemas. If false, the subject must already have the schema.</summary>
     public bool AutoRegister { get; set; } = true;
 
@@ -31,4 +35,8 @@ public sealed class SchemaRegistryOptions
 
     /// <summary>The timeout of one request, including retries.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Finds the application's client, whose client credentials apply if there are no others. It is called for a request,
+    /// because the configuration of the client's actor system may itself need the registry client.</summary>
+    internal Func<BrokerClient?>? FindClient { get; set; }
 }
