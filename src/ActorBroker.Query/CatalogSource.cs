@@ -29,7 +29,8 @@ internal sealed class CatalogSource : ITableSource
         }
 
         (_clock, RegistryUrl) = (context.Io.Clock, new Uri(root, "..").AbsoluteUri);
-        _http = RegistryAccess.HttpClientOf(ClientConfigFile.Properties(context.Get(SharedOptions.ClientConfig)));
+        _http = RegistryAccess.HttpClientOf(
+            ClientConfigFile.Properties(context.Get(SharedOptions.ClientConfig)), context.Admin.Options.Security);
         (_http.BaseAddress, _http.MaxResponseContentBufferSize) = (root, ResponseBytesMax);
         _http.Timeout = TimeSpan.FromSeconds(context.Get(SharedOptions.Timeout));
     }
@@ -93,6 +94,11 @@ internal sealed class CatalogSource : ITableSource
                 try
                 {
                     using var response = await _http.GetAsync(new Uri(path, UriKind.Relative), ct);
+                    if (response.StatusCode == HttpStatusCode.Unauthorized)
+                    {
+                        throw new CliException($"the catalog {_http.BaseAddress} returned 401: {RegistryAccess.WhyUnauthorized(response)}");
+                    }
+
                     if (!IsTransient(response.StatusCode) || IsLate())
                     {
                         return new(response.StatusCode, await response.Content.ReadAsByteArrayAsync(ct));
@@ -117,9 +123,8 @@ internal sealed class CatalogSource : ITableSource
 
     private CliException FailureOf(Response response)
     {
-        var why = response.Status == HttpStatusCode.Unauthorized
-            ? RegistryAccess.WhyUnauthorized(_http)
-            : (Parse(response.Body)?["error"] as JsonObject)?["message"]?.ToString() ?? "the URL of a node's catalog ends in /iceberg";
+        var why = (Parse(response.Body)?["error"] as JsonObject)?["message"]?.ToString()
+            ?? "the URL of a node's catalog ends in /iceberg";
         return new CliException($"the catalog {_http.BaseAddress} returned {(int)response.Status}: {TextTable.Printable(why)}");
     }
 

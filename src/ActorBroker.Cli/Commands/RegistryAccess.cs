@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
+using ActorBroker.Client.Tokens;
 using Connect::ActorBroker.Connect.Codecs;
 using Connect::ActorBroker.Connect.Schemas;
 
@@ -15,6 +16,7 @@ namespace ActorBroker.Cli.Commands;
 internal static class RegistryAccess
 {
     public const string Hint = "To use a registry over HTTP, give --schema-registry";
+    private const string Inherit = "SASL_OAUTHBEARER_INHERIT";
     private const int ResponseBytesMax = 8 * ByteSizes.MiB;
 
     /// <summary>The query parameters that the tool uses. Their values need no escaping.</summary>
@@ -51,16 +53,18 @@ internal static class RegistryAccess
         var settings = ClientConfigFile.Properties(context.Get(SharedOptions.ClientConfig));
         if ((url ?? settings.GetValueOrDefault("schema.registry.url")?.Split(',')[0]) is not { } text) return BuiltIn(context);
         return Uri.TryCreate($"{text.TrimEnd('/')}/", UriKind.Absolute, out var root) && root is { Scheme: "http" or "https", UserInfo: "" }
-            ? (request, ct) => SendAsync(root, settings, request, ct)
+            ? (request, ct) => SendAsync(root, settings, context.Admin.Options.Security, request, ct)
             : throw new UsageException(
                 "the schema registry's URL must begin with http:// or https://; " +
                 "credentials go into the client config as basic.auth.user.info");
     }
 
     /// <summary>A client with the HTTP credentials and certificate authorities of the client config.</summary>
-    public static HttpClient HttpClientOf(Dictionary<string, string> settings)
+    public static HttpClient HttpClientOf(Dictionary<string, string> settings, ClientSecurity security)
     {
-        var http = new HttpClient(Handler(Setting("schema.registry.ssl.ca.location") ?? Setting("ssl.ca.location")));
+        var http = new HttpClient(new BearerHandler(
+            url => Setting(ClientConfigFile.BearerSource) == Inherit ? security.Token : security.TokenFor(url),
+            Handler(Setting("schema.registry.ssl.ca.location") ?? Setting("ssl.ca.location"))));
         if ((Setting("schema.registry.basic.auth.user.info") ?? Setting("basic.auth.user.info")) is { } credentials)
         {
             http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials)));
@@ -72,9 +76,13 @@ internal static class RegistryAccess
     }
 
     /// <summary>The remedy for status 401.</summary>
-    public static string WhyUnauthorized(HttpClient http) => http.DefaultRequestHeaders.Authorization is null
-        ? "set basic.auth.user.info=USER:PASSWORD in the client config"
-        : "wrong user or password in basic.auth.user.info of the client config";
+    public static string WhyUnauthorized(HttpResponseMessage response) => response.RequestMessage?.Headers.Authorization?.Scheme switch
+    {
+        null => "set basic.auth.user.info=USER:PASSWORD in the client config, "
+            + $"or {ClientConfigFile.BearerSource}={Inherit} to send its OAUTHBEARER token",
+        BearerHandler.Scheme => "it refuses the token: see its log, or set basic.auth.user.info=USER:PASSWORD in the client config",
+        _ => "wrong user or password in basic.auth.user.info of the client config",
+    };
 
     /// <summary>Explains why a request got no response. Adds a hint about HTTPS, because a TLS port closes a plaintext connection without
     /// responding.</summary>
@@ -109,7 +117,7 @@ internal static class RegistryAccess
     }
 
     private static async Task<RegistryAnswer> SendAsync(
-        Uri root, Dictionary<string, string> settings, RegistryRequest request, CancellationToken ct)
+        Uri root, Dictionary<string, string> settings, ClientSecurity security, RegistryRequest request, CancellationToken ct)
     {
         var path = string.Join('/', request.Path.Select(Uri.EscapeDataString));
         var query = string.Join('&', from name in QueryNames where request.Query(name) is not null select $"{name}={request.Query(name)}");
@@ -122,11 +130,11 @@ internal static class RegistryAccess
 
         try
         {
-            using var http = HttpClientOf(settings);
+            using var http = HttpClientOf(settings, security);
             http.MaxResponseContentBufferSize = ResponseBytesMax;
             using var response = await http.SendAsync(message, ct);
             return (int)response.StatusCode == 401
-                ? throw new CliException($"the schema registry {root} responds with 401: {WhyUnauthorized(http)}")
+                ? throw new CliException($"the schema registry {root} responds with 401: {WhyUnauthorized(response)}")
                 : new((int)response.StatusCode, Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(ct)));
         }
         catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException)

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Tokens;
 
 namespace ActorBroker.Cli.Input;
 
@@ -6,12 +7,12 @@ namespace ActorBroker.Cli.Input;
 /// line.</summary>
 internal static class ClientConfigFile
 {
+    /// <summary>The property of Confluent's registry clients that chooses their token.</summary>
+    public const string BearerSource = "bearer.auth.credentials.source";
+
     private const string Variable = "ACTORBROKER_CLIENT_CONFIG";
 
     private const string Brokers = "bootstrap.servers";
-
-    /// <summary>The property of Kafka's Java client (KIP-768).</summary>
-    private const string TokenAddress = "sasl.oauthbearer.token.endpoint.url";
 
     private static readonly string[] TlsFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
 
@@ -19,10 +20,10 @@ internal static class ClientConfigFile
     /// misspellings of the CA locations.</summary>
     private static readonly string[] Known =
     [
-        Brokers, TokenAddress, JavaProperties.Jaas, .. TlsFiles, "security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username",
+        Brokers, JavaProperties.Jaas, .. TlsFiles, "security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username",
         "sasl.password", "ssl.truststore.location", "ssl.truststore.type", "ssl.keystore.location", "ssl.keystore.type", "ssl.crl.location",
         "schema.registry.url", "schema.registry.ssl.ca.location", "schema.registry.ssl.crl.location", "basic.auth.user.info",
-        "schema.registry.basic.auth.user.info",
+        "schema.registry.basic.auth.user.info", BearerSource, ClientSecurity.ExtensionsName, .. TokenEndpoint.Names,
     ];
 
     /// <param name="path">Null for the file that the environment names, if any.</param>
@@ -50,7 +51,7 @@ internal static class ClientConfigFile
                 }
             }
 
-            var security = ClientSecurity.Of(settings, TokenOf(settings));
+            var security = ClientSecurity.Of(settings, FileTokenOf(settings));
             if (security.UsesTls && TlsFiles.FirstOrDefault(name => IsMissing(settings, name)) is { } missing)
             {
                 throw new CliException($"{path}: {missing}={settings[missing]}: no such file in the working directory, or beside this one");
@@ -60,8 +61,8 @@ internal static class ClientConfigFile
         }
         catch (Exception cause) when (cause is ArgumentException or IOException or UnauthorizedAccessException)
         {
-            var hint = settings.ContainsKey(JavaProperties.Jaas) && !settings.ContainsKey("sasl.username")
-                ? ". Java's sasl.jaas.config is not read beyond its options username and password"
+            var hint = settings.ContainsKey(JavaProperties.Jaas) && !JavaProperties.HasCredentials(settings)
+                ? ". Java's sasl.jaas.config is not read beyond its options username and password, or clientId and clientSecret"
                 : "";
             throw new CliException($"{path}: {cause.Message}{hint}");
         }
@@ -90,7 +91,8 @@ internal static class ClientConfigFile
         }
 
         JavaProperties.Translate(settings);
-        foreach (var name in TlsFiles.Append("schema.registry.ssl.ca.location").Where(name => IsMissing(settings, name)))
+        string[] files = [.. TlsFiles, "schema.registry.ssl.ca.location", TokenEndpoint.AuthoritiesName];
+        foreach (var name in files.Where(name => IsMissing(settings, name)))
         {
             // Like librdkafka, the tool looks in the working directory first. The file is not there, so try the config file's directory.
             if (Path.Combine(Path.GetDirectoryName(Path.GetFullPath(path!))!, settings[name]) is var beside && File.Exists(beside))
@@ -105,11 +107,12 @@ internal static class ClientConfigFile
     private static bool IsMissing(Dictionary<string, string> settings, string name) =>
         settings.GetValueOrDefault(name) is [_, ..] file && !File.Exists(file);
 
-    /// <summary>The file is read for each authentication, because an external process replaces the token before it expires.</summary>
-    private static Func<CancellationToken, Task<string>>? TokenOf(Dictionary<string, string> settings) =>
-        (settings.GetValueOrDefault("sasl.mechanism") ?? settings.GetValueOrDefault("sasl.mechanisms")) != "OAUTHBEARER" ? null
-        : Uri.TryCreate(settings.GetValueOrDefault(TokenAddress), UriKind.Absolute, out var address) && address.IsFile
-            && File.Exists(address.LocalPath)
-            ? async cancel => (await File.ReadAllTextAsync(address.LocalPath, cancel)).Trim()
-            : throw new ArgumentException($"authentication with OAUTHBEARER needs a file with a token: {TokenAddress}=file:///PATH");
+    /// <summary>As in Kafka's Java client (KIP-768), the endpoint may be a file. It is read for each authentication, because an external
+    /// process replaces the token before it expires.</summary>
+    private static Func<CancellationToken, Task<string>>? FileTokenOf(Dictionary<string, string> settings) =>
+        (settings.GetValueOrDefault("sasl.mechanism") ?? settings.GetValueOrDefault("sasl.mechanisms")) != ClientSecurity.Bearer
+            || !Uri.TryCreate(settings.GetValueOrDefault(TokenEndpoint.UrlName), UriKind.Absolute, out var address) || !address.IsFile
+            ? null
+        : File.Exists(address.LocalPath) ? async cancel => (await File.ReadAllTextAsync(address.LocalPath, cancel)).Trim()
+        : throw new ArgumentException($"{TokenEndpoint.UrlName}: there is no file {address.LocalPath} with a token");
 }

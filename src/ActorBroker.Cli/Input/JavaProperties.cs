@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Client;
+using ActorBroker.Client.Tokens;
 
 namespace ActorBroker.Cli.Input;
 
@@ -6,6 +8,19 @@ namespace ActorBroker.Cli.Input;
 internal static partial class JavaProperties
 {
     public const string Jaas = "sasl.jaas.config";
+    private const string ExtensionPrefix = "extension_";
+
+    private static readonly Dictionary<string, string> JaasNames = new()
+    {
+        ["username"] = "sasl.username",
+        ["password"] = "sasl.password",
+        ["clientId"] = TokenEndpoint.ClientIdName,
+        ["clientSecret"] = TokenEndpoint.SecretName,
+        ["scope"] = TokenEndpoint.ScopeName,
+    };
+
+    public static bool HasCredentials(Dictionary<string, string> settings) =>
+        settings.ContainsKey("sasl.username") || settings.ContainsKey(TokenEndpoint.ClientIdName);
 
     /// <summary>Properties that the file has in librdkafka's form are kept.</summary>
     /// <exception cref="ArgumentException">A property has no translation. The message never has a secret.</exception>
@@ -19,22 +34,30 @@ internal static partial class JavaProperties
             settings.TryAdd("ssl.key.location", keystore);
         }
 
+        Alias("sasl.oauthbearer.client.credentials.client.id", TokenEndpoint.ClientIdName);
+        Alias("sasl.oauthbearer.client.credentials.client.secret", TokenEndpoint.SecretName);
         if (!settings.TryGetValue(Jaas, out var jaas) || settings.ContainsKey("sasl.username")) return;
 
         // Backslashes escape twice: in the properties file, and in JAAS's quotes.
+        List<string> extensions = [];
         foreach (Match option in JaasOption().Matches(Unescaped(jaas)))
         {
-            if (option.Groups["name"].Value is "username" or "password")
-            {
-                settings.TryAdd($"sasl.{option.Groups["name"]}", Unescaped(option.Groups["value"].Value));
-            }
+            var (name, value) = (option.Groups["name"].Value, Unescaped(option.Groups["value"].Value));
+            if (JaasNames.TryGetValue(name, out var translated)) settings.TryAdd(translated, value);
+            if (name.StartsWith(ExtensionPrefix, StringComparison.Ordinal)) extensions.Add($"{name[ExtensionPrefix.Length..]}={value}");
         }
 
+        if (extensions.Count > 0) settings.TryAdd(ClientSecurity.ExtensionsName, string.Join(',', extensions));
         if (truststore is not null && settings.ContainsKey("sasl.username") && !settings.ContainsKey("ssl.ca.location"))
         {
             throw new ArgumentException(
                 "ssl.truststore.location is read only with ssl.truststore.type=PEM: " +
                 "convert it with `keytool -list -rfc`, or set ssl.ca.location");
+        }
+
+        void Alias(string java, string name)
+        {
+            if (settings.TryGetValue(java, out var value)) settings.TryAdd(name, value);
         }
 
         bool IsPem(string name) => "PEM".Equals(settings.GetValueOrDefault(name), StringComparison.OrdinalIgnoreCase);

@@ -5,6 +5,7 @@ using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
+using ActorBroker.Client.Tokens;
 
 namespace ActorBroker.Cli.Migration;
 
@@ -63,13 +64,15 @@ internal static class MigrateCommand
     /// <summary>The link settings that correspond to <see cref="SourceConfig"/>.</summary>
     public static Dictionary<string, string?> SourceSettings(CommandContext context)
     {
-        var security = ClientConfigFile.Read(context.Get(SourceConfig) ?? "").Security;
-        return context.Get(SourceConfig) is null ? [] : new()
+        if (context.Get(SourceConfig) is not { } file) return [];
+        var (security, properties) = (ClientConfigFile.Read(file).Security, ClientConfigFile.Properties(file));
+        string[] oauth = security.Mechanism == ClientSecurity.Bearer ? [.. TokenEndpoint.Names, ClientSecurity.ExtensionsName] : [];
+        return new(oauth.ToDictionary(name => name, properties.GetValueOrDefault))
         {
             ["security.protocol"] = (security.Mechanism is null ? "" : "sasl_") + (security.UsesTls ? "ssl" : "plaintext"),
             ["sasl.mechanism"] = security.Mechanism,
-            ["sasl.username"] = security.Mechanism is null ? null : security.User,
-            ["sasl.password"] = security.Mechanism is null ? null : security.Password,
+            ["sasl.username"] = security.Mechanism is null or ClientSecurity.Bearer ? null : security.User,
+            ["sasl.password"] = security.Mechanism is null or ClientSecurity.Bearer ? null : security.Password,
             ["ssl.ca.location"] = security.Authorities,
             ["ssl.certificate.location"] = security.Certificate,
             ["ssl.key.location"] = security.CertificateKey,

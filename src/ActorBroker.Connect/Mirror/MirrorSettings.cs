@@ -7,8 +7,17 @@ namespace ActorBroker.Connect.Mirror;
 /// <summary>The source cluster of a mirror, and the topics and groups to copy.</summary>
 internal sealed class MirrorSettings(ConnectorContext context)
 {
-    private static readonly string[] AuthenticationTexts = ["security.protocol", "sasl.mechanism", "sasl.username"];
-    private static readonly string[] AuthenticationFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
+    private const string OAuth = "sasl.oauthbearer";
+    private static readonly string[] AuthenticationTexts =
+    [
+        "security.protocol", "sasl.mechanism", "sasl.username", $"{OAuth}.token.endpoint.url", $"{OAuth}.client.id", $"{OAuth}.scope",
+        $"{OAuth}.extensions",
+    ];
+
+    private static readonly string[] AuthenticationSecrets = ["sasl.password", $"{OAuth}.client.secret"];
+    private static readonly string[] AuthenticationFiles =
+        ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location", "https.ca.location"];
+
     private readonly IReadOnlyList<string> _topics = context.Settings.List("topics") is [_, ..] some ? some : ["*"];
     private readonly IReadOnlyList<string> _excluded = context.Settings.List("exclude");
     private readonly IReadOnlyList<string> _groups = context.Settings.List("groups") is [_, ..] some ? some : ["*"];
@@ -61,11 +70,15 @@ internal sealed class MirrorSettings(ConnectorContext context)
         var given = AuthenticationTexts.ToDictionary(name => name, name => settings.OptionalText(name) ?? "");
 
         // Conceal redacts the secret from the connector's status and errors.
-        given["sasl.password"] = settings.Conceal(settings.OptionalText("sasl.password") ?? "");
+        foreach (var name in AuthenticationSecrets) given[name] = settings.Conceal(settings.OptionalText(name) ?? "");
         foreach (var name in AuthenticationFiles) given[name] = settings.OptionalText(name) is { } file ? settings.SecretPath(file) : "";
+        if (settings.OptionalText("https.ca.location") == "probe") given.Remove("https.ca.location");    // the system's CAs, not a file
+        settings.Choice($"{OAuth}.method", "oidc");    // librdkafka requires it, so copied settings have it
         var security = ClientSecurity.Of(given);
         return security is { Mechanism: null, User.Length: > 0 }
             ? throw settings.Wrong("sasl.username", "needs security.protocol = sasl_ssl or sasl_plaintext")
+            : security.Token is null && given[$"{OAuth}.client.id"].Length > 0
+            ? throw settings.Wrong($"{OAuth}.client.id", "needs sasl.mechanism = OAUTHBEARER, and a security.protocol with SASL")
             : security;
     }
 }
