@@ -109,12 +109,7 @@ public sealed class MigrationTests
 
     private static async Task<string> MigrateAsync(string target, params string[] arguments)
     {
-        var tool = Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll");
-
-        // In this folder, the tool needs the node's runtime configuration, to load one of Akka's dependencies from ASP.NET Core.
-        var runtime = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.runtimeconfig.json");
-        var (exitCode, output) = await ChildProcess.RunAsync(
-            "dotnet", ["exec", "--runtimeconfig", runtime, tool, "migrate", .. arguments, "-b", target, "--timeout", "120"], TimeLimit);
+        var (exitCode, output) = await Tool.RunAsync(["migrate", .. arguments, "-b", target, "--timeout", "120"], TimeLimit);
         Assert.True(exitCode == 0, output);
         return output;
     }
