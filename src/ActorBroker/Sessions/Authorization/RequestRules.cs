@@ -23,14 +23,23 @@ internal static class RequestRules
         Unrestricted<ApiVersionsRequest>(ApiKey.ApiVersions),
         Unrestricted<SaslHandshakeRequest>(ApiKey.SaslHandshake),
         Unrestricted<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
+
         // Extension fields need permissions: Scrub controls scrubbing, Rebalance balances by load, and IncludeFigures requests metrics.
+        // An action that is not named here needs Alter on the cluster. The handler filters IncludeClients and the list of the trash.
         new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster)
-            .ForEntireRequest(body => body.Scrub is not null || body.Rebalance == RebalanceOperation.Start
-                ? RequiredPermission.OnCluster(Alter)
-                : body.IncludeFigures || body.Rebalance != RebalanceOperation.None ? RequiredPermission.OnCluster(Describe) : null)
-            .ForEntireRequest(body => body.Trash is not { Action: not TrashNames.List } trash ? null
-                : trash.Topic.Length == 0 ? RequiredPermission.OnCluster(Alter)
-                : On(trash.Action == TrashNames.Purge ? Delete : Read, trash.Topic)),
+            .ForEntireRequest(body => body switch
+            {
+                { Scrub: null, Rebalance: RebalanceOperation.None, IncludeFigures: false } => null,
+                { Scrub: null, Rebalance: RebalanceOperation.None or RebalanceOperation.DryRun } => RequiredPermission.OnCluster(Describe),
+                _ => RequiredPermission.OnCluster(Alter),
+            })
+            .ForEntireRequest(body => body.Trash switch
+            {
+                null or { Action: TrashNames.List } => null,
+                { Action: TrashNames.Open or TrashNames.Read, Topic: [_, ..] topic } => On(Read, topic),
+                { Action: TrashNames.Purge, Topic: [_, ..] topic } => On(Delete, topic),
+                _ => RequiredPermission.OnCluster(Alter),
+            }),
     ];
 
     private static readonly RequestRule[] RecordRules =
