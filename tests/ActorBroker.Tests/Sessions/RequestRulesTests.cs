@@ -14,8 +14,7 @@ using static ActorBroker.Messages.AccessOperation;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Every request type with the permissions that it needs. Each is tried with no permission, with one missing, and with
-/// all.</summary>
+/// <summary>Partial refusals, filters and revocations. The console's AuthorizationTests have each request's permissions.</summary>
 public sealed class RequestRulesTests : KafkaKit
 {
     private const string Principal = "User:ANONYMOUS";
@@ -24,110 +23,6 @@ public sealed class RequestRulesTests : KafkaKit
         ErrorCode.TopicAuthorizationFailed, ErrorCode.GroupAuthorizationFailed, ErrorCode.ClusterAuthorizationFailed,
         ErrorCode.TransactionalIdAuthorizationFailed,
     ];
-
-    private static readonly Row[] Rows =
-    [
-        new(new ApiVersionsRequest(), 3),
-        new(new SaslHandshakeRequest(), 1),
-        new(new SaslAuthenticateRequest(), 1),
-        new(new DescribeClusterRequest { EndpointType = 1 }, 1),
-        new(new DescribeClusterRequest { Rebalance = 1 }, 1, (Describe, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new DescribeClusterRequest { Rebalance = 2 }, 1, (Alter, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new ProduceRequest { Acks = -1, TransactionalId = "x", TopicData = [new() { Name = "t", PartitionData = [new()] }] }, 9,
-            (Write, ResourceKind.TransactionalId, "x"), (Write, ResourceKind.Topic, "t")),
-        new(new FetchRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 11),    // separate tests check Read
-        new(new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new()] }] }, 6, (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 4,
-            (Describe, ResourceKind.Topic, "t")),
-        new(new DeleteRecordsRequest { Topics = [new() { Name = "t", Partitions = [new()] }] }, 2,
-            (AccessOperation.Delete, ResourceKind.Topic, "t")),
-        new(new MetadataRequest { Topics = [new() { Name = "t" }], AllowAutoTopicCreation = false }, 9,
-            (Describe, ResourceKind.Topic, "t")),
-        new(new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true }, 9,
-            (Create, ResourceKind.Topic, "new")),
-        new(new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true }, 9,
-            (Create, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new DescribeTopicPartitionsRequest { Topics = [new() { Name = "t" }] }, 0, (Describe, ResourceKind.Topic, "t")),
-        new(new CreateTopicsRequest { Topics = [new() { Name = "t" }] }, 5, (Create, ResourceKind.Topic, "t")),
-        new(new CreateTopicsRequest { Topics = [new() { Name = "t" }] }, 5, (Create, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new DeleteTopicsRequest { TopicNames = ["t"] }, 4, (AccessOperation.Delete, ResourceKind.Topic, "t")),
-        new(new DeleteTopicsRequest { Topics = [new() { Name = "t" }] }, 6, (AccessOperation.Delete, ResourceKind.Topic, "t")),
-        new(new CreatePartitionsRequest { Topics = [new() { Name = "t" }] }, 2, (Alter, ResourceKind.Topic, "t")),
-        new(new DescribeConfigsRequest
-        {
-            Resources = [new() { ResourceType = 2, ResourceName = "t" }, new() { ResourceType = 4, ResourceName = "1" }],
-        }, 4,
-            (DescribeConfigs, ResourceKind.Topic, "t"), (DescribeConfigs, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new AlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t" }] }, 2,
-            (AlterConfigs, ResourceKind.Topic, "t")),
-        new(new IncrementalAlterConfigsRequest
-        {
-            Resources = [new() { ResourceType = 2, ResourceName = "t" }, new() { ResourceType = 4, ResourceName = "1" }],
-        }, 1,
-            (AlterConfigs, ResourceKind.Topic, "t"), (AlterConfigs, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new DescribeProducersRequest { Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 0, (Read, ResourceKind.Topic, "t")),
-        new(new FindCoordinatorRequest { Key = "g" }, 3, (Describe, ResourceKind.Group, "g")),
-        new(new FindCoordinatorRequest { KeyType = 1, CoordinatorKeys = ["x"] }, 4, (Describe, ResourceKind.TransactionalId, "x")),
-        new(new JoinGroupRequest { GroupId = "g" }, 5, (Read, ResourceKind.Group, "g")),
-        new(new SyncGroupRequest { GroupId = "g" }, 3, (Read, ResourceKind.Group, "g")),
-        new(new HeartbeatRequest { GroupId = "g" }, 3, (Read, ResourceKind.Group, "g")),
-        new(new LeaveGroupRequest { GroupId = "g" }, 2, (Read, ResourceKind.Group, "g")),
-        new(new ShareGroupHeartbeatRequest { GroupId = "g", SubscribedTopicNames = ["t"] }, 1,
-            (Read, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
-        new(new ShareFetchRequest { GroupId = "g" }, 2, (Read, ResourceKind.Group, "g")),
-        new(new ShareAcknowledgeRequest { GroupId = "g" }, 2, (Read, ResourceKind.Group, "g")),
-        new(new ShareGroupDescribeRequest { GroupIds = ["g"] }, 1, (Describe, ResourceKind.Group, "g")),
-        new(new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = "g" }] }, 1, (Describe, ResourceKind.Group, "g")),
-        new(new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t", Partitions = [new()] }] }, 0,
-            (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
-        new(new DeleteShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t" }] }, 0,
-            (AccessOperation.Delete, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
-        new(new ConsumerGroupHeartbeatRequest { GroupId = "g", SubscribedTopicNames = ["t"] }, 0, (Read, ResourceKind.Group, "g"),
-            (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 8,
-            (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
-        new(new OffsetFetchRequest { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 7,
-            (Describe, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 8,
-            (Describe, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
-        new(new OffsetDeleteRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 0,
-            (AccessOperation.Delete, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
-        new(new DescribeGroupsRequest { Groups = ["g"] }, 5, (Describe, ResourceKind.Group, "g")),
-        new(new ConsumerGroupDescribeRequest { GroupIds = ["g"] }, 0, (Describe, ResourceKind.Group, "g")),
-        new(new ListGroupsRequest(), 4),
-        new(new DeleteGroupsRequest { GroupsNames = ["g"] }, 2, (AccessOperation.Delete, ResourceKind.Group, "g")),
-        new(new InitProducerIdRequest { TransactionalId = "x" }, 4, (Write, ResourceKind.TransactionalId, "x")),
-        new(new InitProducerIdRequest { TransactionalId = null }, 4, (IdempotentWrite, ResourceKind.Cluster, AccessRule.ClusterName)),
-        new(new InitProducerIdRequest { TransactionalId = null }, 4, (Write, ResourceKind.Topic, "some")),
-        new(new AddPartitionsToTxnRequest { V3AndBelowTransactionalId = "x", V3AndBelowTopics = [new() { Name = "t", Partitions = [0] }] },
-            3, (Write, ResourceKind.TransactionalId, "x"), (Write, ResourceKind.Topic, "t")),
-        new(new AddOffsetsToTxnRequest { TransactionalId = "x", GroupId = "g" }, 3, (Write, ResourceKind.TransactionalId, "x"),
-            (Read, ResourceKind.Group, "g")),
-        new(new EndTxnRequest { TransactionalId = "x" }, 3, (Write, ResourceKind.TransactionalId, "x")),
-        new(new TxnOffsetCommitRequest { TransactionalId = "x", GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 3,
-            (Write, ResourceKind.TransactionalId, "x"), (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
-        new(new DescribeTransactionsRequest { TransactionalIds = ["x"] }, 0, (Describe, ResourceKind.TransactionalId, "x")),
-        new(new ListTransactionsRequest(), 0),
-        OnCluster(
-            new WriteTxnMarkersRequest { Markers = [new() { Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 1, ClusterAction),
-        OnCluster(new ListClientMetricsResourcesRequest(), 1, DescribeConfigs),
-        OnCluster(new DescribeLogDirsRequest { Topics = null }, 4, Describe),
-        OnCluster(new ElectLeadersRequest(), 2, Alter),
-        OnCluster(new AlterPartitionReassignmentsRequest(), 0, Alter),
-        OnCluster(new ListPartitionReassignmentsRequest(), 0, Describe),
-        OnCluster(new DescribeQuorumRequest(), 1, Describe),
-        OnCluster(new UpdateFeaturesRequest(), 1, Alter),
-        OnCluster(new UnregisterBrokerRequest(), 0, Alter),
-        OnCluster(new DescribeClientQuotasRequest(), 1, DescribeConfigs),
-        OnCluster(new AlterClientQuotasRequest { Entries = [new()] }, 1, AlterConfigs),
-        OnCluster(new DescribeUserScramCredentialsRequest(), 0, Describe),
-        OnCluster(new AlterUserScramCredentialsRequest { Deletions = [new()] }, 0, Alter),
-        OnCluster(new DescribeAclsRequest(), 2, Describe),
-        OnCluster(new CreateAclsRequest { Creations = [new()] }, 2, Alter),
-        OnCluster(new DeleteAclsRequest { Filters = [new()] }, 2, Alter),
-    ];
-
-    public static TheoryData<int> All => [.. Enumerable.Range(0, Rows.Length)];
 
     [Fact]
     public async Task Metadata_v13_refuses_a_topic_without_a_top_level_error()
@@ -167,25 +62,6 @@ public sealed class RequestRulesTests : KafkaKit
         shares.Reply(new ShareSessionAdvanced(id, null, [new(new(Image.Topic("t")!.Id, 0), shares, IsFetched: true)]));
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error((await asked).Responses[0].Partitions[0].ErrorCode));
-    }
-
-    /// <summary>A new request type must declare its permissions here too.</summary>
-    [Fact]
-    public void Every_request_type_is_covered() => Assert.Equal(
-        ApiVersions.Served.Keys.Order(), Rows.Select(row => row.Request.Api).Distinct().Order());
-
-    [Theory]
-    [MemberData(nameof(All))]
-    public async Task Request_is_served_only_with_all_required_permissions(int index)
-    {
-        var row = Rows[index];
-        Topic("t");
-        Assert.True(await IsServedAsync(row, row.Needs), $"{row.Request.Api} was refused with {string.Join(", ", row.Needs)}");
-        for (var missing = 0; missing < row.Needs.Length; missing++)
-        {
-            var others = row.Needs.Where((_, i) => i != missing).Append((DescribeConfigs, ResourceKind.Group, "other")).ToArray();
-            Assert.False(await IsServedAsync(row, others), $"{row.Request.Api} was served whole without {row.Needs[missing]}");
-        }
     }
 
     /// <summary>Resources that were not requested by name are filtered out, not rejected.</summary>
@@ -395,9 +271,6 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.Equal((ErrorCode.TopicAuthorizationFailed, 0), (Error(group.ErrorCode), group.Members.Count));
     }
 
-    private static Row OnCluster(IRequest request, short version, AccessOperation operation) =>
-        new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
-
     /// <returns>Whether the request reached the handler with nothing rejected.</returns>
     private async Task<bool> IsServedAsync(Row row, (AccessOperation, ResourceKind, string)[] permissions)
     {
@@ -431,8 +304,7 @@ public sealed class RequestRulesTests : KafkaKit
         return connection;
     }
 
-    private sealed record Row(
-        IRequest Request, short Version, params (AccessOperation Operation, ResourceKind Resource, string Name)[] Needs);
+    private sealed record Row(IRequest Request, short Version);
 
     /// <summary>A stub for the handler of one API key.</summary>
     private sealed class StubHandler(ApiKey key, short min, short max, Func<IRequest, IResponse> response) : RequestHandler(key, min, max)

@@ -22,7 +22,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     private const string Quota = """{"entity": {"user": "walked"}, "limits": {"producer_byte_rate": 100000}}""";
 
     /// <summary>Each route with a valid request and the permissions that it must need. These repeat the route table on purpose.</summary>
-    private static readonly (string Route, string Path, string? Body, string Permissions)[] RouteCases =
+    internal static readonly (string Route, string Path, string? Body, string Permissions)[] RouteCases =
     [
         ("CreateTopics", "topics/w", "{}", "Create Topic w"),
         ("DescribeTopic", "topics/w", null, "Describe Topic w"),
@@ -68,22 +68,11 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     ];
 
     /// <summary>Routes that need no permission, and show only what the caller may see.</summary>
-    private static readonly string[] Lists =
+    internal static readonly string[] Lists =
     [
         "session", "overview", "health", "topics", "groups", "dead-letters", "streams", "connectors", "events", "links", "lineage",
         "schemas", "trash",
     ];
-
-    [Fact]
-    public void Every_route_is_covered()
-    {
-        var others = RouteTable.All.Where(route => !RouteCases.Any(step => step.Route == route.Name)).ToLookup(route => route.IsPublic);
-
-        Assert.Equal(["OpenApi", "DescribeSignOn", "LogIn", "LogOut"], others[true].Select(route => route.Name));
-        Assert.Equal(
-            [.. Lists.Select(path => ("GET", path)), ("POST", "trash/{entry}/restore"), ("DELETE", "trash/{entry}")],
-            others[false].Select(route => (route.Method, route.Path)));
-    }
 
     [Fact]
     public async Task Restoring_needs_Read_on_the_old_topic_and_purging_needs_Delete()
@@ -110,11 +99,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     public async Task Each_route_needs_exactly_its_permissions_and_changes_are_audited()
     {
         var cluster = await fixture.SecuredAsync();
-        foreach (var topic in new[] { "w2", "w-members", DeadLetters, $"{DeadLetters}.replayed" }) await cluster.CreateAsync(topic);
-        await KeyTests.CreateIndexedAsync(cluster, "w-keys");
-        await cluster.SendAsync(Record(DeadLetters, "k", "v"));
-        await new ConnectorCatalog(cluster.Client)
-            .PutAsync(new("w", "files", new Dictionary<string, string>()) { Goal = ConnectorGoal.Pause });
+        await PrepareRouteCasesAsync(cluster);
         using var walker = await UserAsync(cluster, "walker");
         using var anonymous = new ConsoleClient(cluster.Address);
         var routes = RouteTable.All.ToDictionary(route => route.Name);
@@ -162,18 +147,8 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     public async Task Lists_have_only_what_the_caller_may_see()
     {
         var cluster = await fixture.SecuredAsync();
-        foreach (var topic in new[] { "shown", "hidden", "hidden-members", "hidden-dead-letters" }) await cluster.CreateAsync(topic);
-        await cluster.CreateAsync("hidden-deleted");
-        await cluster.Admin.DeleteTopicAsync("hidden-deleted");
-        await cluster.SendAsync(Record("shown", null, "a"), Record("hidden", null, "b"));
-        Dictionary<TopicPartition, Offset> offsets = new() { [new("shown", 0)] = Offset.Zero, [new("hidden", 0)] = Offset.Zero };
-        await cluster.Admin.AlterGroupOffsetsAsync("shown", offsets);
-        await cluster.Admin.AlterGroupOffsetsAsync("hidden", offsets);
-        await new ConnectorCatalog(cluster.Client, "others").PutAsync(new("hidden", "link", new Dictionary<string, string>()));
-        await using var consumer = cluster.Client.CreateConsumer<string, string>(new() { GroupId = "hidden-reader" });
-        consumer.Subscribe("hidden");
+        await using var hidden = await CreateHiddenAsync(cluster);
         using var administrator = new ConsoleClient(cluster.Address, Administrator);
-        await administrator.SendAsync("POST", "schemas/hidden-value", Schema);
         using var user = await UserAsync(cluster, "narrow", "Describe Topic shown", "Describe Group shown", "Describe Cluster");
 
         foreach (var list in Lists.Except(["session"]).Concat(["placement", "groups/shown", "groups?topic=shown"]))
@@ -248,6 +223,33 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
         Assert.True(throttled.Headers.RetryAfter?.Delta >= TimeSpan.FromSeconds(1));
     }
 
+    internal static async Task PrepareRouteCasesAsync(TestCluster cluster)
+    {
+        foreach (var topic in new[] { "w2", "w-members", DeadLetters, $"{DeadLetters}.replayed" }) await cluster.CreateAsync(topic);
+        await KeyTests.CreateIndexedAsync(cluster, "w-keys");
+        await cluster.SendAsync(Record(DeadLetters, "k", "v"));
+        await new ConnectorCatalog(cluster.Client)
+            .PutAsync(new("w", "files", new Dictionary<string, string>()) { Goal = ConnectorGoal.Pause });
+    }
+
+    /// <summary>Puts something named "hidden" into each of the <see cref="Lists"/>.</summary>
+    internal static async Task<IAsyncDisposable> CreateHiddenAsync(TestCluster cluster)
+    {
+        foreach (var topic in new[] { "shown", "hidden", "hidden-members", "hidden-dead-letters" }) await cluster.CreateAsync(topic);
+        await cluster.CreateAsync("hidden-deleted");
+        await cluster.Admin.DeleteTopicAsync("hidden-deleted");
+        await cluster.SendAsync(Record("shown", null, "a"), Record("hidden", null, "b"));
+        Dictionary<TopicPartition, Offset> offsets = new() { [new("shown", 0)] = Offset.Zero, [new("hidden", 0)] = Offset.Zero };
+        await cluster.Admin.AlterGroupOffsetsAsync("shown", offsets);
+        await cluster.Admin.AlterGroupOffsetsAsync("hidden", offsets);
+        await new ConnectorCatalog(cluster.Client, "others").PutAsync(new("hidden", "link", new Dictionary<string, string>()));
+        using var administrator = new ConsoleClient(cluster.Address, Administrator);
+        await administrator.SendAsync("POST", "schemas/hidden-value", Schema);
+        var consumer = cluster.Client.CreateConsumer<string, string>(new() { GroupId = "hidden-reader" });
+        consumer.Subscribe("hidden");
+        return consumer;
+    }
+
     /// <param name="permissions">Such as <c>Read Topic orders</c>.</param>
     internal static async Task<ConsoleClient> UserAsync(TestCluster cluster, string user, params string[] permissions)
     {
@@ -256,7 +258,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
         return new ConsoleClient(cluster.Address, user);
     }
 
-    private static AccessRule Rule(string user, string permission)
+    internal static AccessRule Rule(string user, string permission)
     {
         var words = permission.Split(' ');
         var name = words.ElementAtOrDefault(2) ?? AccessRule.ClusterName;
@@ -267,7 +269,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
 
     /// <summary>ACLs that must not suffice: all operations on another resource, and those on this one that do not imply the required
     /// one.</summary>
-    private static IEnumerable<AccessRule> WrongFor(AccessRule permission) => AccessRule.OperationsOn(permission.Resource)
+    internal static IEnumerable<AccessRule> WrongFor(AccessRule permission) => AccessRule.OperationsOn(permission.Resource)
         .Where(other => other != permission.Operation && permission.Operation switch
         {
             AccessOperation.Describe =>
