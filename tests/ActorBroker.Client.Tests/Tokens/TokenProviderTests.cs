@@ -32,7 +32,7 @@ public sealed class TokenProviderTests
         Assert.Equal(("t1", "t1", "t2"), (await GetAfterAsync(0), await GetAfterAsync(49), await GetAfterAsync(1)));
 
     [Fact]
-    public async Task During_an_outage_the_token_is_used_until_it_expires_and_requests_are_paced()
+    public async Task During_an_outage_the_token_is_used_until_it_expires_and_requests_are_limited()
     {
         await GetAfterAsync(0);
         _response = Task.FromException(new TokenException("down", isPermanent: false));
