@@ -20,7 +20,7 @@ internal sealed class BrokerVersions
         [ApiKey.DeleteTopics] = 5,
         [ApiKey.FindCoordinator] = 3,
         [ApiKey.OffsetFetch] = 7,
-        [ApiKey.OffsetCommit] = 8,
+        [ApiKey.OffsetCommit] = 9,    // Kafka refuses an earlier one from a KIP-848 member
         [ApiKey.AddPartitionsToTxn] = 3,    // later ones are for brokers
     };
 

@@ -141,8 +141,12 @@ internal static class CoordinatorRequests
                 (topic, parts) => new OffsetCommitRequest.OffsetCommitRequestTopic { Name = topic, Partitions = parts }),
         }).ConfigureAwait(false);
         var outcomes = response.Topics.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex);
-        return [.. request.Offsets.Select(
-            offset => outcomes.GetValueOrDefault(offset.Partition)?.ErrorCode ?? (short)ErrorCode.UnknownServerError)];
+        return [.. request.Offsets.Select(offset => outcomes.GetValueOrDefault(offset.Partition)?.ErrorCode switch
+        {
+            // A member whose group is gone must join again, as earlier versions of the request tell it.
+            (short)ErrorCode.GroupIdNotFound when request.Generation >= 0 => (short)ErrorCode.IllegalGeneration,
+            var error => error ?? (short)ErrorCode.UnknownServerError,
+        })];
     }
 
     private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
