@@ -24,7 +24,10 @@ public static class TransactionAdmin
             KafkaErrors.ThrowIf(response.ErrorCode, $"Could not list the transactions of node {node.NodeId}");
             return response.TransactionStates;
         })).ConfigureAwait(false);
+
+        // Kafka also lists the finished transactions that began that long ago.
         return [.. found.SelectMany(transactions => transactions)
+            .Where(transaction => openFor is null || transaction.TransactionState is not ("Empty" or "CompleteCommit" or "CompleteAbort"))
             .OrderBy(transaction => transaction.TransactionalId, StringComparer.Ordinal)
             .Select(
                 transaction => new TransactionSummary(transaction.TransactionalId, transaction.ProducerId, transaction.TransactionState))];
