@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
@@ -34,11 +33,5 @@ internal sealed class TokenCache(TimeProvider clock)
         _users[Hash(token)] = (user, clock.GetTimestamp());
     }
 
-    private static string Hash(string token)
-    {
-        var buffer = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetByteCount(token));
-        var hash = SHA256.HashData(buffer.AsSpan(0, Encoding.UTF8.GetBytes(token, buffer)));
-        ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
-        return Convert.ToBase64String(hash);
-    }
+    private static string Hash(string token) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 }
