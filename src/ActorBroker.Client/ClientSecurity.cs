@@ -61,6 +61,11 @@ public sealed record ClientSecurity
 
         var usesSasl = protocol.StartsWith("sasl", StringComparison.Ordinal);
         var mechanism = usesSasl ? Find("sasl.mechanism") ?? Find("sasl.mechanisms") ?? Scram.NameOf(ScramMechanism.Sha256) : null;
+        if (mechanism is not (null or Bearer) && Find("sasl.username") is null && Find(TokenEndpoint.UrlName) is not null)
+        {
+            throw new ArgumentException($"{TokenEndpoint.UrlName} needs sasl.mechanism={Bearer}, not {mechanism}");
+        }
+
         if (mechanism == Bearer && token is null && TokenEndpoint.Of(Find) is { } endpoint)
         {
             token = TokenProvider.For(endpoint).GetAsync;

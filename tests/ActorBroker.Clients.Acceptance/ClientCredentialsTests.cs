@@ -156,6 +156,9 @@ public sealed class ClientCredentialsTests : IDisposable
             ("https.ca.location", "", "a private CA belongs in https.ca.location"),
             ("https.ca.location", "none.crt", "none.crt is not a readable PEM file"),
             ($"{OAuth}.client.secret", $"{OidcProvider.Secret}x", "HTTP 401, invalid_client"),
+            ($"{OAuth}.client.secret", $"'{OidcProvider.Secret}'", "Quotes are part of a value"),
+            ($"{OAuth}.token.endpoint.url", $"'{provider.TokenUrl}'", "Quotes are part of a value"),
+            ("sasl.mechanism", "", "needs sasl.mechanism=OAUTHBEARER"),
             ($"{OAuth}.token.endpoint.url", $"{provider.Issuer}/other", $"check {OAuth}.token.endpoint.url"),
         ];
 

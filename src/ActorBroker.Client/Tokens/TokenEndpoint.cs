@@ -37,7 +37,8 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
 
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || !IsConfidential(url) || url.UserInfo.Length > 0)
         {
-            throw new ArgumentException($"{UrlName} must be an https URL without credentials. Only a loopback address may use http");
+            throw new ArgumentException(
+                $"{UrlName} must be an https URL without credentials. Only a loopback address may use http{QuoteAdvice(text)}");
         }
 
         // librdkafka's "probe" stands for the system's CAs.
@@ -56,15 +57,12 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
         // A redirect would send the request to a host that the settings do not name.
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = { CertificateChainPolicy = ReadPolicy() } };
         using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = ByteSizes.MiB };
-        using var request =
-            new ClientCredentialsTokenRequest { RequestUri = Url, ClientId = ClientId, ClientSecret = Secret, Scope = Scope };
-        var response = await http.RequestClientCredentialsTokenAsync(request).ConfigureAwait(false);
+        var response = await SendAsync(http).ConfigureAwait(false);
         using var message = response.HttpResponse;
         if (message is null)
         {
             throw response.Exception switch
             {
-                OperationCanceledException => Failure($"no response within {Timeout.TotalSeconds} s", isPermanent: false),
                 { InnerException: AuthenticationException tls } =>
                     Failure($"{tls.GetBaseException().Message.TrimEnd('.')}; a private CA belongs in {AuthoritiesName}", isPermanent: true),
                 var cause => Failure($"{cause?.GetBaseException().Message}", isPermanent: false),
@@ -84,12 +82,30 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
             is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests;
         var remedy = isTransient ? ""
             : error is null || message.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed ? $"; check {UrlName}"
-            : $"; check {ClientIdName}, .client.secret and .scope";
+            : $"; check {ClientIdName}, .client.secret and .scope{QuoteAdvice(ClientId, Secret, Scope)}";
         throw Failure($"HTTP {(int)message.StatusCode}, {error ?? "not an OAuth response"}{remedy}", !isTransient);
     }
 
     /// <summary>Omits the secret, and the URL's query.</summary>
     public override string ToString() => $"client {ClientId} at {Url.GetLeftPart(UriPartial.Path)}";
+
+    private async Task<TokenResponse> SendAsync(HttpClient http)
+    {
+        using var request =
+            new ClientCredentialsTokenRequest { RequestUri = Url, ClientId = ClientId, ClientSecret = Secret, Scope = Scope };
+        try
+        {
+            return await http.RequestClientCredentialsTokenAsync(request).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)    // the library returns all other failures
+        {
+            throw Failure($"no response within {Timeout.TotalSeconds} s", isPermanent: false);
+        }
+    }
+
+    /// <summary>A properties file has no quoting, but people quote values as in a shell.</summary>
+    private static string QuoteAdvice(params string?[] values) =>
+        Array.Exists(values, value => value is ['"', .., '"'] or ['\'', .., '\'']) ? ". Quotes are part of a value: remove them" : "";
 
     /// <summary>Reads the file for each request, so that a renewed CA needs no restart.</summary>
     private X509ChainPolicy? ReadPolicy()

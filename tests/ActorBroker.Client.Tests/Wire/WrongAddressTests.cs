@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.Client.Tokens;
 using ActorBroker.Client.Wire;
 using Akka.Actor;
 
@@ -16,6 +17,17 @@ public sealed class WrongAddressTests : IDisposable
     private string Address => $"127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
     public void Dispose() => _listener.Dispose();
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task A_token_endpoint_that_does_not_respond_is_named()
+    {
+        var endpoint = new TokenEndpoint(new Uri($"http://{Address}/token"), "shop", "pencil", null, null);
+
+        var failure = await Assert.ThrowsAsync<TokenException>(endpoint.RequestAsync);
+
+        Assert.Equal($"no token for client shop at {endpoint.Url}: no response within 10 s", failure.Message);
+    }
 
     [Theory]
     [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n", "is it a Kafka listener?")]
