@@ -36,7 +36,7 @@ internal sealed class SingleSignOn : IDisposable
 
         // A login in progress lives no longer than the node, like its sessions, so no key is stored.
         var services = new ServiceCollection().AddLogging().AddSingleton<IDataProtectionProvider>(new EphemeralDataProtectionProvider());
-        services.AddAuthentication().AddOpenIdConnect(options => Configure(options, tokens.Issuer));
+        services.AddAuthentication().AddOpenIdConnect(options => Configure(options, tokens));
         _services = services.BuildServiceProvider();
     }
 
@@ -104,14 +104,12 @@ internal sealed class SingleSignOn : IDisposable
         return Task.CompletedTask;
     }
 
-    private void Configure(OpenIdConnectOptions options, string issuer)
+    private void Configure(OpenIdConnectOptions options, TokenSettings tokens)
     {
-        (options.Authority, options.RequireHttpsMetadata, options.Backchannel) = (issuer, !new Uri(issuer).IsLoopback, _http);
+        (options.Authority, options.RequireHttpsMetadata, options.Backchannel) = (tokens.Issuer, !new Uri(tokens.Issuer).IsLoopback, _http);
         (options.ClientId, options.ClientSecret, options.DisableTelemetry) = (_settings.ClientId, _settings.ClientSecret, true);
         (options.CallbackPath, options.SignInScheme) = (SingleSignOnSettings.CallbackPath, nameof(ConsoleSessions));
         options.TokenHandler = new IdTokenHandler(_node.Clients.Sasl!.Tokens!);
-        options.Scope.Remove(OpenIdConnectScope.Profile);
-        foreach (var scope in _settings.Scopes.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries)) options.Scope.Add(scope);
 
         // The browser returns from another site. It sends a lax cookie then, but only with GET.
         (options.ResponseType, options.ResponseMode) = (OpenIdConnectResponseType.Code, OpenIdConnectResponseMode.Query);
@@ -121,11 +119,12 @@ internal sealed class SingleSignOn : IDisposable
             cookie.SecurePolicy = _settings.IsHttps ? CookieSecurePolicy.Always : CookieSecurePolicy.None;
         }
 
-        options.Events.OnRedirectToIdentityProvider = step =>
+        options.Events.OnRedirectToIdentityProvider = async step =>
         {
             // A proxy may have changed the request's scheme and host.
             step.ProtocolMessage.RedirectUri = _settings.Origin + SingleSignOnSettings.CallbackPath;
-            return Task.CompletedTask;
+            var provider = await options.ConfigurationManager!.GetConfigurationAsync(step.HttpContext.RequestAborted);
+            step.ProtocolMessage.Scope = string.Join(' ', _settings.ChooseScopes(tokens, provider.ScopesSupported));
         };
         options.Events.OnAuthorizationCodeReceived = step => Task.FromResult(step.HttpContext.Items[Correlated] = true);
         options.Events.OnRemoteFailure = step => Finish(step, Failure(Explain(step)));

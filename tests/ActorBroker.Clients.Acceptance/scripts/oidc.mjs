@@ -20,7 +20,7 @@ const provider = new Provider(issuer, {
   jwks: { keys: [{ ...createPrivateKey(key).export({ format: 'jwk' }), kid: createHash('sha256').update(key).digest('hex') }] },
   cookies: { keys: [secret], long: { sameSite: 'lax' } },
   pkce: { required: () => true },
-  claims: { openid: ['sub', 'groups'], profile: ['preferred_username'], email: ['email'] },
+  claims: { openid: ['sub'], groups: ['groups'], profile: ['preferred_username'], email: ['email'] },
   conformIdTokenClaims: false,
   ttl: { AccessToken: lifetime, ClientCredentials: lifetime, IdToken: lifetime, Grant: 3600, Interaction: 3600, Session: 3600 },
   features: {

@@ -36,15 +36,18 @@ public sealed class TokenValidatorTests : IDisposable
     }
 
     [Fact]
-    public async Task A_claim_that_no_token_has_had_is_reported()
+    public async Task A_missing_claim_is_reported_once_for_each_user_and_kind_of_token()
     {
         var validator = Validator("groups");
-        foreach (var claims in (string[])["'roles': ['a']", "'groups': ['a']", "'roles': ['b']"])
+        foreach (var claims in (string[])["'groups': ['a']", "'roles': ['a']", "'roles': ['b']", "'sub': 'shop'"])
         {
             Assert.NotNull((await validator.ValidateAsync(_issuer.Issue(claims))).User);
         }
 
-        Assert.StartsWith("No token so far has had the claim groups", Assert.Single(_warnings), StringComparison.Ordinal);
+        Assert.NotNull((await validator.ValidateIdTokenAsync(_issuer.Issue("'aud': 'console'"))).User);
+        Assert.Equal(
+            ["The access token of alice", "The access token of shop", "The ID token of alice"],
+            _warnings.Select(warning => warning.Split(" has no claim groups")[0]));
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace ActorBroker.Security.Sasl;
 /// <summary>broker.security.oauth.console.* – the console as a client of an OpenID Connect provider.</summary>
 /// <param name="ClientSecret">Null for a public client.</param>
 /// <param name="Origin">The scheme, host and port at which browsers reach this node, without a final slash.</param>
-/// <param name="Scopes">Separated by spaces or commas.</param>
+/// <param name="Scopes">Separated by spaces or commas; or <c>auto</c>.</param>
 internal sealed record SingleSignOnSettings(string ClientId, string? ClientSecret, string Origin, string Scopes)
 {
     public const string StartPath = "/console/login", CallbackPath = StartPath + "/callback";
@@ -32,6 +32,13 @@ internal sealed record SingleSignOnSettings(string ClientId, string? ClientSecre
             ? new(id, secret, origin.GetLeftPart(UriPartial.Authority), at.Text("scopes"))
             : throw oauth.Wrong("issuer", "must be the provider's https URL, at which the console discovers its endpoints.");
     }
+
+    /// <summary>The scopes to request. Many providers leave a claim out of the ID token unless the scope of that name is
+    /// requested.</summary>
+    public IEnumerable<string> ChooseScopes(TokenSettings tokens, IEnumerable<string> supported) =>
+        (Scopes == "auto"
+            ? supported.Where(scope => scope == tokens.GroupsClaim || scope == tokens.UserClaim).Prepend("profile")
+            : Scopes.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries)).Prepend("openid").Distinct();
 
     /// <summary>Without the secret.</summary>
     public override string ToString() => $"{ClientId} at {Origin}";

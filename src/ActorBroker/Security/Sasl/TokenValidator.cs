@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text.Json;
+using ActorBroker.Limits;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
 using Microsoft.IdentityModel.JsonWebTokens;
@@ -30,7 +31,7 @@ internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, Tim
     ];
 
     private readonly TokenCache _cache = new(clock);
-    private volatile bool _hasSeenGroups;
+    private readonly LogRateLimiter _missingGroups = new(clock, TimeSpan.FromHours(1), linesMax: 20, sourceLinesMax: 10);
 
     /// <inheritdoc cref="SaslMechanisms.IsAdministrator"/>
     public Func<string, bool> IsAdministrator { get; init; } = _ => false;
@@ -46,16 +47,18 @@ internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, Tim
     {
         if (_cache.Find(token) is { } known && clock.GetUtcNow() < known.Until) return new(known);
 
-        var verdict = await JudgeAsync(token, settings.Audience, "audience").ConfigureAwait(false);
+        var verdict = await JudgeAsync(token, new TokenKind("access token", settings.Audience, "audience")).ConfigureAwait(false);
         if (verdict.User is { } user) _cache.Add(token, user);
         return verdict;
     }
 
     /// <summary>Judges an ID token, whose audience is the console. It is not cached, and so never passes as an access token.</summary>
-    public Task<TokenVerdict> ValidateIdTokenAsync(string token) => JudgeAsync(token, settings.Console!.ClientId, "console.client-id");
+    public Task<TokenVerdict> ValidateIdTokenAsync(string token) =>
+        JudgeAsync(token, new TokenKind("ID token", settings.Console!.ClientId, "console.client-id"));
 
-    private async Task<TokenVerdict> JudgeAsync(string token, string audience, string audienceSetting)
+    private async Task<TokenVerdict> JudgeAsync(string token, TokenKind kind)
     {
+        var audience = kind.Audience;
         var known = await keys.GetAsync(refresh: false).ConfigureAwait(false);
         if (known.Count == 0) return new(null, "the node could not read the issuer's keys (broker.security.oauth.keys): see its log");
 
@@ -65,13 +68,13 @@ internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, Tim
             result = await VerifyAsync(token, audience, await keys.GetAsync(refresh: true).ConfigureAwait(false)).ConfigureAwait(false);
         }
 
-        return result.IsValid ? Identify(result) : new(null, result.Exception switch
+        return result.IsValid ? Identify(result, kind) : new(null, result.Exception switch
         {
             SecurityTokenInvalidLifetimeException { Expires: null } => "its token has no expiry",
             SecurityTokenInvalidLifetimeException => "its token has expired, or is not yet valid",
             SecurityTokenInvalidIssuerException wrong => Mismatch("from another issuer", "issuer", settings.Issuer, wrong.InvalidIssuer),
             SecurityTokenInvalidAudienceException =>
-                Mismatch("for another audience", audienceSetting, audience, string.Join(", ", new JsonWebToken(token).Audiences)),
+                Mismatch("for another audience", kind.AudienceSetting, audience, string.Join(", ", new JsonWebToken(token).Audiences)),
             SecurityTokenSignatureKeyNotFoundException =>
                 "its token is signed with a key that the issuer does not have (broker.security.oauth.keys)",
             SecurityTokenInvalidSignatureException => "its token is invalid: it has no correct RSA or ECDSA signature",
@@ -86,7 +89,7 @@ internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, Tim
         return $"its token is {what} (broker.security.oauth.{setting})";
     }
 
-    private TokenVerdict Identify(TokenValidationResult result)
+    private TokenVerdict Identify(TokenValidationResult result, TokenKind kind)
     {
         if (!result.Claims.TryGetValue(settings.UserClaim, out var claim) || claim is not string { Length: > 0 } name)
         {
@@ -101,14 +104,12 @@ internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, Tim
         using var claims = JsonDocument.Parse(Base64Url.DecodeFromChars(((JsonWebToken)result.SecurityToken).EncodedPayload));
         if (TokenGroups.Read(claims.RootElement, groupsClaim, out var groups) is { } why) return new(null, why, name);
 
-        if (groups is not null)
+        // Providers omit the claim for a user without groups, but also for a client that lacks a scope or a mapping.
+        if (groups is null && _missingGroups.TryPass(out var suppressed, kind.Name, subject: (kind.Name, name)))
         {
-            _hasSeenGroups = true;
-        }
-        else if (!_hasSeenGroups)
-        {
-            Warn($"No token so far has had the claim {groupsClaim}, so no ACL for a group has applied. Check "
-                + "broker.security.oauth.groups-claim, and that the provider puts groups into its tokens");
+            Warn($"The {kind.Name} of {MessageFormat.Shorten(name, LoggedLengthMax)} has no claim {groupsClaim}, so no ACL for a group "
+                + "applies to it, not even a deny. If this user has groups, check the scopes of its client, and "
+                + $"broker.security.oauth.groups-claim{LogRateLimiter.SuppressedSuffix(suppressed)}");
         }
 
         return new(user with { Groups = groups ?? [] });
@@ -125,4 +126,6 @@ internal sealed class TokenValidator(TokenSettings settings, TokenKeys keys, Tim
             IssuerSigningKeys = signingKeys,
             LifetimeValidator = (from, until, _, _) => clock.GetUtcNow().UtcDateTime is var now && now < until && !(now + Skew < from),
         });
+
+    private sealed record TokenKind(string Name, string Audience, string AudienceSetting);
 }
