@@ -155,6 +155,12 @@ internal sealed class NodeSecurity
             yield return "Every user may do everything, not only the administrators: set broker.security.authorization = on";
         }
 
+        if (settings.HttpUsesTls && settings.Security.SingleSignOn is { IsHttps: false } console)
+        {
+            yield return $"Single sign-on sends browsers to {console.Origin}, but the HTTP port uses TLS: write https in "
+                + "broker.security.oauth.console.url";
+        }
+
         if (settings.HttpPort >= 0 && !HostAddress.IsLocal(settings.HttpHost) && !(authorizes && settings.HttpUsesTls))
         {
             yield return authorizes

@@ -74,8 +74,20 @@ internal sealed class SingleSignOn : IDisposable
 
     private static Outcome Failure(string why) => new(new TokenVerdict(null, MessageFormat.Shorten(why, ReasonLengthMax)), Home);
 
-    private static string ProviderFailure(Exception cause) =>
-        $"the provider cannot be used (broker.security.oauth.issuer, authorities and console): {cause.GetBaseException().Message}";
+    /// <summary>The handler wraps the cause in several layers, which name no remedy.</summary>
+    private static string ProviderFailure(Exception cause) => cause switch
+    {
+        OpenIdConnectProtocolException when cause.Data["error"] is string error =>
+            $"the provider answered {error}: {cause.Data["error_description"]}" + error switch
+            {
+                "invalid_client" or "unauthorized_client" => " (broker.security.oauth.console.client-id and client-secret)",
+                "invalid_scope" => " (broker.security.oauth.console.scopes)",
+                _ => "",
+            },
+        OperationCanceledException => "the provider did not respond in time",
+        { InnerException: { } inner } => ProviderFailure(inner),
+        _ => $"the provider cannot be used (broker.security.oauth.issuer and authorities): {cause.Message}",
+    };
 
     /// <returns>Null if the browser is on its way to the provider.</returns>
     private static async Task<Outcome?> RunHandlerAsync(HttpContext context)
@@ -135,9 +147,7 @@ internal sealed class SingleSignOn : IDisposable
     private string Explain(RemoteFailureContext step) => step.Failure switch
     {
         SecurityTokenValidationException refused => refused.Message,
-        OpenIdConnectProtocolException response when response.Data["error"] is string error =>
-            $"the provider answered {error}: {response.Data["error_description"]}",
-        { } cause when step.HttpContext.Items.ContainsKey(Correlated) => ProviderFailure(cause),
+        { } cause when cause is OpenIdConnectProtocolException || step.HttpContext.Items.ContainsKey(Correlated) => ProviderFailure(cause),
         _ => $"node {_node.NodeId} has no login in progress for this browser. A login must begin and end at one node within 15 minutes, "
             + $"at {_settings.Origin} (broker.security.oauth.console.url), with cookies on. A load balancer needs session affinity",
     };

@@ -69,6 +69,18 @@ public sealed class SingleSignOnTests(ConsoleFixture fixture)
     }
 
     [SkippableFact]
+    public async Task A_wrong_client_secret_is_named()
+    {
+        await using var provider = await StartProviderAsync();
+        await using var cluster = await StartNodeAsync(provider, secret: "wrong");
+
+        var (status, page) = await cluster.Api.TryAsync("GET", "/console/login");
+
+        Assert.Equal(HttpStatusCode.Unauthorized, status);
+        Assert.Matches("invalid_client.*client-secret", page);
+    }
+
+    [SkippableFact]
     public async Task The_session_ends_with_the_token()
     {
         await using var provider = await StartProviderAsync(lifetimeSeconds: 15);
@@ -130,11 +142,11 @@ public sealed class SingleSignOnTests(ConsoleFixture fixture)
         },
     });
 
-    private Task<TestCluster> StartNodeAsync(OidcProvider provider, string? url = null) =>
+    private Task<TestCluster> StartNodeAsync(OidcProvider provider, string? url = null, string secret = OidcProvider.Secret) =>
         TestCluster.StartAsync(isSecured: true, httpPort: _port, settings: $$"""
             broker.security.oauth {
               keys = "{{provider.KeysUrl}}", issuer = "{{provider.Issuer}}", audience = {{provider.Audience}}, groups-claim = groups
-              console { client-id = {{OidcProvider.ConsoleClient}}, client-secret = {{OidcProvider.Secret}}, url = "{{url ?? Url}}" }
+              console { client-id = {{OidcProvider.ConsoleClient}}, client-secret = {{secret}}, url = "{{url ?? Url}}" }
             }
             """);
 }

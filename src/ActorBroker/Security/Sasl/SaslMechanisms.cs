@@ -73,6 +73,7 @@ internal sealed class SaslMechanisms
     private void WarnOfKeys(string problem)
     {
         var address = _settings.Tokens!.Keys.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
-        Warn?.Invoke($"Could not read the token issuer's keys from {address}: {problem}. Set broker.security.oauth.keys to its jwks_uri.");
+        Warn?.Invoke($"Could not read the token issuer's keys from {address}: {problem}. Check that the issuer is running, and that "
+            + "broker.security.oauth.keys is its jwks_uri.");
     }
 }

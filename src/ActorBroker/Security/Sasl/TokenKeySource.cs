@@ -34,6 +34,10 @@ internal static class TokenKeySource
         {
             return await http.GetStringAsync(settings.Keys).ConfigureAwait(false);
         }
+        catch (OperationCanceledException)
+        {
+            throw new IOException($"no response within {Timeout.TotalSeconds} s");
+        }
         catch (HttpRequestException cause) when (cause.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
             throw new IOException(
