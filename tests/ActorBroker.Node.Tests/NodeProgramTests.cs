@@ -250,8 +250,8 @@ public sealed class NodeProgramTests
     {
         using var first = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
         await first.ReadyAsync();
-        using var second = NodeProcess.StartIn(
-            first.Folder, "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
+        using var second = NodeProcess.Start(
+            "--data", $"{first.Folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
 
         var (exitCode, errors) = await second.EndAsync();
 
