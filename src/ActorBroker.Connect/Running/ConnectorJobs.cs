@@ -131,7 +131,8 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     {
         var admin = workerContext.Client.Admin;
         var written = new WrittenTopics(workerContext.Client, workerContext.Catalog, description.Name);
-        var run = new SourceRun(source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin), written);
+        var run = new SourceRun(
+            source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin), written, common.DeadLetterTopic);
         return StopOf(common).RunAsync(run, transactions, ct);
     }
 

@@ -23,7 +23,7 @@ internal sealed class SinkStops(CommonSettings common, Dictionary<string, string
         _stopped.Add(partition);
         _failedAt[partition] = failedAt;
         reason = MessageFormat.Shorten(common.WithoutSecrets(reason), ReasonLengthMax).ReplaceLineEndings(" ");
-        offsets[NameOf(partition)] = $"topic {partition.Topic} is stopped: {reason}";
+        offsets[NameOf(partition)] = $"topic {partition.Topic} is stopped: {reason} (the sink retries by itself)";
     }
 
     /// <summary>Lets all partitions be read again. Their reasons stay until they <see cref="Advance"/>.</summary>

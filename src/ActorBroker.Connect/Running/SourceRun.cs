@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Transforms and encodes the batches of a source, and commits each in one transaction.</summary>
 internal sealed class SourceRun(
     SourceConnector source, Transforms transforms, ConnectorTransactions transactions, SourceResources resources, TopicTables tables,
-    KeyedTopics keyed, WrittenTopics written)
+    KeyedTopics keyed, WrittenTopics written, string? deadLetterTopic)
 {
     /// <summary>The prefix of the offsets <c>route TOPIC TARGET</c>, which record the targets of field-based routing.</summary>
     private const string RouteOffset = "route";
@@ -112,8 +112,8 @@ internal sealed class SourceRun(
     {
         if (details.Table is { } table)
         {
-            batch.Positions[RejectionAlarmOf(topic)] = $"{topic} lacks a value or a change that became a dead letter: correct the cause, "
-                + $"and run {KnownLosses.SnapshotCommand(written.Connector, table)}";
+            batch.Positions[RejectionAlarmOf(topic)] = $"{topic} lacks a value or a change that became a dead letter: correct the cause "
+                + $"that {deadLetterTopic} names, and run {KnownLosses.SnapshotCommand(written.Connector, table)}";
         }
         else if (source.StoresLosses && !details.IsMetadata)
         {
