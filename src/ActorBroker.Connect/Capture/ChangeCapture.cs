@@ -12,11 +12,15 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public MovedRows Moves => field ??= new(new(Context.Settings), Records, Alarms);
 
-    public HiddenColumns HiddenColumns => field ??= new(Context, Settings, Progress, History, StampOf);
+    public HiddenColumns HiddenColumns => field ??= new(Context, Settings, Progress, History, Masks, StampOf);
+
+    public MaskEntries Masks => field ??= new(new(Context.Settings), Settings, Progress, IgnoresColumnCase);
 
     public TableAdmission Admission => field ??= new(this);
 
     public TimeProvider Clock => Context.Clock;
+
+    protected virtual bool IgnoresColumnCase => false;
 
     /// <summary>A text that changes whenever a table's columns may have exchanged their numbers. Null if it is unknown.</summary>
     protected virtual string? StampOf(SourceTable table) => $"{table.Id}";

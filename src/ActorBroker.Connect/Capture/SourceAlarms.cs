@@ -15,8 +15,13 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     private const string Dropped = $"{KnownLosses.Prefix}dropped ", Route = $"{KnownLosses.Prefix}route ";
     private const int ListedMax = 10;
 
-    /// <summary>The alarm about the tables that cannot be captured at present, or null. The framework reports the losses.</summary>
-    public static string? Read(IReadOnlyDictionary<string, string> offsets) => offsets.GetValueOrDefault(Skipped);
+    /// <summary>The alarms about uncaptured tables and unmatched masks, or null. The framework reports the losses.</summary>
+    public static string? Read(IReadOnlyDictionary<string, string> offsets) =>
+        (offsets.GetValueOrDefault(Skipped), offsets.GetValueOrDefault(MaskEntries.AlarmOffset)) switch
+        {
+            ({ } skipped, { } masks) => $"{skipped}; {masks}",
+            var (skipped, masks) => skipped ?? masks,
+        };
 
     /// <summary>The alarms about tables that the settings select, but the connector does not capture.</summary>
     public static IEnumerable<string> OfUncaptured(IReadOnlyDictionary<string, string> offsets) => offsets

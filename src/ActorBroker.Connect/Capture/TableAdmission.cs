@@ -45,11 +45,13 @@ internal sealed class TableAdmission(ChangeCapture capture)
         var owners = _progress.NamesAfter(SnapshotPosition.Prefix).Where(HasTopic)
             .Union(candidates.Select(each => $"{each.Table}").Where(IsInherited)).ToHashSet();
         foreach (var owner in owners) claims.Claim(owner);
+        SourceTable[] tables = [.. candidates.Select(each => each.Table)];
+        capture.Masks.Match(tables);
+        capture.HiddenColumns.Begin(tables, IsInherited);
         List<TableCandidate> examined = [];
         foreach (var candidate in candidates)
         {
             var (table, name) = (candidate.Table, $"{candidate.Table}");
-            capture.HiddenColumns.Begin(table);
             var problem = candidate.Problem ?? capture.Records.ProblemWith(table) ?? (owners.Contains(name) ? null : claims.Claim(name))
                 ?? await ProblemOfRecordsAsync(table, ct);
             examined.Add(candidate with { Problem = problem });
@@ -65,7 +67,7 @@ internal sealed class TableAdmission(ChangeCapture capture)
     public async Task<string?> ProblemOfRecordsAsync(SourceTable table, CancellationToken ct)
     {
         if (FailureOf(table) is { } failure) return failure.Text;
-        if (IsCaptured(table)) return null;
+        if (IsCaptured(table)) return capture.Masks.ProblemWith(table);
         if (capture.HiddenColumns.ProblemWith(table) is { } problem) return problem;
         return StoredProblemOf(table) is { Cause: TableProblem.Schema, Names: [var topic] }
             ? (await capture.Records.RefusalAsync(table, topic, ct))?.Text

@@ -44,7 +44,8 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         var (table, isNew) = (layout.Table, _progress[layout.Table].Id == 0);
         var hasReturned = TryForgetEscaped(table);
         var collision = hasReturned ? null : _claims.Claim($"{table}");
-        var problem = capture.Records.ProblemWith(table) ?? (isNew ? collision : null) ?? _refused.GetValueOrDefault(name);
+        var problem = capture.Records.ProblemWith(table) ?? (isNew ? collision : null) ?? _refused.GetValueOrDefault(name)
+            ?? capture.Masks.ProblemWith(table);
         _candidates[name] = new(table, settings.Named.Any(each => settings.Matches(each, name)), problem);
         if (problem is not null)
         {
@@ -65,6 +66,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     /// <summary>Tests the collections whose records could not be published, and captures those again whose problem has ended.</summary>
     public async Task CheckRefusedAsync(CancellationToken ct)
     {
+        if (!_hasDecided) MatchMasks();
         var tables = capture.Admission.LeftOut.Union(capture.Admission.Failed);
         foreach (var name in tables.Select(each => each[(settings.Database.Length + 1)..]))
         {
@@ -117,6 +119,8 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
 
         if (!isChanged) return;
         _progress[CollectionLayout.Prefix + layout.Table] = layout.ToString();
+        MatchMasks();
+        if (capture.Masks.ProblemWith(layout.Table) is { } problem) throw new TableProblemException($"{layout.Table}", new(problem));
         RecordShape(layout.Table);
     }
 
@@ -166,6 +170,13 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
             _progress[PartitionsPrefix + table] = count;
         }
     }
+
+    private void MatchMasks() => capture.Masks.Match(settings.Masked is [] ? [] :
+    [
+        .. from name in _progress.NamesAfter($"{CollectionLayout.Prefix}{settings.Database}.")
+        where settings.Selects(name)
+        select (FindCaptured(name) ?? LayoutOf(name)).Table,
+    ]);
 
     private CollectionLayout LayoutOf(string name)
     {

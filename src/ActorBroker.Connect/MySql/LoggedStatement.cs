@@ -52,6 +52,9 @@ internal sealed class LoggedStatement
 
     public List<TableEdit> Edits { get; } = [];
 
+    /// <summary>In their order, and after the edits of columns. A dropped table has no new name.</summary>
+    public List<(TableName From, TableName? To)> Renames { get; } = [];
+
     public string? DroppedDatabase { get; private set; }
 
     /// <summary>Whether it may have changed rows, which the binlog then lacks.</summary>
@@ -123,6 +126,7 @@ internal sealed class LoggedStatement
         var (table, columns) = (_tokens.Table(), new List<ColumnEdit>());
         SkipWait(_tokens);
         foreach (var clause in _tokens.Clauses()) effects |= AlterClause(clause, columns);
+        if (Edits.FindLast(edit => edit.Effects == TableEffects.Replaced) is { } target) Renames.Add((table, target.Table));
 
         // The server refuses to narrow a range, but discards the rows whose values a new list lacks.
         if (_tokens.Has("REORGANIZE", "PARTITION") && _tokens.Has("VALUES", "IN")) effects |= TableEffects.LostPartition;
@@ -183,6 +187,7 @@ internal sealed class LoggedStatement
         {
             _tokens.Take("IF", "EXISTS");
             Edits.AddRange(_tokens.Clauses().Select(clause => new TableEdit(clause.Table(), TableEffects.Replaced)));
+            Renames.AddRange(Edits.Select(edit => (edit.Table, (TableName?)null)));
         }
         else if (_tokens.TakeAny("DATABASE", "SCHEMA"))
         {
@@ -204,6 +209,7 @@ internal sealed class LoggedStatement
             Edits.Add(new(clause.Table(), TableEffects.Replaced));
             clause.TakeThrough("TO");
             Edits.Add(new(clause.Table(), TableEffects.Replaced));
+            Renames.Add((Edits[^2].Table, Edits[^1].Table));
         }
     }
 

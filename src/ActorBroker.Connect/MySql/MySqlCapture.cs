@@ -83,6 +83,8 @@ internal sealed record MySqlCapture : ChangeCapture
     /// <summary>The same tables, with their columns.</summary>
     public IEnumerable<SourceTable> Copied => _definitions.Values.Select(each => each.ToSource(Settings));
 
+    protected override bool IgnoresColumnCase => true;
+
     public static TableDefinition? Parse(string? offset) =>
         offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
 

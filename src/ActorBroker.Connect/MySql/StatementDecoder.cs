@@ -57,16 +57,21 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             if (edit.Effects.HasFlag(TableEffects.Replaced)) capture.Retire(edit.Table);
             if (capture.DefinitionOf(edit.Table) is { } definition) Apply(edit, definition, origin);
         }
+
+        foreach (var (from, to) in statement.Renames)
+        {
+            capture.HiddenColumns.Rename((StoredNameOf(from), to is { } name ? StoredNameOf(name) : null));
+        }
     }
 
     /// <summary>A table that is left out has no definition, and so no column numbers that would show a rename when it returns.</summary>
-    private void FollowHiddenColumns(TableEdit edit)
-    {
-        var names = _settings.IgnoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
-        if (capture.HiddenColumns.Tables.Find(each => names.Equals(each, $"{edit.Table}")) is not { } table) return;
-        capture.HiddenColumns.Follow(table, name =>
-            edit.Columns.Find(each => name.Equals(each.From, StringComparison.OrdinalIgnoreCase)) is { } column ? column.To : name);
-    }
+    private void FollowHiddenColumns(TableEdit edit) => capture.HiddenColumns.Follow(StoredNameOf(edit.Table), name =>
+        edit.Columns.Find(each => name.Equals(each.From, StringComparison.OrdinalIgnoreCase)) is { } column ? column.To : name);
+
+    /// <summary>The name as the catalog spells it. With <c>lower_case_table_names = 2</c>, a new name keeps its case.</summary>
+    private string StoredNameOf(TableName table) => !_settings.IgnoresCase ? $"{table}"
+        : capture.HiddenColumns.Tables.Find(each => each.Equals($"{table}", StringComparison.OrdinalIgnoreCase))
+            ?? (capture.Server.Variables["lower_case_table_names"] == "2" ? $"{table}" : $"{table}".ToLowerInvariant());
 
     /// <summary>Through a trigger, a view or a function, a statement can change any table. The connector's account cannot see those, so
     /// only the user can vouch for a table, by excluding it.</summary>

@@ -25,6 +25,8 @@ internal sealed class TableStamps(MySqlCapture capture)
         {
             _columns.Miss(table, gap);
         }
+
+        _columns.GuessRenames();
     }
 
     /// <summary>Reads the stamps, and stores those that the connector has caught up with.</summary>

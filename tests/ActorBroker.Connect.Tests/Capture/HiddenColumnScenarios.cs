@@ -28,6 +28,17 @@ public static class HiddenColumnScenarios
         { "mask=pin", "pause; DROP note; RENAME COLUMN pin TO note; restore; reset; resume", "mask=pin,note" },
     };
 
+    /// <summary>The same for steps that rename the table to <c>moved</c>.</summary>
+    public static TheoryData<string, string, string> Moves => new()
+    {
+        { "mask=pin", "move; rename", "mask=pin,code" },
+        { "mask=pin", "move; read; swap", "mask=pin,note" },
+        { "pick=id,note", "pause; move; swap; resume", "pick=id,pin" },
+        { "mask=pin", "pause; rename; move; resume", "mask=pin,code" },
+        { "mask=pin", "pause; move; rename; reset; resume", "mask=pin,code" },
+        { "mask=pin", "pause; rename; restore; move; reset; resume", "mask=pin,code" },
+    };
+
     /// <summary>The setting with the code that an alarm asks for, or with none.</summary>
     public static string ConfirmationIn(string alarm) =>
         $"checked-columns={Regex.Match(alarm, @"\w+(?= to the setting checked-columns)").Value}";
@@ -54,40 +65,68 @@ public static class HiddenColumnScenarios
         Assert.DoesNotContain("secret", string.Concat(published.Select(record => record.Value)), StringComparison.Ordinal);
     }
 
+    /// <summary>Expects an alarm for an entry that matches nothing, and that a table with the column that it means is left out.</summary>
+    internal static async Task ExpectInexactMaskAsync(ConnectHarness harness, string connector, string schema, Func<string, Task> run)
+    {
+        var user = new RemedyDriver(harness, connector);
+        await user.RunAsync("restart", "--set", "mask=PIN");
+        await user.ExpectAsync("names PIN, which no captured table has");
+
+        await run(Cards);
+
+        foreach (var entry in (string[])["PIN", "cards.pin", $"{schema}.cards.pin", "code"])
+        {
+            await user.RunAsync("restart", "--set", $"mask={entry}", "--set", "rename.pin=code");
+            Assert.Matches("add pin to the setting mask", await user.ExpectAsync($"names {entry}, which does not hide"));
+        }
+
+        await user.RunAsync("restart", "--set", "mask=code,pin");
+        await user.ExpectEqualAsync(1, 1);
+        Assert.DoesNotMatch("secret", string.Concat((await harness.ReadAsync($"{connector}.{schema}.cards", 1)).Select(row => row.Value)));
+    }
+
     /// <summary>Expects that <c>cards</c> is left out until the remedy, while <c>items</c> continues.</summary>
     internal static async Task ExpectHiddenAsync(
         ConnectHarness harness, string connector, string schema, Func<string, Task> run, string steps, string remedy)
     {
         var user = new RemedyDriver(harness, connector);
+        var name = "cards";
         foreach (var step in steps.Split("; "))
         {
             await (step switch
             {
-                "rename" => run($"{Rename} pin TO code"),
-                "swap" => run(Swap),
+                "move" => run("ALTER TABLE cards RENAME TO moved"),
+                "rename" => AlterAsync($"{Rename} pin TO code"),
+                "swap" => AlterAsync(Swap),
                 "restore" => run("""
                     CREATE TABLE dump AS SELECT * FROM cards; DROP TABLE cards;
                     ALTER TABLE dump RENAME TO cards; ALTER TABLE cards ADD PRIMARY KEY (id)
                     """),
                 "exclude" => user.RunAsync("restart", "--set", $"exclude-tables={schema}.cards"),
                 "include" => user.RunAsync("restart", "--set", "exclude-tables="),
+                "read" => PublishedAsync(name),
                 "alarm" => user.ExpectAsync("lost the"),
                 "reset" => user.ResetAsync("truncate-first=on"),
                 "pause" or "resume" => user.RunAsync(step),
-                _ => run($"ALTER TABLE cards {step}"),
+                _ when step.StartsWith("RENAME TABLE", StringComparison.Ordinal) => run(step),
+                _ => AlterAsync($"ALTER TABLE cards {step}"),
             });
+            if (step.Contains("move", StringComparison.Ordinal)) name = "moved";
         }
 
-        await run("UPDATE cards SET id = 5; INSERT INTO items VALUES (77, 'b')");
+        await run($"UPDATE {name} SET id = 5; INSERT INTO items VALUES (77, 'b')");
 
         await Eventually.TrueAsync(
             async () => (await PublishedAsync("items")).Contains("\"id\":77", StringComparison.Ordinal), ConnectHarness.TimeLimit);
         Assert.DoesNotContain("secret", await PublishedAsync("cards"), StringComparison.Ordinal);
-        var alarm = await user.ExpectAsync("not captured");
+        var alarm = await user.ExpectAsync($"not captured: {schema}.{name}");
         Assert.Matches(steps.Contains("reset", StringComparison.Ordinal) ? "lost the|may have been altered" : "lost the", alarm);
+        if (name == "moved") await user.RunAsync("restart", "--set", $"exclude-tables={schema}.cards");
         await user.RunAsync("restart", "--set", remedy, "--set", ConfirmationIn(alarm));
-        await user.ExpectEqualAsync(1, 2);
-        Assert.DoesNotContain("secret", await PublishedAsync("cards"), StringComparison.Ordinal);
+        await user.ExpectEqualAsync(name == "moved" ? [2, 1] : [1, 2]);
+        Assert.DoesNotContain("secret", await PublishedAsync(name), StringComparison.Ordinal);
+
+        Task AlterAsync(string sql) => run(sql.Replace("cards", name, StringComparison.Ordinal));
 
         async Task<string> PublishedAsync(string table) =>
             string.Concat((await harness.ReadAsync($"{connector}.{schema}.{table}", 1)).Select(record => record.Value));

@@ -271,6 +271,25 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
     }
 
     [SkippableFact]
+    public async Task A_mask_that_names_no_field_exactly_is_reported()
+    {
+        await CreateAsync("{ _id: 1, v: 1 }");
+        await _database.Of("u").InsertOneAsync(BsonDocument.Parse("{ _id: 1 }"));
+        await StartAsync("tables=*", "mask=t.pin,late");
+        var user = new RemedyDriver(_harness, Name);
+        await user.ExpectAsync("names t.pin, late, which no captured table has");
+
+        await _database.Of("u").InsertOneAsync(BsonDocument.Parse("{ _id: 2, late: 1 }"));
+        await user.ExpectAsync("names t.pin, which no captured table has");
+        await _database.Of("t").InsertOneAsync(BsonDocument.Parse("{ _id: 2, pin: 'secret' }"));
+
+        await user.ExpectAsync("add pin to the setting mask");
+        await user.RunAsync("restart", "--set", "mask=pin,late");
+        await user.ExpectEqualAsync(2, 2);
+        Assert.DoesNotMatch("secret", string.Concat((await _harness.ReadAsync(TopicOf("t"), 2)).Select(each => each.Value)));
+    }
+
+    [SkippableFact]
     public async Task A_document_with_a_field_twice_raises_an_alarm_and_stops_nothing()
     {
         await CreateAsync("{ _id: 1 }");

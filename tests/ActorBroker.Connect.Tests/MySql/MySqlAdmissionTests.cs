@@ -31,6 +31,9 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
 
     [SkippableTheory]
     [MemberData(nameof(HiddenColumnScenarios.All), MemberType = typeof(HiddenColumnScenarios))]
+    [MemberData(nameof(HiddenColumnScenarios.Moves), MemberType = typeof(HiddenColumnScenarios))]
+    [InlineData("mask=pin", "RENAME TO moved, RENAME COLUMN pin TO code", "mask=pin,code")]
+    [InlineData("mask=pin", "pause; RENAME TABLE cards TO step, step TO moved; swap; resume", "mask=pin,note")]
     [InlineData("mask=pin", "CHANGE pin note text, CHANGE note pin text AFTER id", "mask=pin,note")]
     [InlineData("mask=pin", "exclude; rename; ADD pin text AFTER id; include", "mask=pin,code")]
     public async Task A_hidden_column_is_not_published_under_another_name(string rule, string steps, string remedy)
@@ -71,6 +74,14 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
             await capture.User.ResetAsync(HiddenColumnScenarios.ConfirmationIn(await capture.User.ExpectAsync("may have been altered")));
             await capture.User.ExpectEqualAsync(1);
         }
+    }
+
+    [SkippableFact]
+    public async Task A_mask_that_names_no_column_exactly_is_reported()
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, Items);
+
+        await HiddenColumnScenarios.ExpectInexactMaskAsync(capture.Connect, capture.Name, capture.Name, capture.RunAsync);
     }
 
     [SkippableFact]

@@ -48,7 +48,7 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await user.RunAsync("restart");
 
         await capture.ValuesAsync("items", 2);
-        await user.ExpectAsync("masked column pin");
+        await user.ExpectAsync("masked values of pin to the column code");
         await user.RunAsync("restart", "--set", "mask=pin,code");
         await user.ExpectEqualAsync(1, 2);
         Assert.DoesNotContain("secret", string.Concat(await capture.ValuesAsync("cards", 3)), StringComparison.Ordinal);
@@ -56,12 +56,22 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
 
     [SkippableTheory]
     [MemberData(nameof(HiddenColumnScenarios.All), MemberType = typeof(HiddenColumnScenarios))]
+    [MemberData(nameof(HiddenColumnScenarios.Moves), MemberType = typeof(HiddenColumnScenarios))]
     public async Task A_hidden_column_is_not_published_under_another_name(string rule, string steps, string remedy)
     {
         await using var capture = await CaptureHarness.CreateAsync(server, shared, CaptureHarness.Items + HiddenColumnScenarios.Cards);
         await StartAsync(capture, [1, 1], rule);
 
         await HiddenColumnScenarios.ExpectHiddenAsync(shared.Harness, capture.Name, "public", capture.RunAsync, steps, remedy);
+    }
+
+    [SkippableFact]
+    public async Task A_mask_that_names_no_column_exactly_is_reported()
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, CaptureHarness.Items);
+        await StartAsync(capture, [1]);
+
+        await HiddenColumnScenarios.ExpectInexactMaskAsync(shared.Harness, capture.Name, "public", capture.RunAsync);
     }
 
     [SkippableFact]
@@ -82,7 +92,9 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await user.RunAsync("delete");
         await capture.RunAsync("ALTER TABLE cards RENAME pin TO code");
 
-        await StartAsync(capture, [1], "mask=pin", "truncate-first=on");
+        await capture.StartAsync("tables=public.*", "mask=pin", "truncate-first=on");
+        await user.ExpectAsync("names pin, which no captured table has");
+        Assert.True(await user.VerifyAsync() is [{ Error: null, Different: 0, Equal: 1 }]);
     }
 
     [SkippableTheory]
