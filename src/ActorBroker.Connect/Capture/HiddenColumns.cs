@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
@@ -204,8 +205,12 @@ internal sealed partial class HiddenColumns(
     private IEnumerable<string> MembersOf(string column, IEnumerable<string> fields) => fields
         .Where(name => _rules.Flattens && name.StartsWith($"{column}_", StringComparison.Ordinal)).Select(name => name[column.Length..]);
 
-    private CheckedTable[] Read(string table) =>
-        progress[Prefix + table] is { } text ? JsonSerializer.Deserialize<CheckedTable[]>(text, JsonText.Options)! : [];
+    private CheckedTable[] Read(string table) => progress[Prefix + table] switch
+    {
+        null => [],
+        ['[', ..] and var text => JsonSerializer.Deserialize<CheckedTable[]>(text, JsonText.Options)!,
+        var text => [JsonSerializer.Deserialize<CheckedTable>(text, JsonText.Options)!],
+    };
 
     private void Store(SourceTable table)
     {
@@ -219,13 +224,14 @@ internal sealed partial class HiddenColumns(
     private void Write(string name, IEnumerable<CheckedTable> tables)
     {
         string[] texts = [.. tables.Where(old => old.Columns.Any(Hides)).Select(old => JsonSerializer.Serialize(old, JsonText.Options))];
-        progress[Prefix + name] = texts is [] ? null : $"[{string.Join(',', texts.Distinct())}]";
+        progress[Prefix + name] = texts.Length <= 1 ? texts.FirstOrDefault() : $"[{string.Join(',', texts.Distinct())}]";
     }
 
     /// <param name="Table">The ID to which the numbers of the columns belong, or 0.</param>
     /// <param name="Stretch">The ID of the offsets under which all statements were followed, or else the gap that has ended that.</param>
     /// <param name="Stamp">Null if it is unknown, or is the table's ID.</param>
-    private sealed record CheckedTable(uint Table, string Stretch, Column[] Columns, string? Stamp = null)
+    private sealed record CheckedTable(
+        uint Table, [property: JsonPropertyName("lineage")] string Stretch, Column[] Columns, string? Stamp = null)
     {
         /// <summary>The name under which the columns passed the check, if it was another.</summary>
         public string? From { get; init; }
