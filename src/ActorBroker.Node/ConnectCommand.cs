@@ -1,13 +1,11 @@
-extern alias Connect;
-
 using System.CommandLine;
+using ActorBroker.Connect;
 using ActorBroker.Messages.Configuration;
 using ActorBroker.Objects;
 using ActorBroker.Storage;
+using ActorBroker.Tables;
+using ActorBroker.Tables.Catalogs;
 using Akka.Configuration;
-using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Tables;
-using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

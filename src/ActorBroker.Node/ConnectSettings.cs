@@ -1,10 +1,8 @@
-extern alias Connect;
-
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect;
 using ActorBroker.Messages.Configuration;
+using ActorBroker.Tables.Catalogs;
 using Akka.Configuration;
-using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

@@ -1,11 +1,9 @@
-extern alias Connect;
-
+using ActorBroker.Connect;
 using ActorBroker.Storage;
+using ActorBroker.Tables;
+using ActorBroker.Tables.Catalogs;
 using ActorBroker.Versions;
 using Akka.Event;
-using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Tables;
-using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

@@ -1,7 +1,5 @@
-extern alias Connect;
-
 using ActorBroker.Messages.Configuration;
-using Connect::ActorBroker.Tables.Catalogs;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

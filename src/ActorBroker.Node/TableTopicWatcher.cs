@@ -1,11 +1,9 @@
-extern alias Connect;
-
 using System.Runtime.CompilerServices;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Cluster;
+using ActorBroker.Tables;
 using ActorBroker.Topics;
 using Akka.Event;
-using Connect::ActorBroker.Tables;
 
 namespace ActorBroker.Node;
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using ActorBroker.Cluster;
 using ActorBroker.Limits;
 using ActorBroker.Log.Files;
+using ActorBroker.Messages;
 using ActorBroker.Security;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;

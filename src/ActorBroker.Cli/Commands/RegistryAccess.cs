@@ -1,5 +1,3 @@
-extern alias Connect;
-
 using System.CommandLine;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -7,8 +5,8 @@ using System.Text;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 using ActorBroker.Client.Tokens;
-using Connect::ActorBroker.Connect.Codecs;
-using Connect::ActorBroker.Connect.Schemas;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Schemas;
 
 namespace ActorBroker.Cli.Commands;
 

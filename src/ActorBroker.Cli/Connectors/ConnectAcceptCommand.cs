@@ -1,8 +1,6 @@
-extern alias Connect;
-
 using System.CommandLine;
 using ActorBroker.Cli.Commands;
-using Connect::ActorBroker.Connect.Running;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Cli.Connectors;
 

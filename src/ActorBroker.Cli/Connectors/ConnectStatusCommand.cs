@@ -1,12 +1,10 @@
-extern alias Connect;
-
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;
-using Connect::ActorBroker.Connect.Running;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Cli.Connectors;
 

@@ -1,10 +1,8 @@
-extern alias Connect;
-
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
-using VerifyJob = Connect::ActorBroker.Connect.Verification.VerifyJob;
+using VerifyJob = ActorBroker.Connect.Verification.VerifyJob;
 
 namespace ActorBroker.Cli.Connectors;
 

@@ -1,9 +1,7 @@
-extern alias Connect;
-
 using System.CommandLine;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
-using Connect::ActorBroker.Connect.Running;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Cli.Connectors;
 

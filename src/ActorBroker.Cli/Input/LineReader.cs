@@ -1,6 +1,4 @@
-extern alias Connect;
-
-using Connect::ActorBroker.Connect.Text;
+using ActorBroker.Connect.Text;
 
 namespace ActorBroker.Cli.Input;
 

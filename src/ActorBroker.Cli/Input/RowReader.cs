@@ -1,8 +1,6 @@
-extern alias Connect;
-
 using System.Text.Json.Nodes;
-using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Connect.Text;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Text;
 
 namespace ActorBroker.Cli.Input;
 

@@ -1,5 +1,3 @@
-extern alias Connect;
-
 using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Cli.Commands;
@@ -7,8 +5,8 @@ using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
-using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Connect.Mirror;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Mirror;
 
 namespace ActorBroker.Cli.Migration;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using static ActorBroker.Log.BatchHeaderLayout;
+using static ActorBroker.BatchHeaderLayout;
 
 namespace ActorBroker.Log;
 

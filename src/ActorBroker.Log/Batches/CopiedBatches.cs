@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using ActorBroker.Log.Delayed;
-using static ActorBroker.Log.BatchHeaderLayout;
+using static ActorBroker.BatchHeaderLayout;
 
 namespace ActorBroker.Log;
 

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>A zero-copy view of one record of a batch. Valid until its <see cref="RecordReader"/> advances or is disposed.</summary>
-public readonly ref struct Record
+public readonly ref struct Record : IRecordBytes
 {
     private readonly ReadOnlySpan<byte> _payload;
     private readonly RecordLayout _layout;
@@ -55,6 +55,22 @@ public readonly ref struct Record
 
     /// <summary>Header count and headers as stored.</summary>
     internal ReadOnlySpan<byte> HeaderSection => _payload[_layout.HeadersAt.._layout.End];
+
+    ReadOnlySpan<byte> IRecordBytes.KeyOrValue(bool isKey) => isKey ? Key.Span : Value.Span;
+
+    bool IRecordBytes.TryGetLastHeader(ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
+    {
+        value = [];
+        if (HeaderCount == 0) return false;
+        var last = NullableBytes.Null;
+        foreach (var header in Headers)
+        {
+            if (header.KeyUtf8.SequenceEqual(name)) last = header.Value;
+        }
+
+        value = last.Span;
+        return !last.IsNull;
+    }
 
     private NullableBytes Slice(int at, int length) => length < 0 ? NullableBytes.Null : _payload.Slice(at, length);
 }

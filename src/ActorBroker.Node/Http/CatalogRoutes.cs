@@ -1,5 +1,3 @@
-extern alias Connect;
-
 using System.Globalization;
 using System.Text.Json;
 using ActorBroker.Cluster;
@@ -7,11 +5,11 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
 using ActorBroker.Sessions.Authorization;
+using ActorBroker.Tables.Catalogs;
 using ActorBroker.Topics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Connect::ActorBroker.Tables.Catalogs;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace ActorBroker.Node;

@@ -1,11 +1,9 @@
-extern alias Connect;
-
+using ActorBroker.Connect;
 using ActorBroker.Limits;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions.Authorization;
 using Microsoft.AspNetCore.Http;
-using Connect::ActorBroker.Connect;
 
 namespace ActorBroker.Node;
 

@@ -1,6 +1,4 @@
-extern alias Connect;
-
-using Connect::ActorBroker.Connect.Schemas;
+using ActorBroker.Connect.Schemas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

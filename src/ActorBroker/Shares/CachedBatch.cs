@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using ActorBroker.Log;
-using static ActorBroker.Log.BatchHeaderLayout;
+using static ActorBroker.BatchHeaderLayout;
 
 namespace ActorBroker.Shares;
 

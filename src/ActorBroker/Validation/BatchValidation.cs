@@ -1,7 +1,5 @@
-extern alias Registry;
-
+using ActorBroker.Connect.Validation;
 using ActorBroker.Log;
-using Registry::ActorBroker.Connect.Validation;
 
 namespace ActorBroker.Validation;
 

@@ -1,7 +1,5 @@
-extern alias Registry;
-
+using ActorBroker.Connect.Validation;
 using ActorBroker.Messages;
-using Registry::ActorBroker.Connect.Validation;
 
 namespace ActorBroker.Validation;
 

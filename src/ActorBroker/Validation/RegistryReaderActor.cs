@@ -1,14 +1,12 @@
-extern alias Registry;
-
 using System.Text;
 using ActorBroker.Cluster;
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Connect.Validation;
 using ActorBroker.Controller;
 using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using Akka.Actor;
-using Registry::ActorBroker.Connect.Schemas;
-using Registry::ActorBroker.Connect.Validation;
 
 namespace ActorBroker.Validation;
 

@@ -1,14 +1,12 @@
-extern alias Connect;
-
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Rows;
 using Akka.Actor;
-using Connect::ActorBroker.Connect.Codecs;
-using Connect::ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Benchmarks.Connectors;
 

@@ -1,10 +1,8 @@
-extern alias Connect;
-
 using System.Diagnostics;
 using System.Text;
+using ActorBroker.Connect.Codecs;
 using ActorBroker.Objects;
-using Connect::ActorBroker.Connect.Codecs;
-using Connect::ActorBroker.Tables;
+using ActorBroker.Tables;
 
 namespace ActorBroker.Benchmarks.Connectors;
 

@@ -52,9 +52,10 @@ internal sealed class Mutant : AssemblyLoadContext
             [assembly: System.Reflection.AssemblyVersion("{Library.Version}")]
             [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("{typeof(Mutant).Assembly.GetName().Name}")]
             """;
-        var files = new[] { Library.Name!, "Shared" }.SelectMany(folder => Directory.GetFiles(Path.Combine(source, folder), "*.cs"));
+        var files = Directory.GetFiles(Path.Combine(source, Library.Name!), "*.cs");
         var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path).StartsWith("System.", StringComparison.Ordinal));
+            .Where(path => Path.GetFileName(path).StartsWith("System.", StringComparison.Ordinal))
+            .Append(typeof(InvariantException).Assembly.Location);
         return CSharpCompilation.Create(
             Library.Name,
             files.Select(File.ReadAllText).Append(generated).Select(TreeOf),

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Code patterns that are banned by regular expression, because BannedApiAnalyzers (src/Shared/BannedSymbols) cannot express them.
+/// <summary>Code patterns that are banned by regular expression, because BannedApiAnalyzers cannot express them.
 /// The analyzer cannot ban a statement, or ban calls to a method while allowing it as a delegate. Nor can it exempt a folder from one ban,
 /// because suppressing RS0030 lifts all bans.</summary>
 public static class BannedCalls
@@ -86,7 +86,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Log/Files/DeferredWrites.cs", "a truncation or close must wait for a checkpoint in progress"),
             new Allowance("src/ActorBroker.Log/Files/WindowsFiles.cs", "a file's handles on all threads are closed for its rename"),
             new Allowance("src/ActorBroker.Log/Files/MovableFile.cs", "an operation waits while its file is renamed"),
-            new Allowance("src/Shared/Threading/", "idle threads wait for work"),
+            new Allowance("src/ActorBroker.Shared/OnDemandThreads.cs", "idle threads wait for work"),
             new Allowance(Broker + "Scheduling/", "the threads of dispatchers wait for work"),
             new Allowance(Broker + "Partitions/Tiering/TierResources.cs", "limits background tasks, which wait outside the actors"),
             new Allowance(Broker + "Partitions/SmallMessageQueue.cs", "the way into an actor, where all who send to it meet"),

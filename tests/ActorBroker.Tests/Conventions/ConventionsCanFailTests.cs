@@ -172,7 +172,7 @@ public sealed class ConventionsCanFailTests
     [InlineData("src/X/A.cs", "var a = \"deliver-at\"u8;", 1)]
     [InlineData("src/X/A.cs", "// \"__schemas\"", 0)]
     [InlineData("src/X/A.cs", "var a = new Command(\"dead-letters\");", 0)]
-    [InlineData("src/Shared/InternalNames.cs", "var a = \"__\";", 0)]
+    [InlineData("src/ActorBroker.Shared/Names/InternalNames.cs", "var a = \"__\";", 0)]
     public void Duplicated_stored_name_is_found(string path, string code, int count) =>
         Assert.Equal(count, StoredNames.Duplicates(new SourceFile(path, code)).Count());
 

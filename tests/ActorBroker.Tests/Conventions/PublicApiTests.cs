@@ -6,7 +6,7 @@ namespace ActorBroker.Tests.Conventions;
 /// <summary>What the analyzers cannot check by themselves: that they are set up, and that accidental API stays hidden.</summary>
 public sealed class PublicApiTests
 {
-    public static TheoryData<string> BanLists => [.. Repository.Files("src/Shared/BannedSymbols")];
+    public static TheoryData<string> BanLists => [.. Repository.Files("src/ActorBroker.Shared/BannedSymbols")];
 
     [Fact]
     public void A_public_type_that_the_embedding_API_does_not_lead_to_is_hidden_from_IntelliSense()

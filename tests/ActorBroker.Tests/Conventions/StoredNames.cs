@@ -8,8 +8,8 @@ public static class StoredNames
     private static readonly (string Pattern, string[] DeclaredIn)[] Names =
     [
         (@"""__(?!complete"")|(-dead-letters|\.replayed)""",
-            ["src/Shared/InternalNames.cs", "src/ActorBroker/Topics/TopicNames.cs", "src/ActorBroker.Messages/CausalEvent.cs",
-                "src/Shared/Schemas/SchemaTag.cs"]),
+            ["src/ActorBroker.Shared/Names/InternalNames.cs", "src/ActorBroker/Topics/TopicNames.cs",
+                "src/ActorBroker.Messages/CausalEvent.cs", "src/ActorBroker.Shared/Formats/SchemaTag.cs"]),
         (@"""(deliver-(at|after|cancel)|(retry|dead-letter)\.[a-z-]*)""|[""}]\.(retry|dead-letters)""",
             ["src/ActorBroker.Messages/Delivery/"]),
     ];

@@ -1,11 +1,9 @@
-extern alias Connect;
-
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Connect.Codecs;
-using Connect::ActorBroker.Connect.Rows;
-using Connect::ActorBroker.Connect.Schemas;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Schemas;
 
 namespace ActorBroker.Cli.Commands.Records;
 

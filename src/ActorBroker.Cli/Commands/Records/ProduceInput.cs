@@ -1,8 +1,6 @@
-extern alias Connect;
-
 using System.CommandLine;
 using ActorBroker.Cli.Input;
-using Connect::ActorBroker.Connect.Text;
+using ActorBroker.Connect.Text;
 
 namespace ActorBroker.Cli.Commands.Records;
 

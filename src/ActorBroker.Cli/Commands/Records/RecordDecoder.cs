@@ -1,11 +1,8 @@
-extern alias Connect;
-
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Codecs;
 using ActorBroker.Log;
-using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Connect.Codecs;
-using SchemaTag = Connect::ActorBroker.SchemaTag;
 
 namespace ActorBroker.Cli.Commands.Records;
 

@@ -1,10 +1,8 @@
-extern alias Connect;
-
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
-using Connect::ActorBroker.Connect.Validation;
+using ActorBroker.Connect.Validation;
 
 namespace ActorBroker.Cli.Commands.Schemas;
 

@@ -1,14 +1,12 @@
-extern alias Connect;
-
 using System.CommandLine;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Connect.Validation;
 using ActorBroker.Log;
-using Connect::ActorBroker.Connect.Codecs;
-using Connect::ActorBroker.Connect.Schemas;
-using Connect::ActorBroker.Connect.Validation;
 
 namespace ActorBroker.Cli.Commands.Schemas;
 

@@ -4,7 +4,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
-using static ActorBroker.Log.BatchHeaderLayout;
+using static ActorBroker.BatchHeaderLayout;
 
 namespace ActorBroker.Controller.Replication;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using static ActorBroker.Log.BatchHeaderLayout;
+using static ActorBroker.BatchHeaderLayout;
 
 namespace ActorBroker.Controller.Replication;
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text.Json;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Sasl;
 

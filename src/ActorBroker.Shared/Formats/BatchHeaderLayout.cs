@@ -1,6 +1,6 @@
-namespace ActorBroker.Log;
+namespace ActorBroker;
 
-/// <summary>Where the fields of a record batch (magic 2) are. Big endian; drawn in README, "Batch".</summary>
+/// <summary>Where the fields of a record batch (magic 2) are. Big endian; drawn in the log's README, "Batch".</summary>
 internal static class BatchHeaderLayout
 {
     public const int BaseOffsetAt = 0;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using ActorBroker.Log;
 
 namespace ActorBroker;
 
@@ -27,32 +26,27 @@ internal readonly ref struct SchemaTag
     /// <summary>The key or value without its prefix.</summary>
     public ReadOnlySpan<byte> Data { get; private init; }
 
-    public static SchemaTag Of(scoped in Record record, bool isKey)
-    {
-        var header = NullableBytes.Null;
-        if (record.HeaderCount > 0)
-        {
-            foreach (var each in record.Headers)
-            {
-                if (each.KeyUtf8.SequenceEqual(isKey ? "__key_schema_id"u8 : "__value_schema_id"u8)) header = each.Value;
-            }
-        }
+    public static SchemaTag Of<TRecord>(TRecord record, bool isKey)
+        where TRecord : IRecordBytes, allows ref struct =>
+        record.TryGetLastHeader(isKey ? "__key_schema_id"u8 : "__value_schema_id"u8, out var header)
+            ? OfHeader(record.KeyOrValue(isKey), header)
+            : OfPrefix(record.KeyOrValue(isKey));
 
-        return Of(isKey ? record.Key.Span : record.Value.Span, header);
-    }
-
-    public static SchemaTag Of(ReadOnlySpan<byte> bytes, IReadOnlyList<RecordHeader>? headers, bool isKey)
+    public static SchemaTag Of<THeader>(ReadOnlySpan<byte> bytes, IReadOnlyList<THeader>? headers, bool isKey)
+        where THeader : IRecordHeader
     {
         for (var i = (headers?.Count ?? 0) - 1; i >= 0; i--)
         {
-            if (headers![i].Key == (isKey ? KeyHeader : ValueHeader)) return Of(bytes, headers[i].Value);
+            if (headers![i].Key != (isKey ? KeyHeader : ValueHeader)) continue;
+            return headers[i].Value is { } header ? OfHeader(bytes, header) : OfPrefix(bytes);
         }
 
         return OfPrefix(bytes);
     }
 
     /// <summary>For bytes without a record, which cannot have the header.</summary>
-    public static SchemaTag OfPrefix(ReadOnlySpan<byte> bytes) => Of(bytes, NullableBytes.Null);
+    public static SchemaTag OfPrefix(ReadOnlySpan<byte> bytes) =>
+        PrefixIdOf(bytes) is > 0 and var id ? new() { Id = id, Data = bytes[IdBytes..] } : new() { Data = bytes };
 
     /// <returns>0 if the bytes do not begin with an ID.</returns>
     public static int PrefixIdOf(ReadOnlySpan<byte> bytes) =>
@@ -66,16 +60,11 @@ internal readonly ref struct SchemaTag
         return bytes;
     }
 
-    private static SchemaTag Of(ReadOnlySpan<byte> bytes, NullableBytes header)
+    private static SchemaTag OfHeader(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> header)
     {
-        var source = header.IsNull ? bytes : header.Span;
-        var id = PrefixIdOf(source);
-        var guid = !header.IsNull && source is [1, ..] && source.Length >= GuidBytes
-            ? new Guid(source[1..GuidBytes], bigEndian: true)
-            : Guid.Empty;
-        var rest = source[(id > 0 ? IdBytes : guid != Guid.Empty ? GuidBytes : 0)..];
-        return header.IsNull
-            ? new() { Id = id, Guid = guid, Data = rest }
-            : new() { Id = id, Guid = guid, IsInHeader = true, HeaderRest = rest, Data = bytes };
+        var id = PrefixIdOf(header);
+        var guid = header is [1, ..] && header.Length >= GuidBytes ? new Guid(header[1..GuidBytes], bigEndian: true) : Guid.Empty;
+        var rest = header[(id > 0 ? IdBytes : guid != Guid.Empty ? GuidBytes : 0)..];
+        return new() { Id = id, Guid = guid, IsInHeader = true, HeaderRest = rest, Data = bytes };
     }
 }

@@ -1,6 +1,4 @@
-using ActorBroker.Messages;
-
-namespace ActorBroker;
+namespace ActorBroker.Messages;
 
 /// <summary>ACLs for the groups in a token, as the broker, the console and the tool all judge them.</summary>
 internal static class GroupAcls

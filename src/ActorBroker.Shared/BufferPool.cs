@@ -43,7 +43,7 @@ internal static class BufferPool<T>
 }
 
 /// <summary>Makes ownership bugs fail every time: a released buffer is overwritten, and a second release throws.</summary>
-/// <remarks>A buffer's state is in its own first bytes, because one assembly may rent what another releases.</remarks>
+/// <remarks>A buffer's state is in its own first bytes, so the checks need no table of buffers.</remarks>
 internal static class BufferChecks
 {
     public static readonly bool AreOn = Environment.GetEnvironmentVariable("ACTORBROKER_CHECK_BUFFERS") == "1";
