@@ -1,9 +1,7 @@
-extern alias Proto;
-
 using System.Buffers.Binary;
 using System.Globalization;
 using ActorBroker.Connect.Rows;
-using ProtoType = Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
+using ProtoType = Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace ActorBroker.Connect.Codecs;
 

@@ -1,9 +1,7 @@
-extern alias Proto;
-
 using ActorBroker.Connect.Schemas.Formats;
-using Proto::Google.Protobuf.Reflection;
-using static Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Label;
-using static Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
+using Google.Protobuf.Reflection;
+using static Google.Protobuf.Reflection.FieldDescriptorProto.Label;
+using static Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace ActorBroker.Connect.Validation;
 

@@ -1,7 +1,5 @@
-extern alias Proto;
-
 using System.Text;
-using Proto::Google.Protobuf.Reflection;
+using Google.Protobuf.Reflection;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 

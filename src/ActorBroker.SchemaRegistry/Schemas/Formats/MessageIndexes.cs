@@ -1,6 +1,4 @@
-extern alias Proto;
-
-using Proto::Google.Protobuf.Reflection;
+using Google.Protobuf.Reflection;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 

@@ -1,9 +1,7 @@
-extern alias Proto;
-
 using System.Buffers.Binary;
 using System.Globalization;
-using Proto::Google.Protobuf.Reflection;
-using ProtoType = Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
+using Google.Protobuf.Reflection;
+using ProtoType = Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 

@@ -1,8 +1,6 @@
-extern alias Proto;
-
 using System.Buffers.Text;
-using Proto::Google.Protobuf.Reflection;
-using Error = Proto::ProtoBuf.Reflection.Error;
+using Google.Protobuf.Reflection;
+using Error = ProtoBuf.Reflection.Error;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
