@@ -71,7 +71,7 @@ internal static class CommandLine
         {
             return Ok;    // the reader closed the pipe, as `| head` does
         }
-        catch (Exception failure) when (failure is CliException or BackupException or BrokerException or SettingsException
+        catch (Exception failure) when (failure is CliException or BackupException or BrokerException or SettingsException or HoconException
             or OperationCanceledException or IOException or InvalidDataException or UnauthorizedAccessException)
         {
             await io.Error.WriteLineAsync(

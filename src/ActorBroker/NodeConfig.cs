@@ -131,7 +131,7 @@ internal static class NodeConfig
 
         if (options.ConfigFile is { } file)
         {
-            yield return ReadFile(HoconSource.Read(file, file), isAlone: !options.IsEmbedded);
+            yield return ReadFile(OrStartError(() => HoconSource.Read(file, file)), isAlone: !options.IsEmbedded);
         }
 
         yield return Parse(new HoconSource("configuration", options.Config ?? ""));
@@ -155,7 +155,20 @@ internal static class NodeConfig
         }
     }
 
-    private static HoconDocument Parse(HoconSource source) => new(source, Defaults, SettingAliases.ToReleased);
+    private static HoconDocument Parse(HoconSource source) =>
+        OrStartError(() => new HoconDocument(source, Defaults, SettingAliases.ToReleased));
+
+    private static T OrStartError<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (HoconException broken)
+        {
+            throw new NodeStartException(broken.Message, broken.InnerException);
+        }
+    }
 
     /// <summary>If the file is invalid and looks like Kafka's <c>server.properties</c>, the error names the equivalent settings.</summary>
     private static HoconDocument ReadFile(HoconSource file, bool isAlone)

@@ -1,4 +1,4 @@
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Topics;
 
 namespace ActorBroker;

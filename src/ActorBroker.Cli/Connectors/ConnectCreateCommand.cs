@@ -1,7 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
@@ -39,7 +39,7 @@ public sealed class HoconTests
     [InlineData("a = \uFFFDber", "line 1: this is not UTF-8")]
     [InlineData("include \"gone.hocon\"", "line 1: include \"gone.hocon\": ")]
     public void Syntax_error_is_reported_with_its_line(string text, string message) =>
-        Assert.StartsWith($"my.hocon {message}", Assert.Throws<NodeStartException>(() => Read(text)).Message, StringComparison.Ordinal);
+        Assert.StartsWith($"my.hocon {message}", Assert.Throws<HoconException>(() => Read(text)).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData('[')]
@@ -47,7 +47,7 @@ public sealed class HoconTests
     public void Excessive_nesting_is_rejected(char open) =>
         Assert.Contains(
             "more than 100",
-            Assert.Throws<NodeStartException>(
+            Assert.Throws<HoconException>(
                 () => Read("a = " + string.Concat(Enumerable.Repeat(open == '[' ? "[" : "{ a = ", 100_000)))).Message,
                     StringComparison.Ordinal);
 
@@ -55,7 +55,7 @@ public sealed class HoconTests
     public void Endless_substitution_chain_is_rejected()
     {
         var text = string.Concat(Enumerable.Range(0, 10_000).Select(i => $"a{i} = ${{a{i + 1}}}\n"));
-        Assert.Contains("more than 200", Assert.Throws<NodeStartException>(() => Read(text)).Message, StringComparison.Ordinal);
+        Assert.Contains("more than 200", Assert.Throws<HoconException>(() => Read(text)).Message, StringComparison.Ordinal);
     }
 
     [Theory]

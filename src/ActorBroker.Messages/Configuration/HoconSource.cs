@@ -1,4 +1,4 @@
-namespace ActorBroker.Configuration;
+namespace ActorBroker.Messages.Configuration;
 
 /// <summary>Configuration text and its name in error messages.</summary>
 /// <param name="Name">The file name as the operator gave it, or the name of the option that supplied the text.</param>
@@ -9,14 +9,14 @@ internal sealed record HoconSource(string Name, string Text, string? File = null
     private const int CharactersMax = 256 * 1024;
 
     /// <summary>Reads UTF-8, or what the file's byte-order mark says.</summary>
-    /// <exception cref="NodeStartException">The file cannot be read, or is no text.</exception>
+    /// <exception cref="HoconException">The file cannot be read, or is no text.</exception>
     public static HoconSource Read(string name, string path)
     {
 #pragma warning disable RS0030 // reads a file that the operator names
         if (Directory.Exists(path))
 #pragma warning restore RS0030
         {
-            throw new NodeStartException($"{name} cannot be read: it is a folder. Name the file of settings in it.");
+            throw new HoconException($"{name} cannot be read: it is a folder. Name the file of settings in it.");
         }
 
         try
@@ -28,7 +28,7 @@ internal sealed record HoconSource(string Name, string Text, string? File = null
             var length = reader.ReadBlock(text);
             if (length > CharactersMax || text.AsSpan(0, length).Contains('\0'))
             {
-                throw new NodeStartException(
+                throw new HoconException(
                     $"{name} cannot be read: it is "
                         + $"{(length > CharactersMax ? $"larger than {CharactersMax / 1024}k" : "not text in UTF-8")}. Is it a file of "
                         + "settings?");
@@ -38,7 +38,7 @@ internal sealed record HoconSource(string Name, string Text, string? File = null
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            throw new NodeStartException($"{name} cannot be read: {cause.Message}", cause);
+            throw new HoconException($"{name} cannot be read: {cause.Message}", cause);
         }
     }
 

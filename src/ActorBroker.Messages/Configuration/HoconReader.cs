@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace ActorBroker.Configuration;
+namespace ActorBroker.Messages.Configuration;
 
 /// <summary>A strict HOCON parser that reports error locations. Akka's parser accepts <c>a = [1, 2</c> or a missing <c>}</c>, so a node
 /// would start with part of its settings.</summary>
@@ -33,7 +33,7 @@ internal sealed class HoconReader
 
     private bool IsComment => Next == '#' || (Next == '/' && _at + 1 < _text.Length && _text[_at + 1] == '/');
 
-    /// <exception cref="NodeStartException">The text is not HOCON; the message names the line.</exception>
+    /// <exception cref="HoconException">The text is not HOCON; the message names the line.</exception>
     public static HoconSection Read(HoconSource source)
     {
         var root = new HoconSection();
@@ -375,5 +375,5 @@ internal sealed class HoconReader
     private string Decoded(int at, string text) =>
         text.Contains('\uFFFD', StringComparison.Ordinal) ? throw SyntaxError(at, "this is not UTF-8. Save the file in UTF-8.") : text;
 
-    private NodeStartException SyntaxError(int at, string what) => new($"{_source.LocationOf(at)}: {what}");
+    private HoconException SyntaxError(int at, string what) => new($"{_source.LocationOf(at)}: {what}");
 }

@@ -1,4 +1,4 @@
-namespace ActorBroker.Configuration;
+namespace ActorBroker.Messages.Configuration;
 
 /// <summary>Keys and their assignments in source order. The last value wins, and sections are merged.</summary>
 internal sealed class HoconSection

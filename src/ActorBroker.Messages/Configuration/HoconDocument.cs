@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
-namespace ActorBroker.Configuration;
+namespace ActorBroker.Messages.Configuration;
 
 /// <summary>A HOCON document whose substitutions are resolved against itself, then the defaults, then the environment.</summary>
 internal sealed class HoconDocument
@@ -14,7 +14,7 @@ internal sealed class HoconDocument
     private int _depth;
 
     /// <param name="rename">Replaces aliases in the path of a key or a reference.</param>
-    /// <exception cref="NodeStartException">The text is broken, or a reference leads nowhere; the message names the line.</exception>
+    /// <exception cref="HoconException">The text is broken, or a reference leads nowhere; the message names the line.</exception>
     public HoconDocument(HoconSource source, Config defaults, Func<string[], string[]>? rename = null)
     {
         _root = HoconReader.Read(source);
@@ -90,7 +90,7 @@ internal sealed class HoconDocument
     {
         if (++_depth > DepthMax)
         {
-            throw new NodeStartException($"{given.Location}: its references lead through more than {DepthMax} others");
+            throw new HoconException($"{given.Location}: its references lead through more than {DepthMax} others");
         }
 
         var parts = given.Parts.Select(part => part switch
@@ -114,7 +114,7 @@ internal sealed class HoconDocument
                 ValueOf(new HoconLiteral { Value = string.Concat(parts.SelectMany(part => part.Values).Select(part => part.GetString())) }),
             _ when joined.All(part => part.IsObject()) => ValueOf(Merge(joined.Select(part => part.GetObject()))),
             _ when joined.All(part => !part.IsObject() && !part.IsString()) => ValueOf(ListOf(joined.SelectMany(part => part.GetArray()))),
-            _ => throw new NodeStartException(
+            _ => throw new HoconException(
                 $"{given.Location}: text, lists and sections cannot be joined. Is a comma or a line's end missing?"),
         };
     }
@@ -133,7 +133,7 @@ internal sealed class HoconDocument
 
         return value is not null || reference.IsOptional
             ? value
-            : throw new NodeStartException(
+            : throw new HoconException(
                 $"{from.Location}: ${{{name}}} is set neither here nor in the environment, or refers to itself. If it may be missing, "
                     + "write "
                     + $"${{?{name}}}.");
