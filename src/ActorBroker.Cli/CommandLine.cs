@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
+using ActorBroker.Administration;
 using ActorBroker.Backup;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
@@ -71,8 +72,8 @@ internal static class CommandLine
         {
             return Ok;    // the reader closed the pipe, as `| head` does
         }
-        catch (Exception failure) when (failure is CliException or BackupException or BrokerException or SettingsException or HoconException
-            or OperationCanceledException or IOException or InvalidDataException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is AdministrationException or BackupException or BrokerException or SettingsException
+            or HoconException or OperationCanceledException or IOException or InvalidDataException or UnauthorizedAccessException)
         {
             await io.Error.WriteLineAsync(
                 failure is OperationCanceledException

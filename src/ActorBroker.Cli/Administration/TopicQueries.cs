@@ -1,3 +1,4 @@
+using ActorBroker.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
+using ActorBroker.Administration.Doctor;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 

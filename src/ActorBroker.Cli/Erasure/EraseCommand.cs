@@ -1,7 +1,7 @@
 using System.CommandLine;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Commands.Records;
-using ActorBroker.Cli.Lineage.Map;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 

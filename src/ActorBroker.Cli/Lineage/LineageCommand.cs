@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
-using ActorBroker.Cli.Lineage.Map;
 using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Lineage;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Cli.Lineage.Map;
+using ActorBroker.Administration.Lineage;
 
 namespace ActorBroker.Cli.Lineage;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Lineage.Map;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Lineage;

@@ -1,5 +1,5 @@
 using System.Text;
-using ActorBroker.Cli.Lineage.Map;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Lineage;

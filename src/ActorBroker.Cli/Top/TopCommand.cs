@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;

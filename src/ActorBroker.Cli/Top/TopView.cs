@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 

@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
 using ActorBroker.Client.Connectors;
 using ActorBroker.WebConsole.Http;
 

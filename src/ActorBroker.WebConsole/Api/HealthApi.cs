@@ -1,10 +1,10 @@
 using System.ComponentModel;
-using ActorBroker.Cli.Doctor;
+using ActorBroker.Administration.Doctor;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Metrics;
-using FindingSeverity = ActorBroker.Cli.Doctor.Severity;
+using FindingSeverity = ActorBroker.Administration.Doctor.Severity;
 
 namespace ActorBroker.WebConsole.Api;
 

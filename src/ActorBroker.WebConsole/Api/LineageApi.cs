@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Lineage.Map;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Handlers.ClusterInfo;

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
-using ActorBroker.Cli.Lineage.Map;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Cluster;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;

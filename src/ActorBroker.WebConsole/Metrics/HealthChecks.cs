@@ -1,5 +1,5 @@
-using ActorBroker.Cli.Administration;
-using ActorBroker.Cli.Doctor;
+using ActorBroker.Administration;
+using ActorBroker.Administration.Doctor;
 using ActorBroker.Client;
 
 namespace ActorBroker.WebConsole.Metrics;

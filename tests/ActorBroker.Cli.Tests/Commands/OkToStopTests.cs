@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Messages;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using ActorBroker.Cli.Administration;
-using ActorBroker.Cli.Doctor;
+using ActorBroker.Administration;
+using ActorBroker.Administration.Doctor;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;

@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Doctor;
+using ActorBroker.Administration.Doctor;
 
 namespace ActorBroker.Cli.Tests.Doctor;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Cli.Input;
-using ActorBroker.Cli.Lineage.Map;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Kafka.Sasl;

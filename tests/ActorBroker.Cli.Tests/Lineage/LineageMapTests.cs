@@ -1,5 +1,6 @@
+using ActorBroker.Administration;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Cli.Lineage;
-using ActorBroker.Cli.Lineage.Map;
 using ActorBroker.Messages;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
@@ -170,7 +171,8 @@ public sealed class LineageMapTests
             default);
 
         Assert.Equal(Enumerable.Range(1, 250), versions.Select(version => version.Id));
-        await Assert.ThrowsAsync<CliException>(() => SchemaVersions.ReadAsync((_, _) => Task.FromResult((200, "[{}]")), default));
+        await Assert.ThrowsAsync<AdministrationException>(
+            () => SchemaVersions.ReadAsync((_, _) => Task.FromResult((200, "[{}]")), default));
 
         static int Number(string? text) => int.Parse(text!, System.Globalization.CultureInfo.InvariantCulture);
     }

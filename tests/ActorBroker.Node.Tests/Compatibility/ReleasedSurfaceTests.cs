@@ -18,7 +18,9 @@ public sealed class ReleasedSurfaceTests
         HashSet<string> current =
         [
             .. await NodeSurface.OptionsAsync(), .. NodeSurface.Settings(released), .. await NodeSurface.MetricsAsync(),
-            .. CliSurface.Commands(), .. CliSurface.FieldNamesInSources(Path.Combine(Folder(), "..", "..", "..", "src", "ActorBroker.Cli")),
+            .. CliSurface.Commands(),
+            .. CliSurface.FieldNamesInSources(Path.Combine(Folder(), "..", "..", "..", "src", "ActorBroker.Cli")),
+            .. CliSurface.FieldNamesInSources(Path.Combine(Folder(), "..", "..", "..", "src", "ActorBroker.Administration")),
             .. CliSurface.FieldNamesInSources(Path.Combine(Folder(), "..", "..", "..", "src", "ActorBroker.Backup")),
             .. await CliSurface.JsonFieldsAsync(ready["kafka"]), .. await NodeSurface.TopicSettingsAsync(ready["kafka"]),
             .. await HttpSurface.ConsoleApiAsync(http), .. await HttpSurface.ServedAsync(http, released),

@@ -1,5 +1,6 @@
+using ActorBroker.Administration;
+using ActorBroker.Administration.Doctor;
 using ActorBroker.Cli.Administration;
-using ActorBroker.Cli.Doctor;
 using ActorBroker.Client;
 using ActorBroker.Scrubbing;
 using ActorBroker.Simulation.Model;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using ActorBroker.Cli.Lineage.Map;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Log;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorBroker.Cli.Lineage.Map;
+using ActorBroker.Administration.Lineage;
 using ActorBroker.Client;
 using ActorBroker.Observability;
 using ActorBroker.WebConsole.Http;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 

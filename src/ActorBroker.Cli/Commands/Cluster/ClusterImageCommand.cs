@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Administration;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Messages;
+
 using Settings = System.Collections.Generic.IReadOnlyDictionary<
     string, System.Collections.Generic.IReadOnlyList<ActorBroker.Client.ConfigEntry>>;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;

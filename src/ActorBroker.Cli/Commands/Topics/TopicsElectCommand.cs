@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;

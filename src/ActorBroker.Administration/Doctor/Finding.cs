@@ -1,0 +1,33 @@
+namespace ActorBroker.Administration.Doctor;
+
+internal enum Severity
+{
+    /// <summary>Clients are failing, or records are being lost.</summary>
+    Problem,
+
+    /// <summary>Becomes a problem with one more fault, or over time.</summary>
+    Warning,
+
+    /// <summary>May be intentional.</summary>
+    Advice,
+}
+
+/// <summary>A problem or recommendation that <c>doctor</c> reports.</summary>
+/// <param name="Check">The check's ID, for scripts, such as <c>node-away</c>.</param>
+/// <param name="Subject">The node, topic, group, connector or transactional id; "" for the cluster.</param>
+/// <param name="Text">The condition, and why it matters.</param>
+/// <param name="Remedy">What to do, leading to <paramref name="Command"/>.</param>
+/// <param name="Command">The arguments of the suggested <c>actorbroker</c> command.</param>
+internal sealed record Finding(
+    Severity Severity, string Check, string Subject, string Text, string Remedy, params IReadOnlyList<string> Command)
+{
+    /// <summary>The command, to be pasted into a shell. Names come from clients, so they are quoted against injection.</summary>
+    /// <param name="options">The options that select the same cluster.</param>
+    public string CommandLine(IEnumerable<string> options) =>
+        string.Join(' ', Command.Concat(options).Select(Quoted).Prepend("actorbroker"));
+
+    private static string Quoted(string word) =>
+        word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_.,:=/@".Contains(letter))
+        ? word
+        : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+}

@@ -1,0 +1,160 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using static ActorBroker.Administration.Doctor.Severity;
+
+namespace ActorBroker.Administration.Doctor;
+
+/// <summary>The checks of consumer groups and what blocks them. Only partitions with a suspect offset are queried further.</summary>
+internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, CancellationToken ct)
+{
+    private const int GroupsAtOnce = 16;
+
+    /// <summary>Well above the clients' default transaction timeout of one minute.</summary>
+    private static readonly TimeSpan LongTransaction = TimeSpan.FromMinutes(5);
+
+    /// <summary>The committed offsets that are behind the end of a reachable partition.</summary>
+    private readonly PositionFigures[] _lagging = LaggingOffsets(sample);
+
+    public async Task<IEnumerable<Finding>> OfCommittedOffsetsAsync()
+    {
+        if (_lagging.Length == 0) return [];
+        var starts = await admin.OffsetsAsync([.. _lagging.Select(committed => committed.Partition)], OffsetSpec.Earliest, ct: ct);
+        var empty = sample.Groups.Where(group => group.State == "Empty").Select(group => group.GroupId).ToHashSet();
+        List<Finding> findings = [];
+        foreach (var offsets in _lagging.GroupBy(committed => (committed.GroupId, committed.Partition.Topic)))
+        {
+            var (group, topic) = offsets.Key;
+            if (offsets.Sum(committed => Math.Max(0, starts[committed.Partition].Offset.Value - committed.Offset)) is > 0 and var lost)
+            {
+                findings.Add(
+                    new(Warning, "records-missed", group,
+                        $"{topic} has deleted up to {MessageFormat.Count(lost, "record")} that group {group} had not read",
+                    "keep records longer, or read sooner; its retention is shown by", "topics", "describe", topic));
+            }
+            // Retry topics are skipped: their delayed records occupy offsets that no committed offset passes, so they can show lag with
+            // nothing to read.
+            else if (empty.Contains(group) && RetryTopics.GroupOf(topic) is null)
+            {
+                findings.Add(
+                    new(Advice, "nobody-reads", group,
+                        $"group {group} has no members, and is {MessageFormat.Count(offsets.Sum(sample.LagOf) ?? 0, "record")} behind in "
+                            + $"{topic}",
+                    "start its consumers; if it is not needed any more", "groups", "delete", group));
+            }
+        }
+
+        return findings;
+    }
+
+    /// <summary>A partition that has lost its last records uses their offsets again, and a group that had read them skips the new
+    /// ones.</summary>
+    public async Task<IEnumerable<Finding>> OfOffsetsPastTheEndAsync()
+    {
+        var reachable = sample.Reachable();
+        var suspects = sample.CommittedOffsets.Where(committed => reachable.Contains(committed.Partition)
+            && committed.Offset > sample.Ends.GetValueOrDefault(committed.Partition, long.MaxValue)).ToArray();
+        if (suspects.Length == 0) return [];
+
+        // The sample may have read an end before the commit.
+        var ends = await admin.OffsetsAsync([.. suspects.Select(committed => committed.Partition).Distinct()], OffsetSpec.Latest, ct: ct);
+        return suspects.Where(committed => committed.Offset > ends[committed.Partition].Offset.Value)
+            .DistinctBy(committed => (committed.GroupId, committed.Partition.Topic))
+            .Select(committed => new Finding(
+                Warning, "offset-past-end", committed.GroupId,
+                $"group {committed.GroupId} has committed offset {committed.Offset} in {committed.Partition}, which ends at "
+                    + $"{ends[committed.Partition].Offset}: it will skip the records that are written up to there",
+                "stop its consumers, and use `groups reset-offsets` to go back to the first offset that was lost; its offsets are shown by",
+                "groups", "describe", committed.GroupId));
+    }
+
+    public async Task<IEnumerable<Finding>> OfMembersAsync()
+    {
+        var topics = sample.State.Topics.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length);
+        List<Finding> findings = [];
+        foreach (var chunk in sample.Groups.Where(group => group is { State: "Stable", ProtocolType: "consumer" }).Chunk(GroupsAtOnce))
+        {
+            foreach (var group in await Task.WhenAll(chunk.Select(group => admin.DescribeGroupAsync(group.GroupId, ct: ct))))
+            {
+                findings.AddRange(OfMembers(group, topics));
+            }
+        }
+
+        return findings;
+    }
+
+    /// <param name="partitions">The partition count of each topic.</param>
+    public static IEnumerable<Finding> OfMembers(GroupDescription group, IReadOnlyDictionary<string, int> partitions)
+    {
+        var (name, retries) = (group.GroupId, RetryTopics.RetryOf(group.GroupId));
+        string[] read =
+            [.. group.Members.SelectMany(member => member.Topics.Concat(member.Partitions.Select(each => each.Topic))).Distinct()];
+        if (read.Length > 0 && partitions.ContainsKey(retries) && !read.Contains(retries))
+        {
+            yield return new(
+                Warning, "retries-unread", name, $"no member of group {name} reads {retries}: its failed records are never retried",
+                "subscribe to it beside the other topics; the members are shown by", "groups", "describe", name);
+        }
+
+        var largest = read.Where(topic => topic != retries && partitions.ContainsKey(topic)).MaxBy(topic => partitions[topic]);
+        if (largest is not null && partitions[largest] < group.Members.Length
+            && group.Members.Count(member => member.Partitions.IsEmpty) is > 0 and var idle)
+        {
+            yield return new(Advice, "idle-members", name, $"{idle} of {group.Members.Length} members of group {name} have no partition",
+                "unless they are standbys, add partitions; this changes the partition of existing keys", "topics", "add-partitions",
+                largest, "--total", $"{group.Members.Length}");
+        }
+    }
+
+    public async Task<IEnumerable<Finding>> OfTransactionsAsync()
+    {
+        var old = await admin.ListTransactionsAsync(LongTransaction, ct: ct).IfSupportedAsync() ?? [];
+        List<Finding> findings =
+        [
+            .. old.Where(transaction => transaction.State == "Ongoing").Select(transaction => new Finding(
+                Warning, "long-transaction", transaction.TransactionalId,
+                $"a transaction of {transaction.TransactionalId} is open for more than {LongTransaction.TotalMinutes} minutes: it blocks "
+                    + "read_committed consumers",
+                "if its producer is stuck, fence it", "transactions", "abort", transaction.TransactionalId)),
+        ];
+        var blocked = MayBeBlocked();
+        var hanging = blocked.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, blocked, ct).IfSupportedAsync();
+        findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
+            Problem, "hanging-transaction", topic,
+            $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
+            "if its marker was given up and another replica may have it, follow docs/repair.md. Otherwise abort it, which discards its "
+            + "records even if it was committed",
+            "transactions", "hanging", topic, "--abort")));
+        return findings;
+    }
+
+    public async Task<IEnumerable<Finding>> OfDeadLettersAsync()
+    {
+        var reachable = sample.Reachable();
+        var isWhole = sample.State.Topics.Where(topic => DeadLetterAdmin.IsDeadLetterTopic(topic.Name))
+            .All(topic => topic.Partitions.All(each => reachable.Contains(new TopicPartition(topic.Name, each.Number))));
+        if (!isWhole) throw new AdministrationException("not all of their partitions can be reached");
+        return (await admin.ListDeadLetterTopicsAsync(ct))
+            .Where(topic => topic.Count > 0).Select(topic => new Finding(
+                Warning, "dead-letters", topic.Name,
+                $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
+                "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
+    }
+
+    /// <summary>Asking every partition would activate the passivated ones. Lag is the only sign that other brokers give.</summary>
+    private TopicPartition[] MayBeBlocked()
+    {
+        var reported =
+            from topic in sample.Metrics.Values.SelectMany(node => node.Topics)
+            from replica in topic.Replicas
+            where replica is { IsLeader: true, HasOpenTransaction: true }
+            select new TopicPartition(topic.Name, replica.Partition);
+        return [.. reported.Intersect(sample.Reachable()).Union(_lagging.Select(committed => committed.Partition))];
+    }
+
+    private static PositionFigures[] LaggingOffsets(ClusterSample sample)
+    {
+        var reachable = sample.Reachable();
+        return [.. sample.CommittedOffsets.Where(committed => sample.LagOf(committed) > 0 && reachable.Contains(committed.Partition))];
+    }
+}

@@ -1,0 +1,22 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Administration.Doctor;
+
+/// <summary>The checks of the links between nodes. Pure.</summary>
+internal static class LinkChecks
+{
+    public static IEnumerable<Finding> Of(NodeId node, IEnumerable<BrokenLinkMetrics> links) => links.Select(link =>
+    {
+        var (severity, effect) = link switch
+        {
+            { IsAkkaPort: true } => (Severity.Warning, "other nodes pass on its membership gossip"),
+            { Relay: { } relay } => (Severity.Warning, $"node {relay} relays the traffic"),
+            _ => (Severity.Problem, "no node can relay the traffic, so replication and transactions between them stall"),
+        };
+        return new Finding(
+            severity, link.IsAkkaPort ? "akka-link-broken" : "kafka-link-broken", $"{node}",
+            $"node {node} cannot reach the {(link.IsAkkaPort ? "Akka" : "Kafka")} port of node {link.Node} ({link.Address}): {effect}",
+            "check the network and the firewalls between the two nodes, and check again", "doctor");
+    });
+}

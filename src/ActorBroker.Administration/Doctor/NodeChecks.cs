@@ -1,0 +1,157 @@
+using System.Net;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using static ActorBroker.Administration.Doctor.Severity;
+
+namespace ActorBroker.Administration.Doctor;
+
+/// <summary>The checks of nodes. Pure. <c>NodeFigures</c> and <c>DiskFigures</c> are the metrics that a node reports. <c>IsFenced</c> means
+/// that a node is offline, or that a replica has stopped after a storage error.</summary>
+internal static class NodeChecks
+{
+    private static readonly TimeSpan UploadLagMax = TimeSpan.FromMinutes(5);
+
+    public static IEnumerable<Finding> Of(ClusterSample sample, ClientSecurity security)
+    {
+        var cluster = sample.State.Cluster;
+        if (cluster.Controller == NodeId.None)
+        {
+            yield return new(
+                Problem, "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
+                sample.Absent.ToArray() is [_, ..] absent
+                    ? $"start {MessageFormat.Nodes(absent)} (if most are gone for good or have lost their data, see "
+                        + "`actorbroker-node force-new-quorum`), and check again"
+                : "all nodes respond: check again in a moment, and then see their logs", "doctor");
+        }
+
+        if (sample.State.RollbackRelease is { } previous)
+        {
+            yield return new(
+                Advice, "upgrade-pending", "", $"the upgrade is not finalized: new features wait, and nodes can return to {previous}",
+                "once all nodes are upgraded and you no longer need a rollback, finalize it", "cluster", "upgrade", "finalize");
+        }
+
+        if (cluster.Nodes.Length == 2)
+        {
+            yield return new(
+                Advice, "two-nodes", "", "two nodes have no majority when one is down", "start a third one, and see it join", "cluster",
+                "nodes");
+        }
+
+        if (security is { UsesTls: false, Mechanism: null } && cluster.Nodes.FirstOrDefault(node => !IsLocal(node.Host)) is { } open)
+        {
+            yield return new(
+                Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
+                "generate certificates and settings to secure it",
+                ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
+        }
+
+        foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(sample, node))) yield return finding;
+    }
+
+    private static bool IsLocal(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+
+    private static IEnumerable<Finding> OfNode(ClusterSample sample, NodeDescription node)
+    {
+        var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
+        if (node.IsFenced)
+        {
+            yield return new(Problem, "node-away", id, $"{name} is offline", "start it; if it does not come back, decommission it",
+                "cluster", "decommission", id, "--wait");
+        }
+        else if (sample.Unresponsive.TryGetValue(node.Id, out var failure))
+        {
+            yield return new(
+                Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
+                "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
+        }
+        else if (sample.State.Draining.Contains(node.Id) && !sample.State.Partitions.Any(each => each.Partition.Replicas.Contains(node.Id)))
+        {
+            yield return new(
+                Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain",
+                id, "--undo");
+        }
+
+        if (!sample.Metrics.TryGetValue(node.Id, out var metrics)) yield break;
+        if (metrics.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10))
+        {
+            yield return OfDisk(sample, id, name, disk, metrics);
+        }
+
+        if (OfUploads(id, name, metrics) is { } uploads)
+        {
+            yield return uploads;
+        }
+
+        if (metrics.SlowDisk is { } slowDisk)
+        {
+            yield return new(
+                Warning, "slow-disk", id, $"{slowDisk}, so other nodes lead its partitions",
+                "check the disk with its data directory, or drain the node to replace it", "cluster", "drain", id, "--wait");
+        }
+
+        if (metrics.ClockProblem is { } clock)
+        {
+            yield return new(
+                Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
+        }
+
+        foreach (var finding in OfLostObjects(metrics).Concat(DamageChecks.Of(node.Id, metrics))
+            .Concat(LinkChecks.Of(node.Id, metrics.BrokenLinks)))
+        {
+            yield return finding;
+        }
+
+        if (metrics.Disk?.IsFull != true
+            && metrics.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var failed)
+        {
+            yield return new(
+                Problem, "storage-error", id, $"{name} has taken {MessageFormat.Count(failed, "partition")} offline after a storage error",
+                "its log says which; they recover once the disk works, or drain the node", "cluster", "drain", id, "--wait");
+        }
+    }
+
+    private static IEnumerable<Finding> OfLostObjects(NodeFigures metrics) =>
+        from topic in metrics.Topics
+        from replica in topic.Replicas
+        where replica.LostObject is not null
+        select new Finding(
+            Problem, "object-lost", topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}",
+            "its consumers stop there; the leader notices by itself when the object is back or the records are deleted", "doctor");
+
+    private static Finding? OfUploads(string id, string name, NodeFigures metrics)
+    {
+        var replicas = metrics.Topics.SelectMany(topic => topic.Replicas).DefaultIfEmpty().ToArray();
+        var (lag, pending) = (replicas.Max(replica => replica.UploadLag), replicas.Sum(replica => replica.UploadPendingBytes));
+        var backlog = $"{MessageFormat.Size(pending)} not uploaded, {lag.TotalSeconds:0} s overdue";
+        return metrics.Notices.Any(notice => notice.Kind == TrashNames.Rollback) ? null    // that finding has the remedy
+            : metrics.ObjectStoreProblem is { } problem
+            ? new(Problem, "object-store", id, $"{name} cannot update the object store ({backlog}): {problem}",
+                "local data is kept meanwhile, and fills the disk; fix the store or broker.object-store, and check again", "doctor")
+            : lag <= UploadLagMax ? null
+            : new(Warning, "upload-lag", id, $"{name} lags behind with its uploads: {backlog}",
+                "the object store is slower than the producers; compare its bandwidth with their traffic", "top");
+    }
+
+    private static Finding OfDisk(ClusterSample sample, string id, string name, DiskFigures disk, NodeFigures metrics)
+    {
+        var text =
+            $"{name} has {MessageFormat.Size(disk.FreeBytes)} of {MessageFormat.Size(disk.Bytes)} "
+                + $"free{(disk.IsFull ? ", and refuses producers" : "")}";
+        var (severity, check) = disk.IsFull ? (Problem, "disk-full") : (Warning, "disk-nearly-full");
+        var own = sample.State.Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name).ToHashSet();
+        var largest = metrics.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
+        var bytes = largest?.Replicas.Sum(replica => replica.Bytes) ?? 0;
+
+        // Suggest deleting records only if that frees significant space.
+        return bytes < disk.Bytes / 20
+            ? new(severity, check, id, text, "no topic takes much of it: make room, or drain the node", "cluster", "drain", id, "--wait")
+            : new(
+                severity, check, id, text,
+                $"make room; or delete the older half of {largest!.Name}, which takes {MessageFormat.Size(bytes)} there. Only whole "
+                    + "segments are "
+                    + "deleted, so a partition below segment.bytes frees nothing until retention.ms expires all its records",
+                "topics", "alter", largest.Name, "--config", $"retention.bytes={largest.Replicas.Max(replica => replica.Bytes) / 2}");
+    }
+}

@@ -1,0 +1,72 @@
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Administration.Doctor;
+
+/// <summary>The checks of share groups. <see cref="GroupChecks"/> covers their lag and their dead letters.</summary>
+internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, CancellationToken ct)
+{
+    private const int GroupsAtOnce = 16;
+
+    public async Task<IEnumerable<Finding>> FindAsync()
+    {
+        List<Finding> findings = [];
+        foreach (var chunk in sample.Groups.Where(group => group.Type == ShareGroupAdmin.ProtocolType).Chunk(GroupsAtOnce))
+        {
+            findings.AddRange((await Task.WhenAll(chunk.Select(group => FindAsync(group.GroupId)))).SelectMany(each => each));
+        }
+
+        return findings;
+    }
+
+    private async Task<IEnumerable<Finding>> FindAsync(string group)
+    {
+        var settings = (await admin.DescribeGroupConfigsAsync(group, ct: ct)).ToDictionary(each => each.Name, each => each.Value);
+        List<Finding?> findings = [await OfDeadLettersAsync(group, settings.GetValueOrDefault(ShareSettingNames.DeadLetterTopic))];
+        if (!int.TryParse(settings.GetValueOrDefault(ShareSettingNames.LocksMax), CultureInfo.InvariantCulture, out var window))
+        {
+            return findings.OfType<Finding>();
+        }
+
+        // As a share group's committed offset, a node reports the start offset plus the number of finished records after it. The committed
+        // offset minus the start offset therefore counts the finished records that follow an unfinished one. They still use up the lock
+        // window: the range of offsets, from the start offset on, that may be in flight.
+        var offsets = await admin.ShareGroupOffsetsAsync(group, ct: ct);
+        foreach (var progress in sample.CommittedOffsets.Where(each => each.GroupId == group))
+        {
+            if (offsets.TryGetValue(progress.Partition, out var at) && progress.Offset - at.Start.Value >= window * 0.9)
+            {
+                findings.Add(new(Severity.Warning, "share-window-full", group,
+                    $"share group {group} waits for {progress.Partition}@{at.Start}: its lock window of {window} is nearly used up",
+                    $"finish that record, or raise {ShareSettingNames.LocksMax}; the history is shown by", "why", "group", group));
+            }
+        }
+
+        return findings.OfType<Finding>();
+    }
+
+    private async Task<Finding?> OfDeadLettersAsync(string group, string? topic)
+    {
+        const string Accepts = $"{ShareSettingNames.AcceptsDeadLetters}=true";
+        if (string.IsNullOrEmpty(topic))
+        {
+            return new(Severity.Advice, "share-drops-records", group, $"share group {group} drops rejected and exhausted records",
+                "give it a dead-letter topic", "groups", "config", group, "--config", $"{ShareSettingNames.DeadLetterTopic}=dlq.{group}");
+        }
+
+        string[]? settings = sample.State.Topics.Any(each => each.Name == topic)
+            ? [.. (await admin.DescribeConfigsAsync(topic, ct: ct)).Select(setting => $"{setting.Name}={setting.Value}")]
+            : null;
+        var (problem, command, fix) = settings is null ? ("does not exist", "create", Accepts)
+            : !settings.Contains(Accepts, StringComparer.OrdinalIgnoreCase) ? ("does not accept dead letters", "alter", Accepts)
+            : settings.Any(IsCompaction) ? ("is compacted", "alter", "cleanup.policy=delete")
+            : default;
+        return problem is null ? null : new(Severity.Warning, "share-dead-letter-topic", group,
+            $"{topic} {problem}: failed records of share group {group} wait for it, and fill the lock window",
+            $"{command} the topic", "topics", command, topic, "--config", fix);
+
+        static bool IsCompaction(string setting) =>
+            setting.StartsWith("cleanup.policy=", StringComparison.Ordinal) && setting.Contains("compact", StringComparison.Ordinal);
+    }
+}

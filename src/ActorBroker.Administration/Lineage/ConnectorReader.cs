@@ -1,0 +1,83 @@
+using System.Globalization;
+using System.IO.Enumeration;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Administration.Lineage;
+
+/// <summary>Reads the connectors, links and tables of the lineage map. A sink's topics follow from its settings. A source's topics are
+/// those that the nodes have seen it write.</summary>
+internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicDescription> topics)
+{
+    private const string Incomplete = "Some connectors, links or tables could not be read, and are missing or incomplete.";
+
+    public async Task<IReadOnlyList<ConnectorFacts>> ReadAsync()
+    {
+        List<ConnectorFacts> all = [];
+        foreach (var workers in ConnectorReports.WorkerGroups(topics.Select(topic => topic.Name)))
+        {
+            var catalog = new ConnectorCatalog(await reader.ClientAsync(), workers);
+            if (await reader.TryAsync(ct => catalog.ListAsync(ct: ct), Incomplete) is not { } connectors) continue;
+            var statuses = await reader.TryAsync(catalog.ReadStatusesAsync, Incomplete);
+            foreach (var connector in connectors.Values.Where(each => each.Kind != "verify"))
+            {
+                var status = statuses is null ? null : ConnectorReports.CurrentStatus(connector, statuses, reader.Admin.Options.Clock);
+                var state = (connector.Goal, status?.State) switch
+                {
+                    (ConnectorGoal.Run, ConnectorState.Paused) => "Disabled",    // table.enable is off
+                    (_, { } reported) => reported.ToString(),
+                    _ => "Unknown",
+                };
+                var lag = status?.Lag is { Unit: "records" } records ? records.Amount : (long?)null;
+                var facts = new ConnectorFacts(workers, connector.Name, connector.Kind, state, lag) { Reads = ReadsOf(connector) };
+                if (connector.Kind == ConnectorFacts.LinkKind
+                    && await reader.TryAsync(ct => catalog.ReadPositionsAsync(connector, ct: ct), Incomplete) is { } progress)
+                {
+                    facts = facts with { Copies = CopiesOf(progress), ProgressTopic = catalog.PositionsOf(connector).Name };
+                }
+
+                // The table of a deleted topic keeps its connector.
+                if (connector.Kind != TableNames.Kind || facts.Reads.Count > 0) all.Add(facts);
+            }
+        }
+
+        return all;
+    }
+
+    /// <summary>A link's status has the entries <c>topic NAME</c> = <c>STATE LAG DETAIL</c>. A promoted topic is not copied.</summary>
+    private static Dictionary<string, long?> CopiesOf(IReadOnlyDictionary<string, string> progress)
+    {
+        Dictionary<string, long?> copies = [];
+        foreach (var (key, value) in progress)
+        {
+            if (key.Split(' ') is ["topic", var topic] && value.Split(' ', 3) is [var state and not "Promoted", var number, _]
+                && long.TryParse(number, CultureInfo.InvariantCulture, out var lag))
+            {
+                copies[topic] = lag > 0 || state == "Following" ? lag : null;
+            }
+        }
+
+        return copies;
+    }
+
+    /// <summary>Whether a sink's wildcards skip the topic.</summary>
+    private static bool NeedsFullName(string topic) => InternalNames.HasPrefix(topic) || RetryTopics.GroupOf(topic) is not null
+        || DeadLetterAdmin.IsDeadLetterTopic(topic)
+        || topic.EndsWith("dead-letters" + InternalNames.ReplayedSuffix, StringComparison.Ordinal);
+
+    /// <summary>The setting <c>topics</c> of a link or mirror names topics of another cluster.</summary>
+    private List<string> ReadsOf(ConnectorDescription connector)
+    {
+        if (connector.Kind == TableNames.Kind)
+        {
+            var name = connector.Settings.GetValueOrDefault("topic");
+            return topics.Any(topic => topic.Name == name && TableNames.ConnectorOf(name, topic.Id) == connector.Name) ? [name!] : [];
+        }
+
+        var setting = connector.Kind is ConnectorFacts.LinkKind or "mirror" ? null : connector.Settings.GetValueOrDefault("topics");
+        var patterns = (setting ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return [.. topics.Select(topic => topic.Name).Where(topic => patterns.Contains(topic) || Array.Exists(
+            patterns, pattern => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false) && !NeedsFullName(topic)))];
+    }
+}
