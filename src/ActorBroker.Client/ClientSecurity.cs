@@ -116,7 +116,7 @@ public sealed record ClientSecurity
     /// <summary>The token callback for a schema registry without credentials of its own. Only client credentials are shared, and a token
     /// that TLS protects on its way to the brokers is not sent without it.</summary>
     internal Func<CancellationToken, Task<string>>? TokenFor(Uri registry) =>
-        TokenProvider.Behind(Token) is not null && (!UsesTls || TokenEndpoint.IsConfidential(registry)) ? Token : null;
+        TokenProvider.Behind(Token) is not null && (!UsesTls || TransportSecurity.IsConfidential(registry)) ? Token : null;
 
     private static string EncodeExtensions(string text) => string.Concat(
         from pair in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)

@@ -2,13 +2,11 @@ using System.Security.Cryptography;
 using ActorBroker.Cluster;
 using ActorBroker.Limits;
 using ActorBroker.Log.Files;
-using ActorBroker.Messages;
 using ActorBroker.Security;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Transport;
 using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -138,7 +136,8 @@ internal sealed class NodeSecurity
     {
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
         var (akkaHost, authorizes) = (tcp.GetString("hostname"), settings.Security.Access.IsOn);
-        var reached = settings.Kafka.Listeners.Select(listener => listener.Host).Append(akkaHost).Where(host => !HostAddress.IsLocal(host))
+        var reached = settings.Kafka.Listeners.Select(listener => listener.Host).Append(akkaHost)
+            .Where(host => !TransportSecurity.IsLoopback(host))
             .Distinct().ToArray();
         if (authorizes && !tcp.GetBoolean("enable-ssl") && reached.Contains(akkaHost))
         {
@@ -162,7 +161,7 @@ internal sealed class NodeSecurity
                 + "broker.security.oauth.console.url";
         }
 
-        if (settings.HttpPort >= 0 && !HostAddress.IsLocal(settings.HttpHost) && !(authorizes && settings.HttpUsesTls))
+        if (settings.HttpPort >= 0 && !TransportSecurity.IsLoopback(settings.HttpHost) && !(authorizes && settings.HttpUsesTls))
         {
             yield return authorizes
                 ? $"Passwords for the HTTP port at {settings.HttpHost} are sent unencrypted: set broker.http.tls = on"

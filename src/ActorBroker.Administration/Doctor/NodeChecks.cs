@@ -1,4 +1,3 @@
-using System.Net;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using static ActorBroker.Administration.Doctor.Severity;
@@ -38,7 +37,8 @@ internal static class NodeChecks
                 "nodes");
         }
 
-        if (security is { UsesTls: false, Mechanism: null } && cluster.Nodes.FirstOrDefault(node => !IsLocal(node.Host)) is { } open)
+        if (security is { UsesTls: false, Mechanism: null }
+            && cluster.Nodes.FirstOrDefault(node => !TransportSecurity.IsLoopback(node.Host)) is { } open)
         {
             yield return new(
                 Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
@@ -48,9 +48,6 @@ internal static class NodeChecks
 
         foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(sample, node))) yield return finding;
     }
-
-    private static bool IsLocal(string host) =>
-        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     private static IEnumerable<Finding> OfNode(ClusterSample sample, NodeDescription node)
     {

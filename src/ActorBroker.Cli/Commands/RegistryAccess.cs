@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
@@ -146,17 +145,15 @@ internal static class RegistryAccess
     {
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
         if (authorities is null) return handler;
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         try
         {
-            policy.CustomTrustStore.ImportFromPemFile(authorities);
+            handler.SslOptions.CertificateChainPolicy = TransportSecurity.TrustOnly(authorities);
         }
         catch (CryptographicException cause)
         {
             throw new CliException($"the certificates in {authorities} (ssl.ca.location) cannot be read: {cause.Message}", cause);
         }
 
-        handler.SslOptions.CertificateChainPolicy = policy;
         return handler;
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Security.Cryptography;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Log.Files;
@@ -73,7 +72,7 @@ internal sealed class SecureClusterFiles(string folder, IReadOnlyList<string> ho
     private string Settings(int index, string directory, string hash, string nodesHash)
     {
         var host = hosts[index];
-        var (isLocal, offset) = (IsLocal(host), PortOffset(index));
+        var (isLocal, offset) = (TransportSecurity.IsLoopback(host), PortOffset(index));
         var listens = isLocal ? $"host = {Quote(host)}" : $"host = \"0.0.0.0\", advertised-host = {Quote(host)}";
         var seeds = string.Join(
             ", ", hosts.Select((seed, i) => $"\"akka.ssl.tcp://ActorBroker@{Address(seed, AkkaPort + PortOffset(i))}\""));
@@ -123,9 +122,6 @@ internal sealed class SecureClusterFiles(string folder, IReadOnlyList<string> ho
     // Scram.Keep hashes the password into the text form of a stored credential.
     private static string Hash(string password) =>
         Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));
-
-    private static bool IsLocal(string host) =>
-        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     private static string Address(string host, int port) =>
         string.Create(CultureInfo.InvariantCulture, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");

@@ -35,7 +35,7 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
             return null;
         }
 
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || !IsConfidential(url) || url.UserInfo.Length > 0)
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || !TransportSecurity.IsConfidential(url) || url.UserInfo.Length > 0)
         {
             throw new ArgumentException(
                 $"{UrlName} must be an https URL without credentials. Only a loopback address may use http{QuoteAdvice(text)}");
@@ -47,9 +47,6 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
 
         string Required(string name) => find(name) ?? throw new ArgumentException($"{name} is missing: {UrlName} needs it");
     }
-
-    /// <summary>Whether the network cannot read what is sent to a URL.</summary>
-    public static bool IsConfidential(Uri url) => url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true };
 
     /// <exception cref="TokenException">The provider is unreachable, or has refused.</exception>
     public async Task<(string Token, TimeSpan Lifetime)> RequestAsync()
@@ -110,16 +107,9 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
     /// <summary>Reads the file for each request, so that a renewed CA needs no restart.</summary>
     private X509ChainPolicy? ReadPolicy()
     {
-        if (Authorities is null)
-        {
-            return null;
-        }
-
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         try
         {
-            policy.CustomTrustStore.ImportFromPemFile(Authorities);
-            return policy;
+            return Authorities is null ? null : TransportSecurity.TrustOnly(Authorities);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException)
         {

@@ -73,9 +73,7 @@ internal sealed class TlsSocket : IBrokerSocket
         var options = new SslClientAuthenticationOptions { TargetHost = host };
         if (security.Authorities is { } file)
         {
-            options.CertificateChainPolicy =
-                new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(file);
+            options.CertificateChainPolicy = TransportSecurity.TrustOnly(file);
         }
 
         if (security.Certificate is { } certificate)

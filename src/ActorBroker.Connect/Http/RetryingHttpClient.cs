@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorBroker.Client;
 
@@ -152,9 +151,7 @@ internal sealed class RetryingHttpClient : IDisposable
         };
         if (_authorities is not null)
         {
-            handler.SslOptions.CertificateChainPolicy =
-                new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(_authorities);
+            handler.SslOptions.CertificateChainPolicy = TransportSecurity.TrustOnly(_authorities);
         }
 
         return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };

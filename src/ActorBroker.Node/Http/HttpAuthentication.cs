@@ -2,7 +2,6 @@ using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
-using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
@@ -77,7 +76,7 @@ internal static class HttpAuthentication
         var isConsole = api.Anonymous == AnonymousAccess.Console;
 
         // HttpConsoleServesStrangers: the console also serves remote clients that have not authenticated.
-        var isAllowedAddress = !isConsole || HostAddress.IsLocal(caller.Address) || node.Settings.HttpConsoleServesStrangers;
+        var isAllowedAddress = !isConsole || TransportSecurity.IsLoopback(caller.Address) || node.Settings.HttpConsoleServesStrangers;
         if (isAllowedAddress && IsAccessibleFrom(node, caller.Address) && caller.CanDescribeAnyTopic) return null;
 
         return !isConsole
@@ -89,5 +88,5 @@ internal static class HttpAuthentication
 
     private static bool IsAccessibleFrom(BrokerNode node, string address) =>
         node.Settings.Kafka.Listeners[0] is { Mechanisms.Count: 0, Certificates: not ClientCertificates.Required } listener
-        && (!HostAddress.IsLocal(listener.Host) || HostAddress.IsLocal(address));
+        && (!TransportSecurity.IsLoopback(listener.Host) || TransportSecurity.IsLoopback(address));
 }

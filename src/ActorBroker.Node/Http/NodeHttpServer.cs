@@ -1,7 +1,6 @@
 using System.Globalization;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
-using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -148,7 +147,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
 
     private RequestDelegate SameSiteOnly(RequestDelegate serve)
     {
-        var isLocal = HostAddress.IsLocal(_settings.HttpHost);
+        var isLocal = TransportSecurity.IsLoopback(_settings.HttpHost);
         var publicUrl = _settings.Security.SingleSignOn is { } console ? new Uri(console.Origin) : null;
         return context => !HttpServer.IsCrossSite(context.Request, isLocal, publicUrl) ? serve(context) : HttpApi.Data.RefuseAsync(
             context,

@@ -49,7 +49,8 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
         var listener = Read(name, at, first.Host);
         var place = $"broker.kafka.listeners.{name}";
         return HostAddress.IsAny(first.Host) ? listener
-            : listener.AdvertisedHost is { } advertised && advertised != first.Host && !HostAddress.IsLocal(advertised) ? listener with
+            : listener.AdvertisedHost is { } advertised && advertised != first.Host && !TransportSecurity.IsLoopback(advertised)
+            ? listener with
             {
                 Host = AllAddresses,
                 HostWarning = $"{place} binds all addresses, because it advertises {advertised} and has no host. "

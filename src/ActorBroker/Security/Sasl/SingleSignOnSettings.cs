@@ -21,14 +21,14 @@ internal sealed record SingleSignOnSettings(string ClientId, string? ClientSecre
         if ((id ?? secret ?? url) is null) return null;
         if (id is null) throw at.Wrong("client-id", "is missing: give the ID under which the console is registered with the provider.");
 
-        if (!Uri.TryCreate(url, UriKind.Absolute, out var origin) || !TokenSettings.IsProtected(origin)
+        if (!Uri.TryCreate(url, UriKind.Absolute, out var origin) || !TransportSecurity.IsConfidential(origin)
             || origin is not { PathAndQuery: "/", UserInfo: "", Fragment: "" })
         {
             throw at.Wrong("url", "must be the https URL at which browsers reach this node, without a path, such as "
                 + "https://console.example.com. Only localhost may use http.");
         }
 
-        return Uri.TryCreate(oauth.OptionalText("issuer"), UriKind.Absolute, out var issuer) && TokenSettings.IsProtected(issuer)
+        return Uri.TryCreate(oauth.OptionalText("issuer"), UriKind.Absolute, out var issuer) && TransportSecurity.IsConfidential(issuer)
             ? new(id, secret, origin.GetLeftPart(UriPartial.Authority), at.Text("scopes"))
             : throw oauth.Wrong("issuer", "must be the provider's https URL, at which the console discovers its endpoints.");
     }

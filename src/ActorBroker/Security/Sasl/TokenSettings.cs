@@ -38,7 +38,7 @@ public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, str
                 names[missing], "is missing: tokens are accepted only when keys, issuer and audience are all set (audience may be \"*\").");
         }
 
-        return Uri.TryCreate(values[0], UriKind.Absolute, out var keys) && (keys.IsFile || IsProtected(keys))
+        return Uri.TryCreate(values[0], UriKind.Absolute, out var keys) && (keys.IsFile || TransportSecurity.IsConfidential(keys))
             ? new TokenSettings(keys, values[1]!, values[2]!, at.Text("user-claim"))
             {
                 Authorities = at.OptionalText("authorities"),
@@ -48,7 +48,4 @@ public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, str
             : throw at.Wrong("keys",
                 "is neither an https URL nor a file (an absolute path): an attacker who alters the keys could impersonate any user.");
     }
-
-    /// <summary>Whether other machines can neither read nor alter the traffic to this URL.</summary>
-    internal static bool IsProtected(Uri url) => url.Scheme == Uri.UriSchemeHttps || (url.Scheme == Uri.UriSchemeHttp && url.IsLoopback);
 }

@@ -15,10 +15,6 @@ internal static class HostAddress
                 && (address.Equals(IPAddress.IPv6Any)
                     || (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).Equals(IPAddress.Any)));
 
-    /// <summary>Whether it is a loopback address.</summary>
-    public static bool IsLocal(string host) =>
-        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
-
     /// <summary>Whether it can be the address of one machine: a name or an address, without port, scheme or brackets.</summary>
     public static bool IsDialable(string host) =>
         Uri.CheckHostName(host) != UriHostNameType.Unknown && !host.StartsWith('[') && !IsAny(host)

@@ -1,0 +1,26 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ActorBroker;
+
+/// <summary>Decides which connections are safe for secrets, in the same way for the broker, its clients and its connectors.</summary>
+internal static class TransportSecurity
+{
+    /// <summary>Judges by the name alone, without a DNS lookup.</summary>
+    public static bool IsLoopback(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+
+    /// <summary>Whether requests are encrypted, or stay on this machine.</summary>
+    public static bool IsConfidential(Uri url) => url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true };
+
+    /// <summary>Trusts only the CAs in a PEM file. Revocation is not checked, because private CAs rarely publish it.</summary>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="CryptographicException">A certificate in it is malformed.</exception>
+    public static X509ChainPolicy TrustOnly(string authoritiesFile)
+    {
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        policy.CustomTrustStore.ImportFromPemFile(authoritiesFile);
+        return policy;
+    }
+}
