@@ -58,8 +58,28 @@ public sealed class ConventionTests
     public void Members_fit_on_a_screen() => None(Repository.Sources.SelectMany(CodeSizes.LongMembers));
 
     [Fact]
-    public void Projects_reference_downwards_only() =>
-        None(Projects.Where(project => project.IsIn("src/")).SelectMany(ProjectFiles.ForbiddenReferences));
+    public void Projects_form_the_layers_that_the_architecture_draws()
+    {
+        var layers = new ProjectLayers(Repository.Read(ProjectLayers.Page).Text);
+        SourceFile[] product = [.. Projects.Where(project => project.Path.Split('/') is ["src", not "Samples", _])];
+
+        None(product.SelectMany(layers.Find));
+        Assert.Equal(product.Select(project => ProjectLayers.NameOf(project.Path)).Order(), layers.Projects.Order());
+    }
+
+    [Fact]
+    public void Each_source_is_compiled_into_one_assembly() => None(Projects
+        .Concat([Repository.Read("Directory.Build.props"), Repository.Read("Directory.Build.targets")])
+        .SelectMany(ProjectFiles.ForeignSources));
+
+    [Theory]
+    [InlineData("extern alias")]
+    [InlineData("InternalsVisibleTo")]
+    public void No_source_changes_what_its_project_sees_or_shows(string means) =>
+        Assert.Empty(Sources.Where(file => file.Code.Contains(means, StringComparison.Ordinal)).Select(file => file.Path).ToArray());
+
+    [Fact]
+    public void The_core_takes_only_its_listed_packages() => None(Projects.SelectMany(ProjectFiles.ForbiddenPackages));
 
     [Fact]
     public void Package_versions_are_in_one_file() => None(Projects.SelectMany(ProjectFiles.StrayVersions));

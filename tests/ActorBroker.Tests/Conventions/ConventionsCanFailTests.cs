@@ -130,10 +130,31 @@ public sealed class ConventionsCanFailTests
     [InlineData("ActorBroker.Cli", "<ProjectReference Include=\"../ActorBroker/ActorBroker.csproj\" />")]
     [InlineData("ActorBroker.Log", "<PackageReference Include=\"Something\" />")]
     [InlineData("ActorBroker.Kafka", "<PackageReference Include=\"Snappier\" />")]
-    [InlineData("ActorBroker.Unheard", "")]
-    public void A_reference_upwards_is_found(string project, string content) =>
-        Assert.Single(
-            ProjectFiles.ForbiddenReferences(new SourceFile($"src/{project}/{project}.csproj", $"<Project>\n{content}\n</Project>")));
+    [InlineData("ActorBroker.Log", "<InternalsVisibleTo Include=\"ActorBroker.Log.Tests;ActorBroker.Cli\" />")]
+    [InlineData("ActorBroker.Node", "<Compile Include=\"../ActorBroker.Cli/CliException.cs\" />")]
+    public void An_item_that_crosses_a_boundary_is_found(string project, string item)
+    {
+        var path = $"src/{project}/{project}.csproj";
+        var file = new SourceFile(path, Repository.Read(path).Text.Replace("</Project>", $"{item}</Project>", StringComparison.Ordinal));
+        var layers = new ProjectLayers(Repository.Read(ProjectLayers.Page).Text);
+
+        Assert.Single(layers.Find(file).Concat(ProjectFiles.ForbiddenPackages(file)).Concat(ProjectFiles.ForeignSources(file)));
+    }
+
+    [Theory]
+    [InlineData("| `Objects` |", "| `Stores` |", "has no row")]
+    [InlineData("Objects --> Log", "Objects --> Log & Raft", "no reference")]
+    [InlineData("Objects --> Log", "Objects --> Log & Cli", "is not above Cli")]
+    [InlineData("Backup --> Client & Objects", "Backup --> Client", "lists Backup")]
+    [InlineData("`Connect`, `Backup` |", "`Connect`, `Backup`, `Hosting` |", "does not open")]
+    public void A_drawing_that_differs_from_a_project_is_found(string text, string replacement, string problem)
+    {
+        var layers = new ProjectLayers(Repository.Read(ProjectLayers.Page).Text.Replace(text, replacement, StringComparison.Ordinal));
+
+        Assert.Contains(
+            layers.Find(Repository.Read("src/ActorBroker.Objects/ActorBroker.Objects.csproj")),
+            finding => $"{finding}".Contains(problem, StringComparison.Ordinal));
+    }
 
     [Theory]
     [InlineData("<PackageReference Include=\"xunit\" Version=\"2.0.0\" />", 1)]
