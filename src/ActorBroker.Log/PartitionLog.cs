@@ -18,39 +18,35 @@ public sealed class PartitionLog : IDisposable
     private readonly FlushProgress _flushes;
     private readonly LogReader _reader;
     private readonly TimestampSearch _search;
-    private readonly List<StagedBatch> _staged = [];
     private readonly ILogFiles _files;
     private readonly DeferredWrites _deferred;
+    private readonly LogGuard _guard;
+    private readonly LogWriter _writer;
     private readonly LogStartMover _start;
+    private readonly LogCompactor _compactor;
+    private readonly LogTruncator _truncator;
     private readonly WrittenEnd? _writtenEnd;
-    private CleanerCheckpoint? _cleanerCheckpoint;
-    private LogCleaning? _cleaning;
     private LogFacts _facts = LogFacts.None;
-    private Offset _stagedEnd;
-    private LeaderEpoch _stagedEpoch;
-    private bool _hasCleanMarker;
-    private bool _hasLostTailMarker;
-    private bool _isClosed;
-    private volatile LogIOException? _failure;
-    private bool _canBeRead;
 
     private PartitionLog(ILogFiles files, string folder, LogSettings settings, TimeProvider clock, OpenedLog opened)
     {
         (_files, Folder, Settings, _clock) = (files, folder, settings, clock);
         (_segments, Offsets, _epochs, _producers) = (opened.Segments, opened.Offsets, opened.Epochs, opened.Producers);
-        (_snapshots, _checkpoints, Recovery, _hasCleanMarker) =
-            (opened.Snapshots, opened.Checkpoints, opened.Report, opened.HasCleanMarker);
+        (_snapshots, _checkpoints, Recovery, _writtenEnd) = (opened.Snapshots, opened.Checkpoints, opened.Report, opened.WrittenEnd);
         _flushes = new FlushProgress(files, folder, _segments, Offsets, _epochs, _checkpoints, _producers.Aborted, _snapshots);
         _deferred = new DeferredWrites(folder);
         _reader = new LogReader(_segments);
         _search = new TimestampSearch(_segments);
-        _start = new LogStartMover(this, opened, _deferred, _reader, clock);
-        (_stagedEnd, _stagedEpoch, _writtenEnd) = (Offsets.End, _epochs.Last, opened.WrittenEnd);
-        (Damage, _hasLostTailMarker) = (new LogDamage(this, files), Recovery.MayLackTail);
+        _guard = new LogGuard(folder, opened, _deferred);
+        _writer = new LogWriter(files, folder, opened, _guard, _flushes, _deferred, clock, BeforeControlBatch);
+        _start = new LogStartMover(opened, _guard, _writer, _deferred, _reader, clock);
+        _compactor = new LogCompactor(files, folder, opened, _guard, _start, _reader, _deferred, clock);
+        Damage = new LogDamage(this, files);
         if (opened.HasDamageFile && _segments.First.Damage.IsKept) Damage.Load();
         if (opened.HasCutTailFile) Damage.LoadCutTail();
         else Damage.CutTail = opened.Facts.CutTail;
         Erasures = new LogErasures(this, files, _deferred);
+        _truncator = new LogTruncator(opened, _writer, _start, _compactor, Erasures, _flushes, _reader, clock);
         Waiting = WaitingRecords.Open(this, files, clock, opened.Facts.DelayedFrom);
     }
 
@@ -90,28 +86,18 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>What the log cannot derive from its batches, in at most 4 KiB. Keep a copy outside its folder, for
     /// <see cref="RecoveryOptions.Facts"/>. It is the same array until something changes.</summary>
-    public byte[] Facts => (_isClosed || _failure is not null ? _facts : _facts = _facts.Refresh(this, _producers)).Encoded;
+    public byte[] Facts => (_guard.IsUsable ? _facts = _facts.Refresh(this, _producers) : _facts).Encoded;
 
     internal SegmentList Segments => _segments;
 
     internal EpochHistory EpochHistory => _epochs;
 
     /// <summary>The offset of the next staged record.</summary>
-    public Offset StagedEnd => _stagedEnd;
+    public Offset StagedEnd => _writer.StagedEnd;
 
     /// <summary>The base offset of the batch that contains the log start offset.</summary>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
-    public Offset FirstBatch
-    {
-        get
-        {
-            EnsureReadable();
-            var start = Offsets.Start;
-            if (start == Offsets.End) return start;
-            var segment = _segments[_segments.IndexOf(start)];
-            return start == segment.BaseOffset ? start : segment.Locate(start).BaseOffset;
-        }
-    }
+    public Offset FirstBatch => _start.FirstBatch;
 
     /// <summary>Epoch of the last batch; <see cref="LeaderEpoch.None"/> in a log that never had one.</summary>
     public LeaderEpoch LastEpoch => _epochs.Last;
@@ -146,7 +132,7 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     /// <remarks>False after any other failure: a failed flush may have lost data that is still in the page cache, and an interrupted change
     /// leaves files that this instance does not know.</remarks>
-    public bool HasFailedToAppend => _canBeRead && !_isClosed;
+    public bool HasFailedToAppend => _guard.HasFailedToAppend;
 
     /// <summary>Opens the log in a folder, which is created when missing; recovers it when it was not closed properly.</summary>
     /// <exception cref="LogCorruptException">Something that was durable is damaged or missing. Nothing was changed.</exception>
@@ -180,28 +166,8 @@ public sealed class PartitionLog : IDisposable
     /// <param name="before">A control batch for delayed records, staged directly before the batch if that is accepted.</param>
     /// <returns>The offsets, or why nothing will be written; a producer's duplicate gets the original offsets.</returns>
     /// <remarks>Allocates nothing, except for a producer id that is new.</remarks>
-    public AppendResult Stage(Memory<byte> batch, LeaderEpoch epoch, bool isAfterUnwritten = false, byte[]? before = null)
-    {
-        EnsureUsable();
-        Check.That(epoch >= _stagedEpoch && epoch != LeaderEpoch.None);
-        var view = BatchView.Trust(batch.Span);
-        if (batch.Length > Settings.SegmentBytes || before?.Length > Settings.SegmentBytes)
-        {
-            return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
-        }
-
-        var time = Time();
-        var verdict = _producers.Validate(view, isAfterUnwritten, time.DeletionMs, Settings.ProducerExpiry, out var original);
-        if (verdict == AppendVerdict.Duplicate)
-        {
-            return new AppendResult(verdict, original.BaseOffset, original.LastOffset, original.Timestamp);
-        }
-
-        if (verdict != AppendVerdict.Appended) return AppendResult.Refused(verdict);
-        if (before is not null) Stage(before, epoch);
-        BatchView.Stamp(batch.Span, _stagedEnd, epoch);
-        return StageValidated(batch, view, time);
-    }
+    public AppendResult Stage(Memory<byte> batch, LeaderEpoch epoch, bool isAfterUnwritten = false, byte[]? before = null) =>
+        _writer.Stage(batch, epoch, isAfterUnwritten, before, Settings);
 
     /// <summary>Whether a batch continues its producer's sequence, and so is neither a retry nor out of order. Changes nothing.</summary>
     public bool IsNextOfProducer(BatchView batch, bool isAfterUnwritten) =>
@@ -210,46 +176,15 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Like <see cref="Stage"/>, for a batch from the leader's log. Keeps its offsets and epoch, and checks neither sequence
     /// numbers nor size: the segment size may have been lowered since the leader wrote it.</summary>
     /// <param name="batch">One whole batch, its CRC checked, that begins where this log ends.</param>
-    public AppendResult StageReplicated(ReadOnlyMemory<byte> batch)
-    {
-        EnsureUsable();
-        var view = BatchView.Trust(batch.Span);
-        Check.That(view.BaseOffset == _stagedEnd);
-        Check.That(view.Epoch >= _stagedEpoch);
-        return StageValidated(batch, view, Time());
-    }
+    public AppendResult StageReplicated(ReadOnlyMemory<byte> batch) => _writer.StageReplicated(batch, Settings);
 
     /// <summary>Writes everything staged: one write per segment it goes to. Readable afterwards, durable after a flush.</summary>
     /// <exception cref="LogIOException">A disk operation failed. The tail is unknown: dispose and reopen.</exception>
-    public void WriteStaged()
-    {
-        EnsureUsable();
-        if (_staged.Count == 0) return;
-        try
-        {
-            ConsumeCleanMarker();
-            ConsumeLostTailMarker();
-            var activeBefore = _segments.Active.BaseOffset;
-            _segments.Append(_staged, Settings);
-            Check.That(_segments.Active.End == _stagedEnd);
-            Offsets.AppendedTo(_stagedEnd);
-            _writtenEnd?.Write(Offsets, _stagedEpoch);
-            if (_segments.Active.BaseOffset != activeBefore) OnRolled();
-        }
-        catch (Exception failure)
-        {
-            _canBeRead = failure is LogIOException and not LogCorruptException && _failure is null;
-            throw Failed(failure);
-        }
-        finally
-        {
-            _staged.Clear();
-        }
-    }
+    public void WriteStaged() => _writer.WriteStaged(Settings);
 
     /// <summary>A copy of the staged batches, which saves reading them back after <see cref="WriteStaged"/>.</summary>
     /// <returns>Null if there are none, or more than <paramref name="bytesMax"/> bytes.</returns>
-    public BatchLease? CopyStaged(int bytesMax) => StagedBatch.Copy(_staged, bytesMax);
+    public BatchLease? CopyStaged(int bytesMax) => _writer.CopyStaged(bytesMax);
 
     /// <summary><see cref="Stage"/> and <see cref="WriteStaged"/>.</summary>
     public AppendResult Append(Memory<byte> batch, LeaderEpoch epoch)
@@ -270,8 +205,8 @@ public sealed class PartitionLog : IDisposable
     /// any of the batches throws.</exception>
     public LogRead Read(Offset from, Offset end, int bytesMax, bool firstBatchWhole)
     {
-        EnsureReadable();
-        Check.That(_staged.Count == 0);
+        _guard.EnsureReadable();
+        Check.That(!_writer.HasStaged);
         if (from < Offsets.Start || from > Offsets.End) return new LogRead(ReadOutcome.OffsetOutOfRange, null, from);
         end = Offset.Min(end, Offsets.End);
         return from >= end ? new LogRead(ReadOutcome.Ok, null, from) : _reader.Read(from, end, bytesMax, firstBatchWhole);
@@ -281,7 +216,7 @@ public sealed class PartitionLog : IDisposable
     /// result.</summary>
     public ColdRead? FindColdRead(Offset from, int bytesMax)
     {
-        EnsureReadable();
+        _guard.EnsureReadable();
         return from < Offsets.Start || from >= Offsets.End ? null : _reader.FindCold(from, bytesMax);
     }
 
@@ -291,19 +226,13 @@ public sealed class PartitionLog : IDisposable
     /// <exception cref="LogCorruptException">The batch is damaged.</exception>
     public BatchLease? ReadBatch(Offset offset)
     {
-        EnsureReadable();
-        Check.That(_staged.Count == 0);
+        _guard.EnsureReadable();
+        Check.That(!_writer.HasStaged);
         return offset < Offsets.Start || offset >= Offsets.End ? null : _reader.ReadBatch(offset).Batches;
     }
 
     /// <summary>The aborted transactions with records between two offsets, except those that compaction has removed.</summary>
-    public IReadOnlyList<AbortedTransaction> AbortedBetween(Offset from, Offset end)
-    {
-        EnsureReadable();
-        if (_producers.Aborted is not { Newest: var newest } aborted || newest < from) return [];
-        var cleanedTo = CleanedTo;
-        return aborted.Find(Offset.Max(from, cleanedTo), end);
-    }
+    public IReadOnlyList<AbortedTransaction> AbortedBetween(Offset from, Offset end) => _compactor.AbortedBetween(from, end);
 
     /// <summary>Whether a producer's transaction, begun in that epoch, is open here.</summary>
     public bool HasOpenTransaction(long producerId, short epoch) => _producers.HasOpenTransaction(producerId, epoch);
@@ -314,8 +243,8 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     public Offset SkipEmpty(Offset from, Offset end)
     {
-        EnsureReadable();
-        Check.That(_staged.Count == 0 && from >= Offsets.Start);
+        _guard.EnsureReadable();
+        Check.That(!_writer.HasStaged && from >= Offsets.Start);
         return _reader.SkipEmpty(from, Offset.Min(end, Offsets.End));
     }
 
@@ -323,7 +252,7 @@ public sealed class PartitionLog : IDisposable
     /// <param name="from"><see cref="LogOffsets.Start"/> to <see cref="LogOffsets.End"/>.</param>
     public long BytesFrom(Offset from)
     {
-        EnsureReadable();
+        _guard.EnsureReadable();
         Check.That(Offsets.Start <= from && from <= Offsets.End);
         if (from == Offsets.End) return 0;
         var index = _segments.IndexOf(from);
@@ -342,8 +271,8 @@ public sealed class PartitionLog : IDisposable
     /// <summary>The same from an offset on, which must be in the log or at its end.</summary>
     public TimestampHit? FindByTimestamp(long timestampMs, Offset start, Offset end)
     {
-        EnsureReadable();
-        Check.That(_staged.Count == 0);
+        _guard.EnsureReadable();
+        Check.That(!_writer.HasStaged);
         return _search.FirstFrom(timestampMs, start, Offset.Min(end, Offsets.End));
     }
 
@@ -353,8 +282,8 @@ public sealed class PartitionLog : IDisposable
     /// <summary>The same from an offset on, which must be in the log or at its end.</summary>
     public TimestampHit? FindMaxTimestamp(Offset start, Offset end)
     {
-        EnsureReadable();
-        Check.That(_staged.Count == 0);
+        _guard.EnsureReadable();
+        Check.That(!_writer.HasStaged);
         return _search.Largest(start, Offset.Min(end, Offsets.End));
     }
 
@@ -389,7 +318,7 @@ public sealed class PartitionLog : IDisposable
     /// <param name="offset">From <see cref="LogOffsets.Start"/>, below <see cref="LogOffsets.End"/>.</param>
     public (string File, long Position) PlaceOf(Offset offset)
     {
-        EnsureReadable();
+        _guard.EnsureReadable();
         Check.That(Offsets.Start <= offset && offset < Offsets.End);
         var segment = _segments[_segments.IndexOf(offset)];
         return (segment.Path, segment.PositionOf(offset));
@@ -399,48 +328,20 @@ public sealed class PartitionLog : IDisposable
     /// <param name="end">From the high watermark to the log's end.</param>
     public void TruncateTo(Offset end)
     {
-        EnsureUsable();
-        Check.That(_staged.Count == 0);
+        EnsureChangeable();
         Check.That(Offsets.HighWatermark <= end && end <= Offsets.End);
         if (end == Offsets.End) return;
-        Change(() =>
-        {
-            var segment = _segments[_segments.IndexOf(end)];
-            var (position, baseOffset) = segment.Locate(end);
-            var damage = baseOffset < end ? Damage.Find(baseOffset, end) : null;
-            end = damage is null ? baseOffset : end;    // the earlier part of a damaged range may be committed
-            Check.That(Offsets.HighWatermark <= end);
-            _writtenEnd?.DeleteDurably();
-            _checkpoints.LowerRecoveryPoint(end);
-            while (_segments.Active != segment) _segments.RemoveLast();
-            _segments.TruncateActive(end, position);
-            if (damage is not null)
-            {
-                segment.Damage.Add(damage with { End = end, Bytes = 0 });
-                _segments.Roll(Settings);
-                _flushes.OnRolled();
-            }
-
-            OnTruncated();
-            _epochs.TruncateTo(end);
-            _epochs.Save();
-            ProducerReplay.Run(_segments, _snapshots, _producers, end, _clock, Settings, []);
-            _flushes.FlushFolder();
-            Offsets.TruncatedTo(end);
-            (_stagedEnd, _stagedEpoch) = (end, _epochs.Last);
-            _writtenEnd?.Write(Offsets, _stagedEpoch);
-        });
+        _guard.Change(() => _truncator.TruncateTo(end, Damage, Settings));
     }
 
     /// <summary>Moves the log's start up, durably, and deletes the segments that lie wholly below it.</summary>
     /// <param name="newStart">At most the high watermark. The call has no effect unless it is above the current start.</param>
     public void DeleteBefore(Offset newStart)
     {
-        EnsureUsable();
-        Check.That(_staged.Count == 0);
+        EnsureChangeable();
         Check.That(newStart <= Offsets.HighWatermark);
         if (newStart <= Offsets.Start) return;
-        Change(() => _start.MoveTo(newStart));
+        _guard.Change(() => _start.MoveTo(newStart, Settings));
     }
 
     /// <summary>Makes a new start durable ahead of <see cref="DeleteBefore"/>, which then needs no fsync for it. Blocks; any thread.
@@ -456,35 +357,11 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Begins the deferred checkpoints and deletions. Give the ticket to a thread that may block, then call
     /// <see cref="CompleteMaintenance"/>. One may be under way; the log stays usable meanwhile.</summary>
     /// <param name="newStart">A start to make durable, from the current one to the high watermark, or null.</param>
-    public MaintenanceTicket BeginMaintenance(Offset? newStart)
-    {
-        EnsureUsable();
-        Check.That(_start.Ticket is null);
-        var mustFlush = false;
-        if (newStart is { } start)
-        {
-            Check.That(_staged.Count == 0 && Offsets.Start <= start && start <= Offsets.HighWatermark);
-            var emptiesLog = start == Offsets.End && _segments.Active.SizeInBytes > 0;
-            if (emptiesLog) Roll();
-            ChangeConcurrently(() => _start.Prepare(start));
-            mustFlush = emptiesLog || Offsets.Flushed < start || _start.NeedsDurableSnapshot(start);
-        }
-
-        return _start.BeginMaintenance(newStart, mustFlush ? BeginFlush() : null);
-    }
+    public MaintenanceTicket BeginMaintenance(Offset? newStart) => _start.BeginMaintenance(newStart, Settings);
 
     /// <summary>Moves the start to the ticket's, if it still has one. The segments below it are deleted by the next ticket.</summary>
     /// <exception cref="LogIOException">The ticket or its flush failed. The log rejects further changes.</exception>
-    public void CompleteMaintenance(MaintenanceTicket ticket)
-    {
-        EnsureUsable();
-        Check.That(ticket == _start.Ticket && _staged.Count == 0);
-        if (ticket.Failure is { } failure) ChangeSideFiles(() => throw failure);
-        if (ticket.Flush is { } flush) CompleteFlush(flush);
-        if (ticket.Start > Offsets.HighWatermark) Change(static () => { });    // the commit was forgotten, so the start is cancelled
-        _start.EndMaintenance();
-        if (ticket.Start is { } start) ChangeConcurrently(() => _start.Adopt(start));
-    }
+    public void CompleteMaintenance(MaintenanceTicket ticket) => _start.CompleteMaintenance(ticket, Settings);
 
     /// <summary>Deletes the oldest segments that are too old or too many.</summary>
     /// <param name="age">Since the largest timestamp of a segment; null: keep regardless of age.</param>
@@ -493,29 +370,9 @@ public sealed class PartitionLog : IDisposable
     /// <returns>Number of segments deleted.</returns>
     public int ApplyRetention(TimeSpan? age, long? bytes, Offset highWatermark)
     {
-        EnsureUsable();
-        Check.That(_staged.Count == 0);
+        EnsureChangeable();
         var expired = CountExpired(age, bytes, highWatermark);
-        if (expired == 0) return 0;
-        Change(() =>
-        {
-            if (expired == _segments.Count)
-            {
-                _segments.Roll(Settings);
-                OnRolled();
-                _snapshots.WriteDurably(_producers, Offsets.End);    // no batch will be left to rebuild the producers from
-            }
-
-            var newStart = _segments[expired].BaseOffset;
-            if (newStart > Offsets.Start)
-            {
-                _start.MoveTo(newStart);
-            }
-            else
-            {
-                _start.DeleteSegmentsBelow();
-            }
-        });
+        if (expired > 0) _guard.Change(() => _start.DeleteOldest(expired, Settings));
         return expired;
     }
 
@@ -524,11 +381,10 @@ public sealed class PartitionLog : IDisposable
         CountExpired(age, bytes, highWatermark) is > 0 and var count ? Offset.Max(Offsets.Start, _segments[count - 1].End) : Offsets.Start;
 
     /// <summary>The offset up to which the log is compacted. Below it, each key occurs at most once. Survives a restart.</summary>
-    public Offset CleanedTo => Offset.Min(CompactionCheckpoint.DurableTo, Offsets.End);
+    public Offset CleanedTo => _compactor.CleanedTo;
 
     /// <summary>Whether compaction has work now or later: a sealed segment is uncompacted, or tombstones remain.</summary>
-    public bool HasCleaningAhead =>
-        CompactionCheckpoint.To < _segments.Active.BaseOffset || CompactionCheckpoint.FirstTombstone != Offset.None;
+    public bool HasCleaningAhead => _compactor.HasCleaningAhead;
 
     /// <summary>When the active segment began, by its first timestamp; null if it is empty.</summary>
     /// <remarks>The time of the last write replaces a timestamp that cannot be the time of writing, as in a backfill.</remarks>
@@ -545,19 +401,14 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Closes the active segment, which must not be empty, so that it can be compacted after the next flush.</summary>
     public void Roll()
     {
-        EnsureUsable();
-        Check.That(_staged.Count == 0);
-        ChangeConcurrently(() =>
-        {
-            _segments.Roll(Settings);
-            OnRolled();
-        });
+        EnsureChangeable();
+        _guard.ChangeConcurrently(() => _writer.Roll(Settings));
     }
 
     /// <summary>Whether the log meets the compaction thresholds.</summary>
     public bool IsCleaningDue(CleaningRules rules)
     {
-        EnsureUsable();
+        _guard.EnsureUsable();
         return PlanCleaning(rules) is not null;
     }
 
@@ -566,35 +417,20 @@ public sealed class PartitionLog : IDisposable
     /// <returns>Null if no compaction is due.</returns>
     public LogCleaning? BeginCleaning(CleaningRules rules, int keysMax)
     {
-        EnsureUsable();
+        _guard.EnsureUsable();
         Check.That(keysMax > 0);
-        if (PlanCleaning(rules) is not { } plan) return null;
-        var keys = new KeyMap((int)Math.Clamp(plan.To - plan.From, 1, keysMax));
-        var aborted = new AbortedRecords(AbortedBetween(Offsets.Start, Offsets.End));
-        var filter = new RecordFilter(keys, Offsets.Start, plan.TombstonesEnd, aborted, _producers.LastOffsets());
-        return _cleaning = new LogCleaning(
-            _files, _segments, Settings, new CleaningFiles(_files, Folder), _deferred, NowMs, keys, filter, aborted, FirstBatch, plan.From,
-            plan.To);
+        return PlanCleaning(rules) is { } plan ? _compactor.Begin(plan, keysMax, Settings) : null;
     }
 
     /// <summary>Applies a finished compaction step, replacing its input segments with its output.</summary>
     public void CompleteStep(LogCleaning cleaning, CleaningStep step)
     {
-        EnsureUsable();
+        _guard.EnsureUsable();
         cleaning.Complete(step, FirstBatch, SwapInCleaned);
     }
 
     /// <summary>Checkpoints how far the log is compacted. Call after the last step.</summary>
-    public void CompleteCleaning(LogCleaning cleaning)
-    {
-        EnsureUsable();
-        if (!cleaning.IsAbandoned)
-        {
-            ChangeSideFiles(() => CompactionCheckpoint.MarkCleaned(cleaning.End, cleaning.FirstTombstone, NowMs(), _deferred));
-        }
-
-        _cleaning = null;
-    }
+    public void CompleteCleaning(LogCleaning cleaning) => _compactor.Complete(cleaning);
 
     /// <summary>Resets the log to empty at a higher offset, for a follower that is behind the leader's log start offset.</summary>
     /// <param name="before">Epoch of the record before <paramref name="at"/>; null: not known.</param>
@@ -608,88 +444,40 @@ public sealed class PartitionLog : IDisposable
     /// <param name="producers">The leader's <see cref="ProducersBefore"/> for this offset, or null.</param>
     public void StartOverWith(Offset at, LeaderEpoch? before, byte[]? producers)
     {
-        EnsureUsable();
-        Check.That(_staged.Count == 0);
+        EnsureChangeable();
         Check.That(at >= Offsets.Start);
-        Change(() =>
-        {
-            _writtenEnd?.DeleteDurably();
-            _checkpoints.LowerRecoveryPoint(Offset.Zero);
-            _snapshots.Clear();
-            var earlier = new ProducerTable();
-            if (ProducerSnapshot.TryDecode(producers, at, earlier)) _snapshots.WriteDurably(earlier, at);
-            _start.Write(at);
-            _segments.ResetLog(at, Settings);
-            CompactionCheckpoint.Clear();
-            if (_cleaning is { } cleaning) cleaning.IsAbandoned = true;
-            OnTruncated();
-            _epochs.Clear();
-            if (before is { } epoch && at > Offset.Zero) _epochs.Assign(epoch, at + -1);
-            _epochs.Save();
-            _producers.Clear();
-            foreach (var producer in earlier.All) _producers.Add(producer);
-            _producers.Aborted?.Clear();
-            _flushes.FlushFolder();
-            Offsets.ResetAt(at);
-            (_stagedEnd, _stagedEpoch) = (at, _epochs.Last);
-        });
+        _guard.Change(() => _truncator.StartOver(at, before, producers, Settings));
     }
 
     /// <summary>Begins a flush of everything written so far. Give <see cref="FlushTicket.Run"/> to a thread that may block, then call
     /// <see cref="CompleteFlush"/>. Several may be under way.</summary>
-    public FlushTicket BeginFlush()
-    {
-        EnsureUsable();
-        return _flushes.Begin(failure => _failure ??= failure);
-    }
+    public FlushTicket BeginFlush() => _writer.BeginFlush();
 
     /// <summary>Records the result of a flush.</summary>
     /// <exception cref="LogIOException">The flush failed. Durability is unknown, and the log rejects further operations.</exception>
-    public void CompleteFlush(FlushTicket ticket)
-    {
-        EnsureUsable();
-        _flushes.Complete(ticket);
-        NoteOffsets();
-        if (_flushes.IsRecoveryPointDue(Settings)) ChangeSideFiles(() => _flushes.WriteRecoveryPoint(_deferred));
-    }
+    public void CompleteFlush(FlushTicket ticket) => _writer.CompleteFlush(ticket, Settings);
 
     /// <summary>Notes the high watermark for <see cref="RecoveryReport.Committed"/> now, as each write and flush does.</summary>
-    public void NoteOffsets()
-    {
-        try
-        {
-            _writtenEnd?.Update(Offsets);    // ChangeSideFiles would run the deferred fsyncs on this thread
-        }
-        catch (LogIOException failure)
-        {
-            _canBeRead = _failure is null;
-            throw Failed(failure);
-        }
-    }
+    public void NoteOffsets() => _writer.NoteOffsets();
 
     /// <summary>Makes everything written so far durable; blocks.</summary>
-    public void Flush()
-    {
-        var ticket = BeginFlush();
-        ticket.Run();
-        CompleteFlush(ticket);
-    }
+    public void Flush() => _writer.Flush(Settings);
 
     /// <summary>Flushes, writes the clean-close marker so that the next open need not scan, and closes the files.</summary>
     public void Close()
     {
-        EnsureUsable();
-        Check.That(_staged.Count == 0);
-        if (_hasCleanMarker)
+        EnsureChangeable();
+        if (_guard.HasCleanMarker)
         {
             _checkpoints.Deferred?.Run();
         }
         else
         {
             DefersMaintenance = false;
-            ChangeSideFiles(_start.FinishMaintenance);
+            _guard.ChangeSideFiles(_guard.FinishMaintenance);
             Flush();
-            ChangeSideFiles(() => new LogCloser(this, _files, _checkpoints, _producers, _snapshots).Close(_flushes, _deferred, _clock));
+            var closer = new LogCloser(this, _files, _checkpoints, _producers, _snapshots);
+            _guard.ChangeSideFiles(() => closer.Close(_flushes, _deferred, _clock));
         }
 
         if (Recovery.LostEnd is null) ConsumeLostTailMarker();
@@ -701,7 +489,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Closes the file handles without flushing, as a crash would.</summary>
     public void Dispose()
     {
-        _isClosed = true;
+        _guard.MarkClosed();
         _deferred.Close();
         _segments.Dispose();
         _writtenEnd?.Dispose();
@@ -712,9 +500,8 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Changes a segment for a <see cref="RangeRepair"/>.</summary>
     internal void Repair(Action change)
     {
-        EnsureUsable();
-        Check.That(_staged.Count == 0);
-        Change(change);
+        EnsureChangeable();
+        _guard.Change(change);
         _reader.Forget();
     }
 
@@ -722,9 +509,9 @@ public sealed class PartitionLog : IDisposable
     /// <param name="mustStartOver">The repair may bring back superseded records, which must go before their tombstones do.</param>
     internal void ForgetCompaction(bool mustStartOver)
     {
-        if (_cleaning is { } cleaning) cleaning.IsAbandoned = true;
+        _compactor.Abandon();
         if (!mustStartOver) return;
-        CompactionCheckpoint.Clear();
+        _compactor.ClearCheckpoint();
         _flushes.FlushFolder();
     }
 
@@ -740,22 +527,12 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>Replaces segments with the one in the staging directory.</summary>
-    internal void SwapInCleaned(IReadOnlyList<Segment> covered, int sizeInBytes) => ChangeConcurrently(() =>
-    {
-        foreach (var segment in covered) segment.Dispose();    // on Windows, a segment that is still open has to be copied
-        new CleaningFiles(_files, Folder).Swap([.. covered.Select(segment => segment.BaseOffset)], _deferred);
-        _segments.Replace(covered, sizeInBytes, Settings);
-        _reader.Forget();
-    });
+    internal void SwapInCleaned(IReadOnlyList<Segment> covered, int sizeInBytes) => _compactor.SwapIn(covered, sizeInBytes, Settings);
 
-    internal void ConsumeLostTailMarker()
-    {
-        if (_hasLostTailMarker) LostTail.Clear(_files, Folder);
-        _hasLostTailMarker = false;
-    }
+    internal void ConsumeLostTailMarker() => _writer.ConsumeLostTailMarker();
 
     /// <summary>The transaction markers in [from, end) that the log remembers without their batches.</summary>
-    internal Dictionary<Offset, byte[]> MarkersBetween(Offset from, Offset end) => LostMarkers.Between(_producers, from, end, NowMs());
+    internal Dictionary<Offset, byte[]> MarkersBetween(Offset from, Offset end) => LostMarkers.Between(_producers, from, end, Time().NowMs);
 
     internal bool MayHaveUnknownMarker(Offset from, Offset end) => LostMarkers.MayBeUnknown(_producers, from, end);
 
@@ -764,30 +541,16 @@ public sealed class PartitionLog : IDisposable
         ? _producers.UndecidedFrom
         : FirstOpenTransaction;
 
-    /// <summary>Created lazily, because most logs are never compacted.</summary>
-    private CleanerCheckpoint CompactionCheckpoint => _cleanerCheckpoint ??= new CleanerCheckpoint(_files, Folder);
-
     /// <summary>Plans the next compaction. A damaged log is not compacted until it is repaired. The control batches of delayed records
     /// expire like transaction markers, but only below <c>Waiting.Kept</c>.</summary>
-    private CleaningPlan? PlanCleaning(CleaningRules rules) => Damage.Ranges.Count > 0 ? null : CleaningPlan.Of(
-        _segments, CompactionCheckpoint, LastStable,
-        Waiting?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = Waiting.Kept } : rules, Time());
+    private CleaningPlan? PlanCleaning(CleaningRules rules) => Damage.Ranges.Count > 0
+        ? null
+        : _compactor.Plan(Waiting?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = Waiting.Kept } : rules, LastStable);
 
-    private AppendResult StageValidated(ReadOnlyMemory<byte> batch, BatchView view, RetentionTime time)
+    private void BeforeControlBatch(BatchView batch)
     {
-        Check.That(view.BaseOffset == _stagedEnd);
-        if (view.IsControl)
-        {
-            WaitingRecords.BeforeAppend(this, _files, _clock, view);
-            Erasures.BeforeAppend(view);
-        }
-
-        _producers.Apply(view, time, Settings);
-        _epochs.Assign(view.Epoch, view.BaseOffset);
-        var staged = new StagedBatch(batch, view.BaseOffset, view.LastOffset, view.MaxTimestamp);
-        _staged.Add(staged);
-        (_stagedEnd, _stagedEpoch) = (staged.NextOffset, view.Epoch);
-        return new AppendResult(AppendVerdict.Appended, staged.BaseOffset, staged.LastOffset, staged.MaxTimestamp);
+        WaitingRecords.BeforeAppend(this, _files, _clock, batch);
+        Erasures.BeforeAppend(batch);
     }
 
     private int CountExpired(TimeSpan? age, long? bytes, Offset end)
@@ -798,91 +561,11 @@ public sealed class PartitionLog : IDisposable
         return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, Time());
     }
 
-    /// <summary>Snapshots the producers to bound recovery. The snapshot is at the log end, not at the new segment's base offset, because
-    /// the table already includes all staged batches.</summary>
-    private void OnRolled()
+    private void EnsureChangeable()
     {
-        Check.That(_stagedEnd == Offsets.End);
-        _flushes.OnRolled();
-        _producers.Expire(Time().DeletionMs, Settings.ProducerExpiry);
-        _producers.Aborted?.DeleteBefore(Offsets.Start);
-        _snapshots.Write(_producers, Offsets.End, _deferred);
-    }
-
-    private void OnTruncated()
-    {
-        Erasures.OnTruncated();
-        _flushes.Forget();
-        _reader.Forget();
-    }
-
-    private void ConsumeCleanMarker()
-    {
-        if (!_hasCleanMarker) return;
-        _checkpoints.InvalidateCleanClose();
-        _hasCleanMarker = false;
-    }
-
-    /// <summary>Runs a change to the files, after the deferred ones. A failure leaves their state unknown and makes this instance
-    /// unusable.</summary>
-    private void Change(Action change) => ChangeConcurrently(() =>
-    {
-        _start.FinishMaintenance();
-        change();
-    });
-
-    /// <summary>Like <see cref="Change"/>, for a change that neither depends on the deferred ones nor touches their files.</summary>
-    private void ChangeConcurrently(Action change)
-    {
-        try
-        {
-            ConsumeCleanMarker();
-            _checkpoints.Deferred?.Run();
-            change();
-        }
-        catch (Exception failure)
-        {
-            throw Failed(failure);
-        }
-    }
-
-    /// <summary>Like <see cref="ChangeConcurrently"/>, for side files. After an I/O error the batches remain readable.</summary>
-    private void ChangeSideFiles(Action change)
-    {
-        try
-        {
-            ChangeConcurrently(change);
-        }
-        catch (LogIOException failure)
-        {
-            _canBeRead = ReferenceEquals(_failure, failure) && failure is not LogCorruptException;
-            throw;
-        }
-    }
-
-    private Exception Failed(Exception failure)
-    {
-        _failure ??= failure as LogIOException
-            ?? new LogIOException($"{Folder}: a change stopped halfway: {failure.Message}", Folder, failure);
-        return failure;
-    }
-
-    private void EnsureUsable()
-    {
-        ObjectDisposedException.ThrowIf(_isClosed, this);
-        if (_failure is { } failure)
-        {
-            throw new LogIOException(
-                $"{Folder}: refuses further work until it is reopened, because of: {failure.Message}", Folder, failure);
-        }
-    }
-
-    private void EnsureReadable()
-    {
-        if (!HasFailedToAppend) EnsureUsable();
+        _guard.EnsureUsable();
+        Check.That(!_writer.HasStaged);
     }
 
     private RetentionTime Time() => RetentionTime.Of(_clock);
-
-    private long NowMs() => Time().NowMs;
 }
