@@ -88,6 +88,12 @@ public readonly ref struct BatchView
     /// <summary>Written by brokers only (transaction markers, leader changes); consumers skip its records but count its offsets.</summary>
     public bool IsControl => HasBit(ControlBit);
 
+    /// <inheritdoc cref="OwnRecords.IsOwn"/>
+    internal bool IsInternalControl => OwnRecords.IsOwn(this);
+
+    /// <inheritdoc cref="OwnRecords.IsReplaced"/>
+    internal bool IsHiddenFromConsumers => OwnRecords.IsReplaced(this);
+
     /// <summary>Whether <see cref="BaseTimestamp"/> is the delete horizon, after which tombstones and markers may be removed.</summary>
     public bool HasDeleteHorizon => HasBit(DeleteHorizonBit);
 

@@ -28,9 +28,7 @@ public static class CopiedBatches
     public static bool IsDelayed(BatchView batch, out long producerId)
     {
         var isDelayed = DelayControlBatch.TryRead(batch, out var delayed);
-
-        // A Held control batch stores delayed records until they are due.
-        producerId = isDelayed && delayed.Type == ControlType.Held ? delayed.ProducerId : -1;
+        producerId = isDelayed && delayed.StoresRecords ? delayed.ProducerId : -1;
         return isDelayed;
     }
 
@@ -72,8 +70,7 @@ public static class CopiedBatches
                 MakeUnconditional(given.Bytes.Span.Slice(at, batch.SizeInBytes), delayed);
             }
 
-            // OwnRecords are the broker's internal control batches, which consumers do not see.
-            var isCopied = isDelayed || !OwnRecords.IsOwn(batch) || VersionBatch.TryRead(batch, out _);
+            var isCopied = isDelayed || !batch.IsInternalControl || VersionBatch.TryRead(batch, out _);
             output.Write(isCopied ? batch.Bytes : Gap(batch.BaseOffset, batch.NextOffset, batch.Epoch));
             at += batch.SizeInBytes;
         }
@@ -97,8 +94,7 @@ public static class CopiedBatches
 
         if (delayed.Type == ControlType.Released)
         {
-            // A record with the destination Nowhere is never delivered; it only cancels earlier delayed records.
-            return delayed.Value.Length == ReleaseMarker.Bytes && ReleaseMarker.Read(delayed.Value).Destination < Destination.Nowhere;
+            return delayed.Value.Length == ReleaseMarker.Bytes && ReleaseMarker.Read(delayed.Value).HasDeliverableDestination;
         }
 
         for (var rest = delayed.Entries; !rest.IsEmpty;)

@@ -16,6 +16,8 @@ internal readonly ref struct DelayControlBatch
 
     public ControlType Type { get; }
 
+    public bool StoresRecords => Type == ControlType.Held;
+
     public ReadOnlySpan<byte> Value { get; }
 
     /// <summary>The batch was written together with the next one, and is valid only if that one was not truncated.</summary>
@@ -29,15 +31,13 @@ internal readonly ref struct DelayControlBatch
 
     /// <summary>The <see cref="Entries"/> of a batch; empty unless it holds delayed records.</summary>
     public static ReadOnlySpan<byte> EntriesOf(BatchView batch) =>
-        TryRead(batch, out var held) && held.Type == ControlType.Held ? held.Entries : default;
+        TryRead(batch, out var held) && held.StoresRecords ? held.Entries : default;
 
     /// <param name="batch">Must be complete if it is a control batch.</param>
     public static bool TryRead(BatchView batch, out DelayControlBatch delayBatch)
     {
         delayBatch = default;
-
-        // OwnRecords are the broker's internal control batches, which consumers do not see.
-        if (!OwnRecords.IsOwn(batch) || batch.Codec != CompressionCodec.None) return false;
+        if (!batch.IsInternalControl || batch.Codec != CompressionCodec.None) return false;
         var records = new RecordReader(batch);
         if (!records.MoveNext() || !ControlRecord.TryReadType(records.Current, out var type)
             || type is not (ControlType.Held or ControlType.Released))

@@ -41,9 +41,7 @@ internal sealed class DelayedRecordIndex(IndexFolder folder, long seed) : IDispo
             var entry = new DelayedRecordView(rest);
             var (hold, length) = (entry.Hold, entry.Bytes.Length);
             if (hold.Cancels) Cancelled.Add(entry.At(0).Key.Span, batch.BaseOffset.Value, at);
-
-            // A record with the destination Nowhere is never delivered; it only cancels earlier delayed records.
-            if (hold.Destination != Destination.Nowhere)
+            if (hold.IsDeliverable)
             {
                 QueueOf(hold.Destination).Add(
                     new DelayedIndexEntry(

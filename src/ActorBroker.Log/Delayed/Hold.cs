@@ -24,6 +24,8 @@ public readonly record struct Hold(Destination Destination, long AtMs, long Afte
     /// enough to outweigh any Unix timestamp.</summary>
     public const long NoDelay = long.MinValue / 2;
 
+    internal bool IsDeliverable => Destination != Destination.Nowhere;
+
     /// <param name="sinceMs">When its batch was written or its transaction committed, in ms since 1970.</param>
     public long DueMs(long sinceMs) => Math.Max(AtMs, sinceMs + AfterMs);
 }

@@ -19,6 +19,8 @@ internal readonly record struct ReleaseMarker(Destination Destination, DelayedIn
 {
     public const int Bytes = 31;
 
+    public bool HasDeliverableDestination => Destination is Destination.Partition or Destination.DeadLetters;
+
     public static ReleaseMarker Read(ReadOnlySpan<byte> value) => new(
         (Destination)value[2],
         new DelayedIndexEntry

@@ -67,8 +67,7 @@ public static class Duplicates
                     Add(records.Current);
                 }
             }
-            // A Held control batch stores delayed records until they are due.
-            else if (DelayControlBatch.TryRead(batch, out var waiting) && waiting is { Type: ControlType.Held, IsPairedWithNext: true })
+            else if (DelayControlBatch.TryRead(batch, out var waiting) && waiting is { StoresRecords: true, IsPairedWithNext: true })
             {
                 HasDelayed = true;
                 for (var rest = waiting.Entries; !rest.IsEmpty;)

@@ -56,8 +56,7 @@ internal sealed class LogReader(SegmentList segments)
             using var walk = segment.Walk(place.Position, place.BaseOffset, BatchWalk.NearbyChunkBytes);
             for (var next = place.BaseOffset; next < Offset.Min(end, segment.End); next = walk.NextOffset)
             {
-                // OwnRecords are the broker's internal control batches, which consumers do not see.
-                if (!walk.MoveNext() || (walk.Current.RecordCount > 0 && !OwnRecords.IsOwn(walk.Current)) || !walk.ReadFullBatch())
+                if (!walk.MoveNext() || (walk.Current.RecordCount > 0 && !walk.Current.IsInternalControl) || !walk.ReadFullBatch())
                 {
                     return Offset.Max(from, next);
                 }
@@ -153,7 +152,7 @@ internal sealed class LogReader(SegmentList segments)
             }
 
             if (segment.Damage.Find(next, batch.NextOffset) is { IsUndecodable: true }) break;
-            hasInternalRecords |= OwnRecords.IsReplaced(batch);
+            hasInternalRecords |= batch.IsHiddenFromConsumers;
             (position, next) = (position + batch.SizeInBytes, batch.NextOffset);
         }
 

@@ -43,9 +43,7 @@ internal sealed class TimestampSearch(SegmentList segments)
         foreach (var batch in new BatchSequence(batches, int.MaxValue))
         {
             if (batch.BaseOffset >= end || best?.Timestamp >= enough) break;
-
-            // OwnRecords are the broker's internal control batches, which consumers do not see.
-            if (batch.NextOffset <= start || OwnRecords.IsReplaced(batch) || batch.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
+            if (batch.NextOffset <= start || batch.IsHiddenFromConsumers || batch.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
             best = Newer(best, Newest(batch, start, end, enough));
         }
 
@@ -75,7 +73,7 @@ internal sealed class TimestampSearch(SegmentList segments)
         using var walk = new VerifiedWalk(segment, segment.Locate(at), BatchWalk.SequentialChunkBytes);
         while (walk.NextOffset < end && walk.MoveNext())
         {
-            if (OwnRecords.IsReplaced(walk.Current) || walk.Current.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
+            if (walk.Current.IsHiddenFromConsumers || walk.Current.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
             if (enough != long.MaxValue && walk.Current.MaxTimestamp < enough) continue;
             best = Newer(best, Newest(walk.ReadFullBatch(), start, end, enough));
             if (best?.Timestamp >= enough) return best;
