@@ -10,6 +10,7 @@ namespace ActorBroker.Client;
 /// <param name="isChange">Whether the operation changes cluster state.</param>
 /// <param name="enclosing">The call whose operation makes this call, or null.</param>
 internal sealed class AdminCall(AdminOptions options, FirstContact firstContact, string failure, bool isChange, AdminCall? enclosing)
+    : RetryingCall(options.Clock, options.Backoff, firstContact)
 {
     /// <summary>How long a failover may take to appear in the metadata. Even a fail-fast call waits this long for an unreachable broker's
     /// successor.</summary>
@@ -32,69 +33,18 @@ internal sealed class AdminCall(AdminOptions options, FirstContact firstContact,
         enclosing?.MarkSent(broker);
     }
 
-    /// <param name="closed">Cancelled when the client is disposed.</param>
-    public async Task<T> RunAsync<T>(
-        Func<CancellationToken, Task<T>> operation, TimeSpan timeout, CancellationToken closed, CancellationToken ct)
+    protected override void OnRetriableError(BrokerException error)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
-        using var deadline = new CancellationTokenSource(timeout, options.Clock);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, closed, ct);
-        try
+        _lastError = error;
+        while (_used.TryDequeue(out var broker))
         {
-            return await RetryAsync(operation, linked.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
-        {
-            throw closed.IsCancellationRequested ? new ClientClosedException($"{failure}: the client has ended.") : DeadlineError(timeout);
-        }
-        catch (BrokerException lost) when (isChange && _wasSent && lost is { Error: SessionError.None, IsRetriable: true })
-        {
-            throw OutcomeUnknown(lost);
-        }
-        catch (Exception missing) when (missing is ArgumentOutOfRangeException or InvalidOperationException or KeyNotFoundException)
-        {
-            throw new BrokerException(SessionError.None, false, $"{failure}: the broker's response leaves something out.", missing);
+            broker.CloseIfMisrouted(error.Error);
         }
     }
 
-    /// <summary>Whether the request was routed to a broker that is unreachable, and so was never sent.</summary>
-    private static bool IsTargetUnreachable(BrokerException error) =>
-        error is { Error: SessionError.None, InnerException: ConnectionLostException { IsPermanent: false }, WasNotSent: true }
-            and not BrokerUnavailableException;
-
-    private static BrokerTimeoutException TimedOut(string message, BrokerException? cause) =>
-        new(message, cause is null or { Error: SessionError.None } ? SessionError.TimedOut : cause.Error, cause);
-
-    private async Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> operation, CancellationToken ct)
+    protected override bool ShouldRetry(BrokerException error) => error.Error switch
     {
-        var startedAt = options.Clock.GetTimestamp();
-        var retries = new RetrySchedule(options.Backoff, firstContact);
-        while (true)
-        {
-            ct.ThrowIfCancellationRequested();
-            try
-            {
-                return await operation(ct).ConfigureAwait(false);
-            }
-            catch (BrokerException error)
-                when (ShouldRetry(error) || (IsTargetUnreachable(error) && options.Clock.GetElapsedTime(startedAt) < FailoverTime))
-            {
-                _lastError = error;
-            }
-
-            while (_used.TryDequeue(out var broker))
-            {
-                broker.CloseIfMisrouted(_lastError.Error);
-            }
-
-            var areAllUnreachable = _lastError is BrokerUnavailableException;
-            var pause = retries.Next(options.Clock.GetElapsedTime(startedAt), areAllUnreachable) ?? throw _lastError;
-            await Task.Delay(pause, options.Clock, ct).ConfigureAwait(false);
-        }
-    }
-
-    private bool ShouldRetry(BrokerException error) => error.Error switch
-    {
+        _ when IsTargetUnreachable(error) && Elapsed < FailoverTime => true,
         // A connection failure.
         SessionError.None =>
             error.IsRetriable && (options.WaitsForBrokers || error.Reason == KafkaConnection.Starting) && !IsPermanent(error),
@@ -104,7 +54,17 @@ internal sealed class AdminCall(AdminOptions options, FirstContact firstContact,
         _ => error.IsRetriable,
     };
 
-    private BrokerException DeadlineError(TimeSpan timeout)
+    protected override BrokerException? Translate(Exception error) => error switch
+    {
+        BrokerException { Error: SessionError.None, IsRetriable: true } lost when isChange && _wasSent => OutcomeUnknown(lost),
+        ArgumentOutOfRangeException or InvalidOperationException or KeyNotFoundException =>
+            new BrokerException(SessionError.None, false, $"{failure}: the broker's response leaves something out.", error),
+        _ => null,
+    };
+
+    protected override ClientClosedException ClosedError() => new($"{failure}: the client has ended.");
+
+    protected override BrokerException DeadlineError(TimeSpan timeout)
     {
         if (isChange && _wasSent)
         {
@@ -122,6 +82,14 @@ internal sealed class AdminCall(AdminOptions options, FirstContact firstContact,
 
         return TimedOut($"{failure} within {timeout.TotalSeconds} s{(_lastError is null ? "" : ": ")}{_lastError?.Message}", _lastError);
     }
+
+    /// <summary>Whether the request was routed to a broker that is unreachable, and so was never sent.</summary>
+    private static bool IsTargetUnreachable(BrokerException error) =>
+        error is { Error: SessionError.None, InnerException: ConnectionLostException { IsPermanent: false }, WasNotSent: true }
+            and not BrokerUnavailableException;
+
+    private static BrokerTimeoutException TimedOut(string message, BrokerException? cause) =>
+        new(message, cause is null or { Error: SessionError.None } ? SessionError.TimedOut : cause.Error, cause);
 
     private BrokerTimeoutException OutcomeUnknown(BrokerException? cause) => TimedOut(
         cause switch

@@ -12,9 +12,11 @@ internal sealed class ClusterAccess : IDisposable
     /// <summary>A fixed name, since an actor system has one client.</summary>
     public const string ActorName = "actorbroker-client";
 
-    private readonly Func<string, ICanTell> _routeTo;
+    /// <summary>Timers have a limit, which a consumer's timeouts may exceed.</summary>
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(49);
+
+    private readonly Func<string, IBrokerRoute> _routeTo;
     private readonly ConnectionPool _pool;
-    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IActorRef _actor = ActorRefs.Nobody;
     private ClusterView _view = ClusterView.Empty;
     private long _lastId;
@@ -44,6 +46,8 @@ internal sealed class ClusterAccess : IDisposable
 
     public TimeProvider Clock => Connections.Clock;
 
+    public SchedulerClock RequestClock { get; private set; } = null!;
+
     public ContactList Contacts { get; }
 
     public FirstContact FirstContact { get; }
@@ -55,6 +59,7 @@ internal sealed class ClusterAccess : IDisposable
     {
         var access = new ClusterAccess(system, settings);
         access._actor = system.ActorOf(Props.Create(() => new ClusterActor(access)), ActorName);
+        access.RequestClock = new SchedulerClock(system.Scheduler, access._actor);
         return access;
     }
 
@@ -72,30 +77,35 @@ internal sealed class ClusterAccess : IDisposable
     /// <param name="createMissing">Whether to allow topic auto-creation.</param>
     /// <param name="newerThan">The number of the view that proved stale; −1 accepts any view that lists the topics.</param>
     /// <exception cref="BrokerUnavailableException">No broker responded within the request timeout.</exception>
-    public Task<ClusterView> RefreshAsync(IReadOnlyCollection<string>? topics, bool createMissing, long newerThan, CancellationToken ct)
+    public async Task<ClusterView> RefreshAsync(
+        IReadOnlyCollection<string>? topics, bool createMissing, long newerThan, CancellationToken ct)
     {
-        var id = NextId();
+        ct.ThrowIfCancellationRequested();
+        var id = Interlocked.Increment(ref _lastId);
         var done = new TaskCompletionSource<ClusterView>(TaskCreationOptions.RunContinuationsAsynchronously);
-        return SendAndWaitAsync(id, new RefreshView(id, topics, createMissing, newerThan, done), done, ct);
+        Notify(new RefreshView(id, topics, createMissing, newerThan, done));
+        using var cancelled = ct.UnsafeRegister(_ => Cancel(), null);
+        using var closed = _pool.Closed.UnsafeRegister(
+            _ => done.TrySetException(new ClientClosedException("The client has ended with its actor system.")), null);
+        return await done.Task.ConfigureAwait(false);
+
+        void Cancel()
+        {
+            if (done.TrySetCanceled(ct)) Notify(new Abandon(id));
+        }
     }
 
     /// <summary>Sends a request to any node, moving to the next after a connection failure or a retriable error, until the
     /// timeout.</summary>
     /// <exception cref="BrokerException">The broker's error, or the reason why no broker responded.</exception>
     public Task<TReply> AskAnyAsync<TReply>(ISessionRequest request, TimeSpan timeout, CancellationToken ct)
-        where TReply : ISessionReply
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
-        var id = NextId();
-        var done = new TaskCompletionSource<TReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var plan = new RequestPlan(
-            request, typeof(TReply), timeout, reply => done.TrySetResult((TReply)reply), error => done.TrySetException(error));
-        return SendAndWaitAsync(id, new BeginRequest(id, plan), done, ct);
-    }
+        where TReply : ISessionReply =>
+        new ClusterCall(this, request).SendAsync<TReply>(timeout < TimeoutMax ? timeout : TimeoutMax, _pool.Closed, ct);
+
+    public void Notify(IClusterMessage message) => _actor.Tell(message, ActorRefs.NoSender);
 
     /// <summary>Returns the recipient for requests to, and sessions with, the broker at an address.</summary>
-    public ICanTell RouteTo(string address) => _routeTo(address);
+    public IBrokerRoute RouteTo(string address) => _routeTo(address);
 
     /// <summary><c>host:port</c>; null when it is not known.</summary>
     public string? AddressOf(NodeId node) => View.Nodes.TryGetValue(node, out var known) ? known.Address : null;
@@ -108,30 +118,5 @@ internal sealed class ClusterAccess : IDisposable
     }
 
     /// <summary>Called only by the <see cref="ClusterActor"/>, when it stops.</summary>
-    public void Dispose()
-    {
-        _closed.TrySetResult();
-        _pool.Dispose();
-    }
-
-    private long NextId() => Interlocked.Increment(ref _lastId);
-
-    private async Task<T> SendAndWaitAsync<T>(long id, IClusterMessage command, TaskCompletionSource<T> done, CancellationToken ct)
-    {
-        ct.ThrowIfCancellationRequested();
-        _actor.Tell(command, ActorRefs.NoSender);
-        using var cancelled = ct.UnsafeRegister(
-            _ =>
-            {
-                if (done.TrySetCanceled(ct))
-                {
-                    _actor.Tell(new Abandon(id), ActorRefs.NoSender);
-                }
-            },
-            null);
-        await Task.WhenAny(done.Task, _closed.Task).ConfigureAwait(false);
-        return done.Task.IsCompleted
-            ? await done.Task.ConfigureAwait(false)
-            : throw new ClientClosedException("The client has ended with its actor system.");
-    }
+    public void Dispose() => _pool.Dispose();
 }

@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using ActorBroker.Client.Wire;
 using Akka.Actor;
 using Akka.Event;
 
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>Owns the client's cluster metadata, and is the parent of its requests. One metadata refresh runs at a time; callers that arrive
-/// meanwhile share it or wait for the next.</summary>
+/// <summary>Owns the client's cluster metadata. One metadata refresh runs at a time; callers that arrive meanwhile share it or wait for
+/// the next.</summary>
 internal sealed class ClusterActor : ReceiveActor, IWithTimers
 {
     private const long BackgroundId = 0;    // the ID of the actor's own refreshes
@@ -30,8 +29,8 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         _cluster = cluster;
         _throttle = new RefreshThrottle(cluster.Settings.MetadataBackoff);
         Receive<RefreshView>(OnRefresh);
-        Receive<BeginRequest>(begin => StartRequest(begin.Id, begin.Plan));
-        Receive<Abandon>(OnAbandon);
+        Receive<SchedulerClock.TimerTick>(tick => tick.Callback(tick.State));
+        Receive<Abandon>(abandon => Complete(waiter => waiter.Id == abandon.Id, _ => { }));
         Receive<RefreshNodes>(_ => RefreshInBackground([]));
         Receive<Fetched>(OnFetched);
         Receive<FetchFailed>(OnFetchFailed);
@@ -49,17 +48,13 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _cluster.Dispose();
 
-    /// <summary>Keeps the child requests, which hold their own state, and fails the pending refreshes.</summary>
+    /// <summary>Keeps the connections and their requests, and fails the pending refreshes.</summary>
     protected override void PreRestart(Exception reason, object message) =>
         Complete(
             _ => true, waiter => waiter.Fail(
                 new BrokerException(SessionError.None, true, $"The client lost its cluster metadata: {reason.Message}", reason)));
 
     protected override void PostRestart(Exception reason) => PreStart();
-
-    /// <summary>Restarts a <c>RequestActor</c> that has thrown. The restart makes it report the failure to its caller, and then it
-    /// stops.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Restart);
 
     private void OnRefresh(RefreshView command)
     {
@@ -119,13 +114,9 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
         var topics = served.Any(waiter => waiter.Topics is null) ? (ImmutableArray<string>?)null
             : [.. served.SelectMany(waiter => waiter.Topics ?? []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        var self = Self;
-        StartRequest(BackgroundId, new RequestPlan(
-            new DescribeCluster(topics, createMissing),
-            typeof(ClusterDescribed),
-            _cluster.Settings.RequestTimeout,
-            reply => self.Tell(new Fetched((ClusterDescribed)reply, topics is null), ActorRefs.NoSender),
-            error => self.Tell(new FetchFailed(error), ActorRefs.NoSender)));
+        var request = new DescribeCluster(topics, createMissing);
+        _cluster.AskAnyAsync<ClusterDescribed>(request, _cluster.Settings.RequestTimeout, CancellationToken.None)
+            .PipeTo(Self, Self, reply => new Fetched(reply, topics is null), error => new FetchFailed(error));
     }
 
     private void OnFetched(Fetched fetched)
@@ -186,16 +177,6 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
             ?? $"No node described the cluster within {_cluster.Settings.RequestTimeout}; known are "
                 + $"{string.Join(", ", _cluster.Contacts.InOrder(_cluster.View.Nodes.Values))}.")));
 
-    private void OnAbandon(Abandon abandon)
-    {
-        Complete(waiter => waiter.Id == abandon.Id, _ => { });
-        var request = Context.Child(RequestName(abandon.Id));
-        if (!request.IsNobody())
-        {
-            Context.Stop(request);
-        }
-    }
-
     private void OnMaxAge()
     {
         if (_cluster.View.Number == 0)
@@ -233,14 +214,6 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void StartRequest(long id, RequestPlan plan)
-    {
-        var cluster = _cluster;
-        Context.ActorOf(Props.Create(() => new RequestActor(cluster, plan)), id == BackgroundId ? null : RequestName(id));
-    }
-
-    private static string RequestName(long id) => "request-" + id.ToString(CultureInfo.InvariantCulture);
-
     /// <summary>From a request: the view lacks a node, so refresh it.</summary>
     internal sealed record RefreshNodes : IClusterMessage
     {
@@ -249,7 +222,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     private sealed record Fetched(ClusterDescribed Response, bool AreAllTopics) : IClusterMessage;
 
-    private sealed record FetchFailed(BrokerException Error) : IClusterMessage;
+    private sealed record FetchFailed(Exception Error) : IClusterMessage, IDeadLetterSuppression;
 
     private sealed record WaiterTick(long Id) : IClusterMessage;
 
@@ -275,6 +248,6 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
         public void Succeed(ClusterView view) => Done.TrySetResult(view);
 
-        public void Fail(BrokerException error) => Done.TrySetException(error);
+        public void Fail(Exception error) => Done.TrySetException(error);
     }
 }

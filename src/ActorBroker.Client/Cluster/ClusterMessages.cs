@@ -1,4 +1,3 @@
-using ActorBroker.Client.Wire;
 using Akka.Actor;
 
 namespace ActorBroker.Client.Cluster;
@@ -13,17 +12,8 @@ internal sealed record RefreshView(
     long Id, IReadOnlyCollection<string>? Topics, bool CreateMissing, long NewerThan, TaskCompletionSource<ClusterView> Done)
         : IClusterMessage;
 
-/// <summary>Command: run a request, including its retries.</summary>
-internal sealed record BeginRequest(long Id, RequestPlan Plan) : IClusterMessage;
-
-/// <summary>Command: the caller has cancelled this refresh or request.</summary>
+/// <summary>Command: the caller has cancelled this refresh.</summary>
 internal sealed record Abandon(long Id) : IClusterMessage;
-
-/// <summary>A request, with the callbacks for its outcome.</summary>
-/// <param name="ReplyType">The type of a successful response.</param>
-/// <param name="Timeout">For all attempts together.</param>
-internal sealed record RequestPlan(
-    ISessionRequest Request, Type ReplyType, TimeSpan Timeout, Action<ISessionReply> Succeed, Action<BrokerException> Fail);
 
 /// <summary>Event from a request: it has tried every address, and no broker is reachable.</summary>
 /// <param name="FailureSummary">The failure at each address.</param>

@@ -2,49 +2,47 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Lets actors talk to one broker: sends each request message as a Kafka request on the pooled connection, and replies with the
-/// response or with <see cref="BrokerUnreachable"/>. It has no state, so it needs no actor of its own.</summary>
+/// <summary>How producers and consumers reach one broker. To open a session, tell it <see cref="OpenProducer"/> or
+/// <see cref="OpenConsumer"/>.</summary>
+internal interface IBrokerRoute : ICanTell
+{
+    /// <summary>Opens the pooled connection, unless it is open.</summary>
+    /// <returns><see cref="BrokerConnected"/> or <see cref="BrokerUnreachable"/>.</returns>
+    Task<ISessionMessage> ConnectAsync();
+}
+
+/// <summary>Sends request messages as Kafka requests. Failures are values, because the caller may have stopped waiting.</summary>
 /// <param name="sessions">The <see cref="SessionsActor"/>, which opens produce and fetch sessions.</param>
 internal sealed class BrokerRoute(string address, ConnectionFactory factory, ConnectionPool pool, ContactList contacts, IActorRef sessions)
-    : ICanTell
+    : IBrokerRoute
 {
-    public void Tell(object message, IActorRef sender)
-    {
-        if (message is OpenProducer or OpenConsumer)
-        {
-            sessions.Tell(new OpenSession(address, message, sender), ActorRefs.NoSender);
-            return;
-        }
+    public void Tell(object message, IActorRef sender) => sessions.Tell(new OpenSession(address, message, sender), ActorRefs.NoSender);
 
-        HandleAsync(message, sender).PipeTo(sender, ActorRefs.NoSender, reply => reply, ToReply);
-    }
+    public Task<ISessionMessage> ConnectAsync() => OutcomeOfAsync(OpenAsync());
 
-    private object ToReply(Exception failure) => failure switch
-    {
-        ConnectionLostException lost => new BrokerUnreachable(address, lost.Message, lost.IsPermanent),
-        NotSupportedException missing => new RequestRefused(SessionError.UnsupportedVersion, missing.Message),
-        _ => new RequestRefused(SessionError.Unknown, $"its response is invalid: {failure.Message}"),
-    };
-
-    private async Task<object> HandleAsync(object message, IActorRef sender)
+    private async Task<BrokerConnected> OpenAsync()
     {
         var parsed = BrokerAddress.ParseContactPoint(address) ?? throw new ConnectionLostException("it is not a valid address");
-        var connection = await pool.GetAsync(parsed).ConfigureAwait(false);
-        if (message is ConnectToBroker connect)
-        {
-            return new BrokerConnected(connect.Attempt);
-        }
+        var pooled = await pool.GetAsync(parsed).ConfigureAwait(false);
+        return new BrokerConnected(request => OutcomeOfAsync(SendAsync(pooled, request)), pooled.Ended);
+    }
 
-        var request = (ISessionRequest)message;
-        var reply = SendAsync(connection, request);
-        if (RequestRules.IsLongPoll(request) && await Task.WhenAny(reply, connection.Ended).ConfigureAwait(false) != reply)
+    private async Task<ISessionMessage> OutcomeOfAsync<T>(Task<T> step)
+        where T : ISessionMessage
+    {
+        try
         {
-            // The pooled connection has closed. The long poll waits on a separate, idle connection, which may not notice that the broker is
-            // gone, so tell the sender now. If the reply still arrives, it is delivered too.
-            sender.Tell(new BrokerUnreachable(address, "the connection closed", IsPermanent: false), ActorRefs.NoSender);
+            return await step.ConfigureAwait(false);
         }
-
-        return await reply.ConfigureAwait(false);
+        catch (Exception failure)
+        {
+            return failure switch
+            {
+                ConnectionLostException lost => new BrokerUnreachable(address, lost.Message, lost.IsPermanent),
+                NotSupportedException missing => new RequestRefused(SessionError.UnsupportedVersion, missing.Message),
+                _ => new RequestRefused(SessionError.Unknown, $"its response is invalid: {failure.Message}"),
+            };
+        }
     }
 
     private async Task<ISessionReply> SendAsync(KafkaConnection pooled, ISessionRequest request)
@@ -103,13 +101,10 @@ internal sealed class BrokerRoute(string address, ConnectionFactory factory, Con
     };
 }
 
-/// <summary>Command to a <see cref="BrokerRoute"/>: open the pooled connection, unless it is open. The reply is
-/// <see cref="BrokerConnected"/> or <see cref="BrokerUnreachable"/>.</summary>
-/// <param name="Attempt">Returned in the reply, so that the sender can ignore a late one.</param>
-internal sealed record ConnectToBroker(int Attempt) : ISessionMessage;
-
 /// <summary>Reply: the broker has negotiated versions and, if configured, authenticated the client.</summary>
-internal sealed record BrokerConnected(int Attempt) : ISessionMessage;
+/// <param name="SendAsync">Returns the reply to a request, or <see cref="BrokerUnreachable"/>.</param>
+/// <param name="Ended">Completes when the pooled connection closes.</param>
+internal sealed record BrokerConnected(Func<ISessionRequest, Task<ISessionMessage>> SendAsync, Task Ended) : ISessionMessage;
 
 /// <summary>Reply: the message did not reach the broker, or its response was lost.</summary>
 /// <param name="Reason">The failure, without the address.</param>

@@ -21,7 +21,7 @@ public sealed class ClientSetup(IBrokerNetwork? network = null, TimeProvider? cl
         new(new AkkaContactNetwork(system, Network), Clock) { Security = Security, RouteTo = RouteTo, NewId = NewId };
 
     /// <summary>For tests: replaces the <see cref="BrokerRoute"/> of each address.</summary>
-    internal Func<ActorSystem, string, ICanTell>? RouteTo { get; init; }
+    internal Func<ActorSystem, string, IBrokerRoute>? RouteTo { get; init; }
 
     /// <summary>Generates globally unique IDs.</summary>
     internal Func<Guid> NewId { get; init; } = Guid.NewGuid;

@@ -12,7 +12,12 @@ internal sealed record DescribeCluster(ImmutableArray<string>? Topics, bool Crea
 /// <summary>Reply: the cluster as this node knows it.</summary>
 /// <param name="ClusterId">22 characters.</param>
 internal sealed record ClusterDescribed(
-    string ClusterId, NodeId Controller, ImmutableArray<ClusterNode> Nodes, ImmutableArray<ClusterTopic> Topics) : ISessionReply;
+    string ClusterId, NodeId Controller, ImmutableArray<ClusterNode> Nodes, ImmutableArray<ClusterTopic> Topics) : ISessionReply
+{
+    /// <summary>A broker that hears nothing from the others knows no controller, and never learns of new leaders.</summary>
+    public bool MayBeCutOff =>
+        Controller == NodeId.None && Topics.Any(topic => topic.Partitions.Any(partition => partition.Leader == NodeId.None));
+}
 
 /// <param name="Rack">"" when unknown.</param>
 internal sealed record ClusterNode(NodeId Id, BrokerAddress At, string Rack)

@@ -21,6 +21,7 @@ internal static class RequestRules
     /// <summary>The reply's error, if it applies to the whole request.</summary>
     public static SessionError ErrorOf(ISessionReply reply) => reply switch
     {
+        RequestRefused refused => refused.Error,
         GroupJoined joined => joined.Error,
         GroupSynced synced => synced.Error,
         GroupReply done => done.Error,

@@ -1,8 +1,6 @@
 namespace ActorBroker.Client.Wire;
 
 /// <summary>The pauses between one request's attempts, and when it gives up on a cluster that has never responded.</summary>
-/// <remarks>It has no clock, so that an actor can drive it with its scheduler and the admin client with a
-/// <see cref="TimeProvider"/>.</remarks>
 internal sealed class RetrySchedule(BackoffSettings backoff, FirstContact firstContact)
 {
     private TimeSpan _pause;

@@ -20,6 +20,23 @@ public sealed class ClusterRequestTests
         Assert.Equal([0, 5050], world.Received.Select(got => (int)got.At.TotalMilliseconds));
     }
 
+    [Theory]
+    [InlineData(5020, 1)]    // during the backoff
+    [InlineData(6000, 2)]    // during the next attempt
+    public async Task Late_response_is_accepted_and_ends_the_retries(int afterMs, int attempts)
+    {
+        using var world = new SimulatedWorld();
+        world.Response = _ => null;
+        var request = DescribeClusterAsync(world);
+        world.Advance(TimeSpan.FromMilliseconds(afterMs));
+
+        world.RespondLate(FakeResponses.Describe("late"));
+
+        Assert.Equal("late", Assert.Single((await SimulatedWorld.Outcome(request)).Topics).Name);
+        world.Advance(Timeout);
+        Assert.Equal(attempts, world.Received.Count);
+    }
+
     [Fact]
     public async Task Unreachable_address_is_skipped_at_once_and_the_responding_one_is_tried_first_afterwards()
     {

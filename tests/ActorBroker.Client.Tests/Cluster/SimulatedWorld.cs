@@ -71,7 +71,10 @@ internal sealed class SimulatedWorld : IDisposable
         Node = System.ActorOf(Props.Create(() => new FakeBroker(world)), "broker");
     }
 
-    public void StopNode() => System.Stop(Node);
+    public void StopNode() => RunInline(() => System.Stop(Node));
+
+    /// <summary>Responds to the first request that had no response.</summary>
+    public void RespondLate(ISessionReply reply) => RunInline(() => System.ActorSelection(Node.Path / "sessions").Tell(reply));
 
     /// <summary>Advances the simulated time in steps of 10 ms, so that timers that are set along the way also fire.</summary>
     public void Advance(TimeSpan time)
@@ -79,7 +82,7 @@ internal sealed class SimulatedWorld : IDisposable
         for (var end = Now + time; Now < end;)
         {
             var step = TimeSpan.FromMilliseconds(10);
-            _scheduler.Advance(end - Now < step ? end - Now : step);
+            RunInline(() => _scheduler.Advance(end - Now < step ? end - Now : step));
         }
     }
 
@@ -87,6 +90,21 @@ internal sealed class SimulatedWorld : IDisposable
     public static Task<T> Outcome<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromSeconds(30));
 
     public void Dispose() => System.Terminate();
+
+    /// <summary>Under xUnit's synchronization context, tasks would continue on the thread pool while the simulated time moves on.</summary>
+    private static void RunInline(Action action)
+    {
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            action();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
 
     private sealed class Reader : ReceiveActor
     {
@@ -104,7 +122,13 @@ internal sealed class SimulatedWorld : IDisposable
     {
         private readonly List<IActorRef> _waiting = [];
 
-        public FakeSessions(SimulatedWorld world) => Receive<ISessionRequest>(request =>
+        public FakeSessions(SimulatedWorld world)
+        {
+            Receive<ISessionRequest>(request => OnRequest(world, request));
+            Receive<ISessionReply>(late => _waiting[0].Tell(late));
+        }
+
+        private void OnRequest(SimulatedWorld world, ISessionRequest request)
         {
             world.Received.Add((world.Now, request));
             if (world.Response(request) is { } reply)
@@ -115,7 +139,7 @@ internal sealed class SimulatedWorld : IDisposable
             {
                 _waiting.Add(Sender);
             }
-        });
+        }
 
         /// <summary>A broker that stops closes its connections, which fails the requests in flight.</summary>
         protected override void PostStop() =>

@@ -42,7 +42,7 @@ public sealed class DeadLetterTests : IDisposable
         var stopped = _system.ActorOf(Props.Empty);
         await stopped.GracefulStop(TimeSpan.FromSeconds(30));
 
-        BrokerClient.Get(_system).Cluster.RouteTo("n:1").Tell(new ConnectToBroker(1), stopped);
+        BrokerClient.Get(_system).Cluster.RouteTo("n:1").Tell(OpenConsumer.Instance, stopped);
 
         await AssertSuppressedAsync<BrokerUnreachable>();
     }
