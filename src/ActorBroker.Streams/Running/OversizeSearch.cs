@@ -5,7 +5,7 @@ namespace ActorBroker.Streams.Running;
 
 /// <summary>Finds the record whose output or state is too large for a topic. The failed commit covered many records, so they are
 /// reprocessed and committed one at a time.</summary>
-/// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
+/// <remarks>Owner: the <see cref="TaskCommitter"/>.</remarks>
 internal sealed class OversizeSearch
 {
     private (StreamTask Task, InputRecord Record)? _last;

@@ -7,7 +7,7 @@ namespace ActorBroker.Streams.Running;
 
 /// <summary>Deletes consumed records from repartition topics. They have no other consumer, and time-based retention could delete them too
 /// early.</summary>
-/// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
+/// <remarks>Owner: the <see cref="TaskCommitter"/>.</remarks>
 internal sealed class RepartitionPurger(Topology topology, BrokerClient client, StreamOptions options, ILoggingAdapter log)
 {
     private readonly HashSet<string> _topics =
