@@ -97,7 +97,6 @@ internal sealed class FollowerReplication(RaftState state, Election election)
         // converted to offsets, so only the epoch of the entry just before the start is passed on. That entry is always a record.
         var epochs = point.ControlsBefore == 0 ? request.Epochs : [new EpochStart(request.Epochs[^1].Epoch, point.FirstRecord - 1)];
 
-        // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
         state.Emit(new StartOver(request.From, point.FirstRecord, epochs));
         Respond(AppendOutcome.StartingOver, start, start);
     }

@@ -64,8 +64,7 @@ internal sealed class Leadership
         {
             _replication.AssumeEmptyLogs();
 
-            // QuietTicks is the idle time after which a group quiesces; 0 disables quiescence.
-            _state.IsQuiesced = _state.Options.QuietTicks > 0;
+            _state.IsQuiesced = _state.Options.QuiesceAfterTicks > 0;
         }
 
         if (!_state.IsQuiesced)

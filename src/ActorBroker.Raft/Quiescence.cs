@@ -16,8 +16,7 @@ internal sealed class Quiescence(RaftState state, Replication replication, Leade
     /// <summary>After enough idle ticks, marks heartbeats as final, which asks the followers to quiesce.</summary>
     public void Tick()
     {
-        // QuietTicks is the idle time after which a group quiesces; 0 disables quiescence.
-        if (state.Options.QuietTicks == 0)
+        if (state.Options.QuiesceAfterTicks == 0)
         {
             return;
         }
@@ -26,7 +25,7 @@ internal sealed class Quiescence(RaftState state, Replication replication, Leade
         {
             ResetIdleTime();
         }
-        else if (state.Now - _busyAt >= state.Options.QuietTicks)
+        else if (state.Now - _busyAt >= state.Options.QuiesceAfterTicks)
         {
             replication.BeginQuiescing();
         }

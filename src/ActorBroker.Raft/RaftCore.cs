@@ -295,8 +295,7 @@ public sealed class RaftCore
         Check.That(_state.IsUntouched && _state.Log.End == 0 && _state.Vote is not null && _state.Vote != Self);
         _state.BecomeFollower(_state.Vote);
 
-        // QuietTicks is the idle time after which a group quiesces; 0 disables quiescence.
-        _state.IsQuiesced = _state.Options.QuietTicks > 0 && !_state.IsLost(_state.Vote.Value);
+        _state.IsQuiesced = _state.Options.QuiesceAfterTicks > 0 && !_state.IsLost(_state.Vote.Value);
     }
 
     /// <summary>The ticks that this core has counted, for <see cref="ResumeLeading"/>.</summary>

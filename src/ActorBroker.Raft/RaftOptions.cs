@@ -29,7 +29,10 @@ public sealed record RaftOptions
     /// The idle time after which a leader quiesces its group, which then needs no heartbeats or ticks. The caller must then report lost
     /// nodes (<see cref="RaftCore.PeerLost"/>). 0 disables quiescence.
     /// </summary>
-    public int QuietTicks { get; init; }
+    internal int QuiesceAfterTicks { get; init; }
+
+    /// <inheritdoc cref="QuiesceAfterTicks"/>
+    public int QuietTicks { get => QuiesceAfterTicks; init => QuiesceAfterTicks = value; }
 
     /// <summary>The maximum clock drift between two replicas within <see cref="ElectionTicksMin"/>. The leader's lease is shortened by this
     /// margin.</summary>
@@ -53,7 +56,7 @@ public sealed record RaftOptions
         Require(HeartbeatTicks >= 1, "heartbeats must be at least one tick apart");
         Require(ElectionTicksMin > 2 * HeartbeatTicks, "the election timeout must outlast the loss of a heartbeat");
         Require(ElectionTicksMax > ElectionTicksMin, "the maximum election timeout must exceed the minimum");
-        Require(QuietTicks >= 0, "the idle time before quiescing must not be negative");
+        Require(QuiesceAfterTicks >= 0, "the idle time before quiescing must not be negative");
         Require(
             LeaseMarginTicks >= 0 && LeaseMarginTicks < ElectionTicksMin,
             "the lease margin must be at least 0 and below the election timeout");

@@ -97,7 +97,6 @@ internal sealed class Replication(RaftState state)
 
         follower.RecordResponse(state.Now, IsNewEpoch ? response.SentAt : -1);
 
-        // IsQuiet means quiesced: the replica needs no heartbeats or ticks.
         follower.IsQuiesced = response.IsQuiet && response.EndOffset == state.Log.End
             && (response.SentAt >= _quiescingSince || !IsNewEpoch);
         switch (response.Outcome)

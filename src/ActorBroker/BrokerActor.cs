@@ -232,7 +232,6 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ReplicaLost>(lost => _controller.Forward(lost));
         Receive<KeyPlacementChecked>(report => _controller.Tell(new ReportKeyPlacement(default, report), ActorRefs.Nobody));
 
-        // A fenced partition is one that is offline after a storage error.
         Receive<PartitionFenced>(OnPartitionFailed);
         Receive<LeaderWaitExpired>(_ => OnLeaderWaitExpired());
         Receive<CheckLeaderships>(_ => _leaderships.Run().ForEach(report => _controller.Tell(report)));
@@ -300,9 +299,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _kafka.Tell(new ServeClients());
         _services.Scrubber.Tell(new ResumeScrubbing());
         (RemoteEndOffsets, IActorRef)? remote = null;
-        if (_settings.Door.IsEnabled)
+        if (_settings.Gateway.IsEnabled)
         {
-            var (services, gateway) = (_services, _settings.Door);
+            var (services, gateway) = (_services, _settings.Gateway);
             var ends = new RemoteEndOffsets();
             var gatewayActor = Context.ActorOf(Props.Create(() => new GatewayActor(services, gateway, false)), "door");
             remote = (ends, Context.ActorOf(Props.Create(() => new RemoteEndOffsetsActor(ends, gatewayActor)), "remote-ends"));
@@ -340,7 +339,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     /// <summary>The internal gateway that writes audit entries and events to their topics. Created on first use.</summary>
     private IActorRef InternalGateway()
     {
-        var (services, gateway) = (_services, _settings.Door);
+        var (services, gateway) = (_services, _settings.Gateway);
         return _internalGateway ??= Context.ActorOf(Props.Create(() => new GatewayActor(services, gateway, true)), "own-door");
     }
 

@@ -263,8 +263,8 @@ public sealed class BrokerNode : IAsyncDisposable
     {
         var image = _views.Image.Current;
         var routes = _views.Directory.Routes;
-        var fenced = routes.Where(route => route.Value.Fenced is not null)
-            .Select(route => new FencedPartition(route.Key.ToString(), route.Value.Fenced!)).ToArray();
+        var fenced = routes.Where(route => route.Value.IsOffline)
+            .Select(route => new FencedPartition(route.Key.ToString(), route.Value.OfflineReason!)).ToArray();
         var disk = NodeStorage.Of(System).Speed.Hang ?? NodeStorage.Of(System).Space.Shortage;
         var leaderless = LeaderlessPartitions.Find(_views.Image, _views.Directory, new NodeId(NodeId)).Count;
         var damaged = NodeStorage.Of(System).Damage.Open.Count;

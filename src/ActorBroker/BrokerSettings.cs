@@ -60,6 +60,8 @@ public sealed record BrokerSettings(
     /// <summary>Whether the node records events and their causes.</summary>
     public bool KeepsEvents { get; init; }
 
+    internal DoorSettings Gateway => Door;
+
     internal ObjectStoreSettings ObjectStore { get => field ?? ObjectStoreSettings.Default; init; }
 
     internal ClockSettings Clock { get; init; } = null!;

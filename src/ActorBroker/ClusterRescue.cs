@@ -50,8 +50,7 @@ public sealed class ClusterRescue : IDisposable
             throw new NodeStartException($"node {self} cannot be listed as lost: name the nodes that are lost");
         }
 
-        // IsGivenUp means that an operator has decommissioned the node.
-        _remainingNodes = [.. state.Image.Nodes.Values.Except(_lostNodes).Where(node => node != _self && !node.IsGivenUp)];
+        _remainingNodes = [.. state.Image.Nodes.Values.Except(_lostNodes).Where(node => node != _self && !node.IsDecommissioned)];
         IMetadataEvent[] events =
         [
             new NodeStatusChanged(self.Value, IsAlive: true, _self.IsDrained, IsLeaving: false),
@@ -61,7 +60,6 @@ public sealed class ClusterRescue : IDisposable
         var losses = UncleanElectionPlan.Of(
             state.Apply(events, state.Image.Version).Image, node => _lostNodes.Any(each => each.Id == node));
 
-        // ReplicasGivenUp is the metadata event of an unclean leader election.
         _events = [.. events,
             new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)], [.. _lostNodes.Select(node => node.FolderId)])];
         Plan =
@@ -74,7 +72,7 @@ public sealed class ClusterRescue : IDisposable
                 + $"node{(_lostNodes.Length == 1 ? "" : "s")} "
                 + $"{FormatNodeIds(_lostNodes)} are lost",
             losses.Count > 0 ? $"without them, {UncleanElectionPlan.TextOf(losses)}"
-                : _lostNodes.Any(node => node.IsGivenUp)
+                : _lostNodes.Any(node => node.IsDecommissioned)
                 ? "some of them were removed earlier: those losses were reported then, and are no longer in the metadata; nothing more is "
                     + "lost"
                 : "every partition has most of its replicas elsewhere: no records are lost",
@@ -131,8 +129,7 @@ public sealed class ClusterRescue : IDisposable
                 throw new NodeStartException("this node's metadata is damaged or half repaired: recover from another node");
             }
 
-            // StartingOver is set while a log reset (InstallSnapshot) is pending.
-            if (StateOf(last).StartingOver is not null)
+            if (StateOf(last).PendingReset is not null)
             {
                 throw new NodeStartException(
                     "this node was about to resynchronize its metadata, and has no complete copy: recover from another node");

@@ -193,15 +193,15 @@ internal sealed class NodeMetricsSource(
     private long? EndOf(TopicPartition partition, Guid topicId) =>
         directory.Find(partition) is { Metrics: { } metrics } route && route.TopicId == topicId ? metrics.HighWatermark : null;
 
-    /// <summary>Whether this node leads the partition. <c>Fenced</c> is the reason why a replica has failed, or null.</summary>
-    private static bool IsLed(PartitionRoute route) => route is { Role: PartitionRole.Leader, Fenced: null };
+    /// <summary>Whether this node leads the partition.</summary>
+    private static bool IsLed(PartitionRoute route) => route is { Role: PartitionRole.Leader, IsOffline: false };
 
     private static PartitionCounts Count(IReadOnlyDictionary<TopicPartition, PartitionRoute> routes, ClusterImage image)
     {
         var counts = default(PartitionCounts);
         foreach (var (name, route) in routes)
         {
-            if (route.Fenced is not null)
+            if (route.IsOffline)
             {
                 counts = counts with { Fenced = counts.Fenced + 1 };
             }

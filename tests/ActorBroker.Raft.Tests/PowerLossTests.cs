@@ -115,7 +115,6 @@ public sealed class PowerLossTests
     [Fact]
     public void Sole_voter_cannot_resume_leading_after_a_power_loss()
     {
-        // Appointed: the state of a new group, as if every replica had voted for its first leader.
         var alone = HardState.Appointed(new Membership([One]), 1, One);
 
         // LeadOn resumes leadership in the stored term, without an election.

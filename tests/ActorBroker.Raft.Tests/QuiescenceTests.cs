@@ -5,8 +5,7 @@ namespace ActorBroker.Raft.Tests;
 /// <summary>Quiescence: an idle group needs neither messages nor ticks.</summary>
 public sealed class QuiescenceTests
 {
-    // QuietTicks is the idle time after which a group quiesces; 0 disables quiescence.
-    private static readonly RaftOptions Options = new() { QuietTicks = 4 };
+    private static readonly RaftOptions Options = new() { QuiesceAfterTicks = 4 };
 
     [Fact]
     public void Leader_quiesces_after_all_followers_have()
@@ -14,7 +13,6 @@ public sealed class QuiescenceTests
         var core = Leader(Options);
         RespondToHeartbeats(core, ticks: 8, Two);
 
-        // IsQuiet means quiesced: the replica needs no heartbeats or ticks.
         Assert.False(core.IsQuiet);
 
         RespondToHeartbeats(core, ticks: 8, Two, Three);

@@ -157,7 +157,6 @@ public sealed class RaftCoreTests
 
         var effects = Step(core, new InstallRequest(One, Two, 3, 10, [new(1, 0), new(2, 9)], MembershipAt.Initial(Group), 0));
 
-        // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
         Assert.DoesNotContain(effects, effect => effect is StartOver);
         Assert.Equal((12, 10), (core.LogEnd, core.Commit));
         Assert.Equal((AppendOutcome.Matched, 10), (Sent<AppendResponse>(effects).Outcome, Sent<AppendResponse>(effects).EndOffset));
@@ -410,7 +409,6 @@ public sealed class RaftCoreTests
     [Fact]
     public void Only_a_new_core_that_voted_for_itself_may_lead_without_an_election()
     {
-        // Appointed: the state of a new group, as if every replica had voted for its first leader.
         var appointed = HardState.Appointed(Group, 4, One);
         var leader = Core(One, appointed);
 

@@ -10,7 +10,7 @@ public sealed class RaftOptionsTests
         { new RaftOptions { HeartbeatTicks = 0 }, "heartbeats" },
         { new RaftOptions { HeartbeatTicks = 5 }, "loss of a heartbeat" },
         { new RaftOptions { ElectionTicksMax = 10 }, "must exceed the minimum" },
-        { new RaftOptions { QuietTicks = -1 }, "idle time" },
+        { new RaftOptions { QuiesceAfterTicks = -1 }, "idle time" },
         { new RaftOptions { LeaseMarginTicks = 10 }, "margin" },
         { new RaftOptions { AppendsInFlightMax = 0 }, "limits" },
         { new RaftOptions { CatchUpRecordsMax = -1 }, "learner" },

@@ -195,11 +195,13 @@ public sealed record NodeImage(
 {
     public bool IsOnline => Status != NodeStatus.Offline;
 
+    internal bool IsDecommissioned => IsGivenUp;
+
     /// <summary>The <see cref="Replication.ProcessId"/> of its latest <see cref="NodeStarted"/>; 0 if there was none.</summary>
     internal int Process { get; init; }
 
     /// <summary>It is offline or shutting down, and is expected back: it is neither drained nor decommissioned.</summary>
-    public bool IsAwaited => Status != NodeStatus.Online && !IsDrained && !IsGivenUp;
+    public bool IsAwaited => Status != NodeStatus.Online && !IsDrained && !IsDecommissioned;
 }
 
 /// <summary>A topic.</summary>

@@ -30,7 +30,10 @@ public sealed record NodeRegistered(
 /// <param name="IsLeaving">It is shutting down.</param>
 /// <param name="IsGivenUp">An operator has decommissioned it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStatusChanged(int Node, bool IsAlive, bool IsDrained, bool IsLeaving, bool IsGivenUp = false) : IMetadataEvent;
+public sealed record NodeStatusChanged(int Node, bool IsAlive, bool IsDrained, bool IsLeaving, bool IsGivenUp = false) : IMetadataEvent
+{
+    internal bool IsDecommissioned => IsGivenUp;
+}
 
 /// <summary>Event: sets a node's reassignment throttle; see <see cref="NodeThrottle"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

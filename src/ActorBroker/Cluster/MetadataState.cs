@@ -11,8 +11,7 @@ namespace ActorBroker.Cluster;
 /// Immutable, no I/O, no clock.</summary>
 /// <remarks>Every node applies the same events in the same order. An event that does not fit the state (a leader of a topic that has been
 /// deleted meanwhile) is ignored rather than treated as an error, because it was valid when it was proposed. In stored names, a "move" is a
-/// reassignment step, and "given up" nodes and replicas were dropped permanently. <c>IsWith</c> tests whether a node holds or is receiving
-/// a replica.</remarks>
+/// reassignment step, and "given up" nodes and replicas were dropped permanently.</remarks>
 /// <param name="MoveNumbersEnd">The next reassignment number, starting at 1.</param>
 /// <param name="DeletedEpochsEnd">Above every epoch of a deleted topic. New topics start in this epoch.</param>
 internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, long MoveNumbersEnd, int DeletedEpochsEnd = 1)
@@ -199,7 +198,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         var partitions = topic.Partitions.ToBuilder();
         foreach (var (number, epoch) in led.Partitions.Zip(led.Epochs))
         {
-            if (topic.Partition(number) is not null && partitions[number] is var partition && partition.IsWith(leader)
+            if (topic.Partition(number) is not null && partitions[number] is var partition && partition.Involves(leader)
                 && epoch >= partition.Epoch.Value)
             {
                 partitions[number] = epoch == partition.Epoch.Value
@@ -292,14 +291,14 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     {
         IsDrained = status.IsDrained,
         IsLeaving = status.IsLeaving,
-        IsGivenUp = status.IsGivenUp,
+        IsGivenUp = status.IsDecommissioned,
         Status = !status.IsAlive ? NodeStatus.Offline : status.IsDrained || status.IsLeaving ? NodeStatus.Draining : NodeStatus.Online,
     };
 
     private static StoredNode ToStored(NodeImage node) => new(
         new NodeRegistered(
             node.Id.Value, node.Incarnation, node.FolderId, node.Host, node.Port, node.Rack, node.AkkaAddress, node.Listeners),
-        new NodeStatusChanged(node.Id.Value, node.IsOnline, node.IsDrained, node.IsLeaving, node.IsGivenUp),
+        new NodeStatusChanged(node.Id.Value, node.IsOnline, node.IsDrained, node.IsLeaving, node.IsDecommissioned),
         node.Throttle)
     {
         Process = node.Process,

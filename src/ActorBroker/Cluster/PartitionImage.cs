@@ -41,18 +41,27 @@ public sealed record PartitionImage(
     internal bool IsLeaderlessAfterLostLog => IsLeaderless && !ReplicasWithLostLog.IsEmpty;
 
     /// <summary>Whether it has several replicas or a reassignment, and so needs a Raft group.</summary>
-    public bool IsGroup => Replicas.Length > 1 || Move is not null;
+    internal bool HasPeers => Replicas.Length > 1 || Move is not null;
 
     /// <summary>An unclean election has dropped the other replicas. The remaining one is the sole voter, whatever its Raft membership
     /// was.</summary>
-    public bool IsLeftAlone => Leader == NodeId.None && !IsGroup;
+    internal bool IsSoleSurvivor => Leader == NodeId.None && !HasPeers;
+
+    /// <inheritdoc cref="HasPeers"/>
+    public bool IsGroup => HasPeers;
+
+    /// <inheritdoc cref="IsSoleSurvivor"/>
+    public bool IsLeftAlone => IsSoleSurvivor;
 
     /// <summary>It has no leader, although its nodes may be online: a majority of the replicas is unresponsive or has lost its
     /// data.</summary>
     public bool IsLeaderless => OutOfSync?.Contains(Leader) == true;
 
+    /// <inheritdoc cref="Involves"/>
+    public bool IsWith(NodeId node) => Involves(node);
+
     /// <summary>Whether the node is a replica, or the source or target of the reassignment.</summary>
-    public bool IsWith(NodeId node) => Replicas.Contains(node) || Move?.To == node || Move?.From == node;
+    internal bool Involves(NodeId node) => Replicas.Contains(node) || Move?.To == node || Move?.From == node;
 
     /// <summary>Whether exactly these replicas are out of sync. Offline nodes are ignored, because they count as out of sync
     /// anyway.</summary>

@@ -43,9 +43,8 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
             .ThenBy(node => image.IsInSync(partition, node)).ThenBy(node => node == partition.Leader).Take(tooMany)];
 
         // Any node may replace an assigned node that is decommissioned or drained. A node that is only offline is waited for.
-        // IsGivenUp means that an operator has decommissioned the node.
         var unfilled = isAnywhere ? placed.Length : placed.Count(node => !partition.Replicas.Contains(node)
-            && image.Nodes.GetValueOrDefault(node) is null or { IsGivenUp: true } or { IsDrained: true });
+            && image.Nodes.GetValueOrDefault(node) is null or { IsDecommissioned: true } or { IsDrained: true });
         return (adding, removing, Math.Clamp(placed.Length - partition.Replicas.Length - adding.Count, 0, unfilled));
     }
 

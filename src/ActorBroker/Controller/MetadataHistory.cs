@@ -56,7 +56,6 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         ReplicaLogsLost lostLogs => lostLogs.Replicas.GroupBy(replica => new NodeId(replica.Node)).SelectMany(replicas =>
             OfLostLogs(
                 replicas.Key, replicas.Select(each => Find(each.TopicId, each.Partition)).OfType<(TopicPartition, PartitionImage)>())),
-        // ReplicasGivenUp is the metadata event of an unclean leader election.
         ReplicasGivenUp lost => lost.Partitions.SelectMany(OfRemaining),
         ClusterUpgraded upgraded when image.Nodes.Count > 0 => [new CausalEvent(
             EventKinds.Node, $"the upgrade to {Versions.BrokerRelease.Introducing(upgraded.Version).Name} is finalized",
@@ -79,8 +78,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
 
     private IEnumerable<CausalEvent> OfStatus(NodeImage node, NodeStatusChanged status, bool isRegistered)
     {
-        // IsGivenUp means that an operator has decommissioned the node.
-        if (status.IsGivenUp && !node.IsGivenUp)
+        if (status.IsDecommissioned && !node.IsDecommissioned)
         {
             yield return OfNode(node, "is decommissioned", "an operator removed it from the cluster");
         }
@@ -180,7 +178,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         var cause = image.Nodes.GetValueOrDefault(from) switch
         {
             _ when from == to => $"node {from} has lost its data",
-            { IsGivenUp: true } => $"node {from} is decommissioned",
+            { IsDecommissioned: true } => $"node {from} is decommissioned",
             { IsDrained: true } => $"node {from} is drained",
             // Placed is the replica assignment that an operator requested, if any.
             _ when Reassignment.Of(image, partition) is not null => partition.Placed is [var first, ..] placed && first != NodeId.None
@@ -220,8 +218,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     [
         new CausalEvent(
             EventKinds.Loss,
-            // IsWith: the node is a replica, or the source or target of a reassignment.
-            partition.IsWith(new NodeId(remaining.Node))
+            partition.Involves(new NodeId(remaining.Node))
                 ? $"node {remaining.Node} continues {PartitionsPlaceholder} from its own replica"
                 : $"node {remaining.Node} restarts {PartitionsPlaceholder} empty",
             !partition.HasMajorityLostLog && !partition.IsLeaderlessAfterLostLog

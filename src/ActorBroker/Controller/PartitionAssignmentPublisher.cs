@@ -121,7 +121,6 @@ internal sealed class PartitionAssignmentPublisher(IActorRef partitions, IActorR
             PartitionsAdded added => IdOf(after, added.Name),
             TopicConfigured { Name: "" } => after.TopicsById.Keys,
             TopicConfigured configured => IdOf(after, configured.Name),
-            // ReplicasGivenUp is the metadata event of an unclean leader election.
             ReplicasGivenUp given => given.Partitions.Select(remaining => remaining.TopicId),
             // A new order changes the preferred leader.
             PartitionsPlaced placed => placed.Partitions.Select(partition => partition.TopicId),

@@ -110,8 +110,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         {
             foreach (var name in topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)))
             {
-                // A fenced partition is one that is offline after a storage error.
-                if (_node.Directory.FindLeader(name) is { Fenced: null } route)
+                if (_node.Directory.FindLeader(name) is { IsOffline: false } route)
                 {
                     reports.Add(new LeaderElected(name, topic.Id, _settings.Node.Id, route.Epoch), Image);
                 }

@@ -187,9 +187,8 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
                     + "leader now"));
     }
 
-    // A fenced partition is one that is offline after a storage error.
     private PartitionRoute? FindLocalLeader(TopicPartition partition) =>
-        _directory.FindLeader(partition) is { Fenced: null } leader ? leader : null;
+        _directory.FindLeader(partition) is { IsOffline: false } leader ? leader : null;
 
     private void OnCheck()
     {

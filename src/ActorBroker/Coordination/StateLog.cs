@@ -16,8 +16,8 @@ internal sealed class StateLog(
     private long _nextWrite;
     private bool _isSuspended;
 
-    /// <summary>False if the partition is offline after a storage error (<c>Fenced</c>), or the leader epoch has ended.</summary>
-    public bool IsOpen => directory.FindLeader(partition) is { Fenced: null } route && route.IsSameTerm(leader);
+    /// <summary>False if the partition is offline after a storage error, or the leader epoch has ended.</summary>
+    public bool IsOpen => directory.FindLeader(partition) is { IsOffline: false } route && route.IsSameTerm(leader);
 
     public LeaderEpoch Epoch => leader.Epoch;
 

@@ -22,8 +22,7 @@ namespace ActorBroker.Gateway;
 
 /// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerDoor"/>. A request for a
 /// partition led elsewhere is forwarded once, to the leader's gateway.</summary>
-/// <remarks>"Door" is the gateway's name in the public API. A partition is <c>Fenced</c> when it is offline after a storage
-/// error.</remarks>
+/// <remarks>"Door" is the gateway's name in the public API.</remarks>
 internal sealed class GatewayActor : ReceiveActor, IWithTimers
 {
     /// <summary>The client ID of senders in the node's own actor system. A remote sender is listed under the name of its system.</summary>
@@ -245,7 +244,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
     private PartitionRoute? Find(GatewayRequest request, int partition)
     {
         request.ResolvedPartition = new TopicPartition(request.Topic, partition);
-        if (_node.Partitions.FindLeader(request.ResolvedPartition) is { Fenced: null } route)
+        if (_node.Partitions.FindLeader(request.ResolvedPartition) is { IsOffline: false } route)
         {
             return route;
         }
@@ -267,7 +266,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
             case RouteMissReason.Unknown:
                 request.Fail($"there is no partition {partition}", isRetriable: false, Self);
                 break;
-            case RouteMissReason.Fenced:
+            case RouteMissReason.StorageError:
                 request.Fail($"{request.ResolvedPartition} is offline after a storage error: see the node's log", isRetriable: true, Self);
                 break;
             default:

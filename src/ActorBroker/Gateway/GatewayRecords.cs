@@ -13,7 +13,6 @@ internal sealed class GatewayRecords(Offset from, int bytesMax, int frameBytes =
     /// <summary>The size of a record without its key, value and headers.</summary>
     private const int RecordBytes = 64;
 
-    // Door is the Akka gateway's name in the released API.
     private readonly List<DoorRecord> _items = [];
     private long _bytes;
 

@@ -24,8 +24,7 @@ internal sealed class LeaderlessPartitions(ILoggingAdapter log)
             {
                 var name = new TopicPartition(topic.Name, partition.Number);
 
-                // IsWith: the node is a replica, or the source or target of a reassignment.
-                if (partition.IsWith(node)
+                if (partition.Involves(node)
                     && (image.LeaderOf(partition) == NodeId.None || (isFrozen && LostLeaderships.IsLost(directory.Find(name)))))
                 {
                     leaderless.Add(name);

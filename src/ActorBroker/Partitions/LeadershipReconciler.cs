@@ -29,8 +29,7 @@ internal sealed class LeadershipReconciler(NodeId node, PartitionDirectory direc
         List<object> corrections = [];
         foreach (var (name, route) in routes)
         {
-            // A fenced partition is one that is offline after a storage error.
-            if (route is { Role: PartitionRole.Leader, Fenced: null }
+            if (route is { Role: PartitionRole.Leader, IsOffline: false }
                 && image.Topic(route.TopicId)?.Partition(name.Partition) is { } partition && partition.Epoch <= route.Epoch
                 && Correction(name, route.TopicId, route.Epoch, partition) is { } correction)
             {

@@ -159,8 +159,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         IsClosing |= message is ClosePartition;
         try
         {
-            // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-            if (message is ReplicaAssignment { IsGroup: false } assignment && DropsPeers(assignment))
+            if (message is ReplicaAssignment { HasPeers: false } assignment && DropsPeers(assignment))
             {
                 OnUncleanElection(assignment);
             }
@@ -291,8 +290,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     /// <summary>Whether an assignment without peers is an unclean election for this replica. A failed replica can be affected even if it
     /// knows no peers, because it may have failed before it learned of them.</summary>
     private bool DropsPeers(ReplicaAssignment assignment) =>
-        // IsLeftAlone: an unclean election has made one replica the sole voter.
-        HasPeers ? State is not StoppedState : State is FailedState && assignment.IsLeftAlone;
+        HasPeers ? State is not StoppedState : State is FailedState && assignment.IsSoleSurvivor;
 
     /// <summary>The operator has dropped the other replicas: this one leads with whatever its log holds.</summary>
     private void OnUncleanElection(ReplicaAssignment assignment)

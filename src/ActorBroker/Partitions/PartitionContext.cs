@@ -42,8 +42,7 @@ internal sealed record PartitionContext(
         Metrics.Traffic.Read(records, bytes);
         if (bytes > 0)
         {
-            // Near is the consumer's preferred read replica (KIP-392).
-            Metrics.Traffic.CountRequest(fetch.Near == Node ? RequestCounters.FollowerReads : Name.Partition, bytes);
+            Metrics.Traffic.CountRequest(fetch.ReadReplica == Node ? RequestCounters.FollowerReads : Name.Partition, bytes);
         }
     }
 }

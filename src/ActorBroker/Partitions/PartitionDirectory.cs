@@ -40,7 +40,12 @@ public sealed record PartitionRoute(
     /// <summary>Null if the actor is not a partition reference.</summary>
     internal PartitionMetrics? Metrics => (Actor as PartitionRef)?.Metrics;
 
-    public bool ServesReaders => Fenced is null || IsReadable;
+    public bool ServesReaders => !IsOffline || IsReadable;
+
+    /// <summary>The replica has failed after a storage error.</summary>
+    internal bool IsOffline => Fenced is not null;
+
+    internal string? OfflineReason => Fenced;
 
     /// <summary>Whether both routes belong to one term, so that no other leader came between them.</summary>
     public bool IsSameTerm(PartitionRoute? other) => other is not null && Epoch == other.Epoch && Actor.Equals(other.Actor);

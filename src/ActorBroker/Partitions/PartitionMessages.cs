@@ -153,7 +153,10 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
 
     /// <summary>The preferred read replica (KIP-392). If it has caught up, the leader reads nothing and returns it in
     /// <see cref="Fetched.ReadAt"/>. Other followers refuse the fetch.</summary>
-    public NodeId Near { get; init; } = NodeId.None;
+    internal NodeId ReadReplica { get; init; } = NodeId.None;
+
+    /// <inheritdoc cref="ReadReplica"/>
+    public NodeId Near { get => ReadReplica; init => ReadReplica = value; }
 
     /// <summary>The memory budget, charged with the reply's bytes before the read. The receiver releases them. A fetch is parked while the
     /// budget is exhausted. Null: no limit.</summary>

@@ -204,8 +204,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             return;
         }
 
-        // IsQuiet means quiesced: the replica needs no heartbeats or ticks.
-        if (envelope is { Message: AppendResponse { Outcome: AppendOutcome.Matched, IsQuiet: false }, CleanedTo: 0 })
+        if (envelope is { Message: AppendResponse { Outcome: AppendOutcome.Matched, IsQuiesced: false }, CleanedTo: 0 })
         {
             _acknowledgements.Add(envelope);
         }

@@ -15,6 +15,8 @@ public sealed record ReplicaState(
     StoredMembership[] Memberships,
     StoredStartOver? StartingOver, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
 {
+    internal StoredStartOver? PendingReset => StartingOver;
+
     [JsonPropertyName("Controls")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -82,7 +82,7 @@ internal sealed class ReplicatedLog
     public IReadOnlyList<FollowerStatus> Followers => _core.Followers;
 
     /// <summary>The group is quiesced: it sends nothing and needs no ticks until <see cref="IReplicatedLogHost.Unquiesced"/>.</summary>
-    public bool IsQuiesced => _core.IsQuiet;
+    public bool IsQuiesced => _core.IsQuiesced;
 
     /// <summary>The hard state is being persisted, and the replica accepts no input.</summary>
     public bool IsBusy => _isPersisting;
@@ -382,12 +382,12 @@ internal sealed class ReplicatedLog
             BeginFlush();
         }
 
-        if (_wasQuiesced && !_core.IsQuiet)
+        if (_wasQuiesced && !_core.IsQuiesced)
         {
             _host.Unquiesced();
         }
 
-        _wasQuiesced = _core.IsQuiet;
+        _wasQuiesced = _core.IsQuiesced;
     }
 
     /// <summary>The log has records that do not count toward the majority yet.</summary>
@@ -458,7 +458,6 @@ internal sealed class ReplicatedLog
                 Truncate(new Offset(truncate.EndOffset));
                 break;
 
-            // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
             case StartOver over:
                 _host.ResetLog(over.Leader, over.StartOffset, over.Epochs[^1].Epoch);
                 break;

@@ -87,12 +87,11 @@ internal sealed class ConnectorSnapshots(BucketContext node, CancellationToken c
         return isDone;
     }
 
-    // A fenced partition is one that is offline after a storage error.
     private IEnumerable<(TopicPartition Name, PartitionRoute Leader)> LeaderPartitions(TopicImage topic) =>
         from number in Enumerable.Range(0, topic.Partitions.Length)
         let name = new TopicPartition(topic.Name, number)
         let leader = node.Partitions.FindLeader(name)
-        where leader is { Fenced: null } && leader.TopicId == topic.Id
+        where leader is { IsOffline: false } && leader.TopicId == topic.Id
         select (name, leader!);
 
     private async Task SaveAsync(TopicPartition name, PartitionRoute leader)

@@ -17,10 +17,9 @@ internal sealed class OffsetSnapshots(BucketContext node, CancellationToken ct)
 
     private int PartitionCount => node.Image.Topic(TopicNames.ConsumerOffsets)?.Partitions.Length ?? 0;
 
-    // A fenced partition is one that is offline after a storage error.
     private IEnumerable<TopicPartition> LeaderPartitions => Enumerable.Range(0, PartitionCount)
         .Select(number => new TopicPartition(TopicNames.ConsumerOffsets, number))
-        .Where(name => node.Partitions.FindLeader(name) is { Fenced: null });
+        .Where(name => node.Partitions.FindLeader(name) is { IsOffline: false });
 
     public async Task SaveAsync()
     {

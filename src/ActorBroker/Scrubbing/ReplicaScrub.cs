@@ -136,7 +136,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     /// <returns>Null if there is no index, or all of it is checked.</returns>
     private ScrubStep.Continue? CheckKeyIndex()
     {
-        if (_keyIndex is { IsDone: true } || node.Partitions.Find(name) is not { Settings.Keys.IsIndexed: true, Fenced: null } route)
+        if (_keyIndex is { IsDone: true } || node.Partitions.Find(name) is not { Settings.Keys.IsIndexed: true, IsOffline: false } route)
         {
             return null;
         }
@@ -157,7 +157,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
         var route = node.Partitions.Find(name);
         _topicId = route?.TopicId ?? _topicId;
         return route is null ? Failed("the replica has not started")
-            : route.Fenced is { } why ? new ScrubStep.Done($"the replica is offline: {why}")
+            : route.OfflineReason is { } why ? new ScrubStep.Done($"the replica is offline: {why}")
             : new ScrubStep.Ask(route.Actor, request, timeout);
     }
 

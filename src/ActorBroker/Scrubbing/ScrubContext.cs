@@ -20,8 +20,7 @@ internal sealed record ScrubContext(
     /// <summary>The partitions with a replica on this node. They come from the metadata, because a replica that is starting is not in the
     /// partition directory yet, and must not be skipped.</summary>
     public IEnumerable<TopicPartition> Replicas => Image.Current.Topics.Values.SelectMany(
-        // IsWith: the node is a replica, or the source or target of a reassignment.
-        topic => topic.Partitions.Where(partition => partition.IsWith(Node)),
+        topic => topic.Partitions.Where(partition => partition.Involves(Node)),
         (topic, partition) => new TopicPartition(topic.Name, partition.Number));
 
     /// <summary>Each replica compacts by itself, so compacted logs have different batches.</summary>
@@ -36,5 +35,5 @@ internal sealed record ScrubContext(
                 .Cast<NodeId?>().MinBy(other => (other?.Value < Node.Value, other?.Value))
             : null;
 
-    public bool Holds(TopicPartition name) => Image.Current.Partition(name)?.IsWith(Node) == true;
+    public bool Holds(TopicPartition name) => Image.Current.Partition(name)?.Involves(Node) == true;
 }

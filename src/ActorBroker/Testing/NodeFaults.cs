@@ -92,9 +92,7 @@ public sealed class NodeFaults
     {
         var name = new TopicPartition(topic, partition);
 
-        // A fenced partition is one that is offline after a storage error.
-        // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-        if (Partitions.FindLeader(name) is not { Fenced: null } route || _image.Current.Partition(name) is not { IsGroup: false })
+        if (Partitions.FindLeader(name) is not { IsOffline: false } route || _image.Current.Partition(name) is not { HasPeers: false })
         {
             throw new ArgumentException($"{name} has no leader on this node that could be lost, or it is replicated.");
         }
@@ -102,8 +100,7 @@ public sealed class NodeFaults
         // An unclean election of the only replica flushes its log and starts a new epoch, which clients see only after disposal.
         _lost.Add(route.TopicId, partition, new Log.LeaderEpoch(int.MaxValue));
 
-        // IsLeftAlone: an unclean election has made one replica the sole voter.
-        route.Actor.Tell(new ReplicaAssignment(route.Epoch, Move: null) { IsLeftAlone = true }, ActorRefs.NoSender);
+        route.Actor.Tell(new ReplicaAssignment(route.Epoch, Move: null) { IsSoleSurvivor = true }, ActorRefs.NoSender);
         await route.Actor.Ask<IReply>(new ListProducers(default), TimeSpan.FromSeconds(30)).ConfigureAwait(false);
         var lost = new LostLeader(() => _lost.Add(route.TopicId, partition, route.Epoch));
         if (duration is { } time)

@@ -145,7 +145,6 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     {
         if (command.Timeout <= TimeSpan.Zero || command.Timeout > _settings.TimeoutMax)
         {
-            // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
             Sender.Tell(new ProducerBegun(command.Id, TransactionError.InvalidTimeout));
             return;
         }

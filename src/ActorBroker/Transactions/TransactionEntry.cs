@@ -41,7 +41,6 @@ internal sealed class TransactionEntry(string id)
             Waiting = null;
             var (producerId, epoch) = State.Successor;
 
-            // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
             waiting.Client.Tell(new ProducerBegun(waiting.Id, TransactionError.None, producerId, epoch));
         }
     }

@@ -70,7 +70,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(CollectTick), new CollectTick(), CollectInterval);
 
     private bool Holds(Guid topicId, int number) =>
-        _image.Current.Topic(topicId)?.Partitions.ElementAtOrDefault(number)?.IsWith(_self) == true;
+        _image.Current.Topic(topicId)?.Partitions.ElementAtOrDefault(number)?.Involves(_self) == true;
 
     private ErasureChecked Erase(EraseCopies request)
     {

@@ -72,7 +72,6 @@ internal sealed class BatchTarget : FuzzTarget
         BatchView.StampCreateTime(batch, newest);
         var log = _log ??= PartitionLog.Open(new MemoryDisk(), "/log", LogSettings.Default with { ProducersMax = 10 }, TimeProvider.System);
 
-        // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
         log.StartOver(log.Offsets.End);
         var stored = log.Append(batch, new LeaderEpoch(1));
         if (stored.Verdict != AppendVerdict.Appended)

@@ -7,7 +7,6 @@ namespace ActorBroker.Fuzz.Targets;
 /// <summary>The serialized messages of the Akka gateway.</summary>
 internal sealed class GatewayMessageTarget : FuzzTarget
 {
-    // Door is the Akka gateway's name in the released API.
     private static readonly DoorSerializer Serializer = new(null!);
 
     private static readonly IDoorMessage[] Messages =

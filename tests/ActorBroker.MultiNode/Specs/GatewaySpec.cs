@@ -19,7 +19,6 @@ public sealed class GatewaySpec(ITestOutputHelper output)
         await cluster[1].CreateTopicAsync("orders", Partitions);
         await cluster.AwaitImagesAsync(image => image.Topic("orders")?.IsSpreadOver(2) == true, "partitions on both nodes");
 
-        // Door is the Akka gateway's name in the released API.
         using var shop = ActorSystem.Create("shop", ConfigurationFactory.ParseString("""
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
             """).WithFallback(BrokerDoor.Config));

@@ -42,13 +42,12 @@ internal sealed class ChaosWorld : World
         _hasSteadyClocks = Random.Next(3) > 0;
         if (ExtraRandom.Next(3) == 0)
         {
-            // Appointed: the state of a new group, as if every replica had voted for its first leader.
             var appointed = HardState.Appointed(membership, epoch: 1, voters[ExtraRandom.Next(voters.Length)]);
             _nodes.FindAll(node => membership.Contains(node.Id)).ForEach(node => node.Appoint(appointed));
         }
 
         AcknowledgesUnflushed = ExtraRandom.Next(3) == 0;
-        Options = Options with { QuietTicks = ExtraRandom.Next(2) == 0 ? 0 : ExtraRandom.Next(1, 20) };
+        Options = Options with { QuiesceAfterTicks = ExtraRandom.Next(2) == 0 ? 0 : ExtraRandom.Next(1, 20) };
         Links = new Links(this);
         _chaos = new Chaos(this);
     }
@@ -124,7 +123,7 @@ internal sealed class ChaosWorld : World
             node.Start();
             Trace($"{node.Id} starts, log {node.Log.Start}..{node.Log.End}, commit {node.Core.Commit}");
             TickLater(node, Random.Next(1, Tick + 1));
-            if (Options.QuietTicks > 0) Links.Introduce(node);
+            if (Options.QuiesceAfterTicks > 0) Links.Introduce(node);
         }
     }
 
@@ -146,7 +145,7 @@ internal sealed class ChaosWorld : World
         }
 
         _chaos.Begin();
-        if (Options.QuietTicks > 0) Links.Begin();
+        if (Options.QuiesceAfterTicks > 0) Links.Begin();
         while (Steps < steps)
         {
             RunNext();
@@ -165,7 +164,7 @@ internal sealed class ChaosWorld : World
         }
 
         Recover();
-        if (Options.QuietTicks > 0 && !Nodes.Any(node => node.IsLost && Leader!.Core.Membership.Membership.Contains(node.Id)))
+        if (Options.QuiesceAfterTicks > 0 && !Nodes.Any(node => node.IsLost && Leader!.Core.Membership.Membership.Contains(node.Id)))
         {
             AwaitQuiescence();
             CrashQuiescedLeader();
@@ -178,7 +177,6 @@ internal sealed class ChaosWorld : World
     {
         Advance(ticks: 40);    // until even the slowest earlier messages have arrived
 
-        // IsQuiet means quiesced: the replica needs no heartbeats or ticks.
         RunUntil(
             () => Leader is { } leader
                 && Nodes.All(node => !node.IsAlive || !leader.Core.Membership.Membership.Contains(node.Id) || node.Core.IsQuiet),

@@ -45,8 +45,7 @@ internal sealed class Network(ChaosWorld world)
 
         var delay = world.Random.NextDouble() < Slowness ? world.Random.Next(1, 3000) : world.Random.Next(1, DelayMax + 1);
 
-        // QuietTicks is the idle time after which a group quiesces; 0 disables quiescence.
-        var hasLinks = world.Options.QuietTicks > 0;
+        var hasLinks = world.Options.QuiesceAfterTicks > 0;
         var connection = hasLinks ? world.Links.Connection(message.From.Node, message.To.Node) : 0;
         world.At(world.Now + delay, () =>
         {

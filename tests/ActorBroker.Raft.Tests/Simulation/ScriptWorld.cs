@@ -112,10 +112,9 @@ internal sealed class ScriptWorld : World
                 _nodes.AddRange(Ids(words[1..]).Select(id => new SimNode(this, id, _membership!)));
                 return;
             case "quiet":
-                Options = Options with { QuietTicks = Number(words[1]) };
+                Options = Options with { QuiesceAfterTicks = Number(words[1]) };
                 return;
             case "appointed":
-                // Appointed: the state of a new group, as if every replica had voted for its first leader.
                 var state = HardState.Appointed(_membership!, epoch: 1, new ReplicaId(Number(words[1])));
                 _nodes.FindAll(node => _membership!.Contains(node.Id)).ForEach(node => node.Appoint(state));
                 return;

@@ -195,7 +195,6 @@ internal sealed class SimNode
 
     public void Tick()
     {
-        // IsQuiet means quiesced: the replica needs no heartbeats or ticks.
         if (!IsAlive || Core.IsQuiet)
         {
             return;
@@ -341,7 +340,6 @@ internal sealed class SimNode
                 Log.TruncateTo(truncate.EndOffset);
                 break;
 
-            // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
             case StartOver over:
                 _world.Trace($"{Id} starts over at {over.StartOffset}");
                 _world.Checker.ResetsLog(this, over.StartOffset);

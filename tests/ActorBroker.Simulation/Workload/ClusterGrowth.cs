@@ -127,8 +127,7 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
         await RequireAsync("the stopped nodes are removed", StepMax, () => Image.Nodes.Count == Survivors.Length);
     }
 
-    // IsWith: the node holds a replica, or is the source or target of a reassignment.
-    private bool AreEmpty(Node[] nodes) => !Partitions.Any(partition => nodes.Any(node => partition.IsWith(node.Id)));
+    private bool AreEmpty(Node[] nodes) => !Partitions.Any(partition => nodes.Any(node => partition.Involves(node.Id)));
 
     /// <summary>Makes a change, waits until the reassignments have ended, and reports the result.</summary>
     /// <returns>Network messages per node and second afterwards.</returns>
@@ -146,7 +145,7 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
         await World.Pause(Sample);
         var rates = running.Select((node, index) => (node.Host.MessagesSent - sent[index]) / Sample.TotalSeconds).ToArray();
         var minimum = ArchiveReplicas().Zip(before, (now, then) => Math.Max(0, now - then)).Sum() * _replicaBytes;
-        var replicas = Array.ConvertAll(running, node => Partitions.Count(partition => partition.IsWith(node.Id)));
+        var replicas = Array.ConvertAll(running, node => Partitions.Count(partition => partition.Involves(node.Id)));
         var leaders = Array.ConvertAll(running, node => Partitions.Count(partition => partition.Leader == node.Id));
         Console.WriteLine($"{name}: {running.Length} nodes after {took.TotalSeconds:0} s; "
             + $"{rates.Average():0} messages/s per node, at most {rates.Max():0}; "
@@ -176,7 +175,7 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
     }
 
     private int[] ArchiveReplicas() =>
-        Array.ConvertAll(Nodes, node => Image.Topic(Archive)!.Partitions.Count(partition => partition.IsWith(node.Id)));
+        Array.ConvertAll(Nodes, node => Image.Topic(Archive)!.Partitions.Count(partition => partition.Involves(node.Id)));
 
     private async Task RequireAsync(string condition, TimeSpan limit, Func<bool> holds)
     {

@@ -55,8 +55,7 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace)
 
     private static DiskSpace SpaceOf(Node node) => NodeStorage.Of(node.Machine!.System).Space;
 
-    // A route's Fenced is set when its replica has failed.
-    private static bool HasFailedReplica(Node node) => node.Directory.Routes.Values.Any(route => route.Fenced is not null);
+    private static bool HasFailedReplica(Node node) => node.Directory.Routes.Values.Any(route => route.IsOffline);
 
     private static void Fill(Node node, int leaving = 0) => node.Disk.BytesMax = node.Disk.BytesUsed + leaving;
 

@@ -108,8 +108,7 @@ internal sealed class IdleReplicas(int seed, int nodeCount, Trace trace) : Clust
             foreach (var (node, name, route) in Routes)
             {
                 var key = (name, route.Epoch.Value);
-                // Fenced is set when the replica has failed.
-                if (route is { Role: PartitionRole.Leader, Fenced: null } && !_leaders.TryAdd(key, node.Id) && _leaders[key] != node.Id)
+                if (route is { Role: PartitionRole.Leader, IsOffline: false } && !_leaders.TryAdd(key, node.Id) && _leaders[key] != node.Id)
                 {
                     Report($"{name} has the leaders {_leaders[key]} and {node.Id} in epoch {route.Epoch}");
                 }

@@ -60,8 +60,7 @@ internal sealed class UnevenDisks(int seed, int nodeCount, Trace trace)
     {
         await Client.Admin.DrainNodeAsync(node.Id);
 
-        // IsWith: the node holds a replica, or is the source or target of a reassignment.
-        if (!await WithinAsync(TimeSpan.FromMinutes(1), () => Partitions.All(each => each.Move is null && !each.IsWith(node.Id))))
+        if (!await WithinAsync(TimeSpan.FromMinutes(1), () => Partitions.All(each => each.Move is null && !each.Involves(node.Id))))
         {
             Report($"the drained node {node.Id} still has replicas");
         }

@@ -242,14 +242,12 @@ public sealed class MetadataStateTests
     [Fact]
     public void Surviving_replica_leads_alone_until_the_replication_factor_is_restored()
     {
-        // ReplicasGivenUp is the metadata event of an unclean leader election.
         var state = Replicated().Apply(
             [new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 4)]), new ReplicasGivenUp([new RemainingReplica(Id(1), 0, 3, 101)])], 2);
         var partition = state.Image.Topics["orders"].Partitions[0];
         Assert.Equal(
             ("3", NodeId.None, 101, true, null),
-            // IsLeftAlone: an unclean election has made one replica the sole voter.
-            (string.Join(',', partition.Replicas), partition.Leader, partition.Epoch.Value, partition.IsLeftAlone, partition.Move));
+            (string.Join(',', partition.Replicas), partition.Leader, partition.Epoch.Value, partition.IsSoleSurvivor, partition.Move));
         Assert.Equal(2, Reassignment.Of(state.Image, partition)!.Missing);
         Assert.Equal(MetadataText.Of(state), MetadataText.Of(MetadataState.From(state.ToSnapshot(), 2)));
 
@@ -258,7 +256,7 @@ public sealed class MetadataStateTests
         Assert.Equal(
             NodeId.None, state.Apply(new LeadersElected(2, [new LedTopic(Id(1), [0], [102])])).Image.Topics["orders"].Partitions[0].Leader);
         var led = state.Apply(new LeadersElected(3, [new LedTopic(Id(1), [0], [102])]));
-        Assert.False(led.Image.Topics["orders"].Partitions[0].IsLeftAlone);
+        Assert.False(led.Image.Topics["orders"].Partitions[0].IsSoleSurvivor);
         Assert.Equal(MetadataText.Of(led), MetadataText.Of(led.Apply(new ReplicasGivenUp([new RemainingReplica(Id(1), 0, 1, 101)]))));
     }
 

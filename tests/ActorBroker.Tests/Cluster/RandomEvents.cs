@@ -42,7 +42,6 @@ internal sealed class RandomEvents(int seed)
                 [.. Enumerable.Range(0, _random.Next(1, 4))
                     .Select(_ => new LaggingReplicas(Id(), Partition(), _random.Next(-1, 6), [Node(), Node()]))]),
         19 =>
-            // ReplicasGivenUp is the metadata event of an unclean leader election.
             new ReplicasGivenUp(
                 [.. Enumerable.Range(0, _random.Next(1, 4))
                     .Select(_ => new RemainingReplica(Id(), Partition(), Node(), _random.Next(-1, 9)))], Coin() ? null : [Id()]),

@@ -149,12 +149,11 @@ public sealed class NodeRegistryTests
     {
         _leadership.MarkUnreachable(2);
 
-        // IsGivenUp means that an operator has decommissioned the node.
         _leadership.Given(new NodeStatusChanged(2, false, false, false, IsGivenUp: true));
         _registry.Register(Registration(2) with { ClusterId = FakeMetadataLeader.ClusterId }, _client);
         _leadership.Commit();
         Assert.Equal(0, _client.One<NodeAccepted>().Incarnation);
-        Assert.False(Node(2).IsGivenUp);
+        Assert.False(Node(2).IsDecommissioned);
     }
 
     [Fact]
@@ -169,7 +168,7 @@ public sealed class NodeRegistryTests
         _registry.Register(Registration(2) with { FolderId = Guid.NewGuid() }, _client);
         _leadership.Commit();
         Assert.Equal(1, _client.One<NodeAccepted>().Incarnation);
-        Assert.False(Node(2).IsGivenUp);
+        Assert.False(Node(2).IsDecommissioned);
     }
 
     [Fact]

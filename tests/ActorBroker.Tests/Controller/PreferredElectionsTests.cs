@@ -11,7 +11,6 @@ public sealed class PreferredElectionsTests
     private readonly FakeMetadataLeader _metadata = new();
     private readonly List<(int Node, PreferLeader Request)> _sent = [];
 
-    // MovesPlanned is the reply to reassignments and elections, with one error or null for each partition.
     private readonly List<MovesPlanned> _replies = [];
     private readonly PreferredElections _elections;
 

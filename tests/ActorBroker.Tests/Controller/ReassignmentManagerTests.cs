@@ -85,7 +85,6 @@ public sealed class ReassignmentManagerTests
         _moves.OnTick();
         _moves.OnTick();
 
-        // MustWithdraw makes the Raft group remove the replica that was being added.
         Assert.Equal([new MoveCancelled(topic, 0, 1, MustWithdraw: true)], _leadership.Commit());
         Assert.Equal(new PartitionMove(-1, new NodeId(3), NodeId.None), Assert.Single(Moving()));
         Ready(topic, 0);

@@ -275,7 +275,6 @@ public sealed class ReplicaReassignmentTests
         var spare = 5 - Nodes(replicas).Length;
         _leadership.GivenReplicatedTopic("orders", 1, Nodes(replicas));
 
-        // IsGivenUp means that an operator has decommissioned the node.
         _leadership.Given(new NodeStatusChanged(3, false, false, false, IsGivenUp: true));
         Finish();
         Finish();
@@ -331,7 +330,6 @@ public sealed class ReplicaReassignmentTests
         _leadership.Given(new NodeStatusChanged(4, false, false, false));
         Tick();
 
-        // MustWithdraw makes the Raft group remove the replica that was being added.
         Assert.Equal([new MoveCancelled(topic, 0, 1, MustWithdraw: true)], _leadership.Commit());
     }
 

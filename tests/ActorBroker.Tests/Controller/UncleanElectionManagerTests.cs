@@ -86,8 +86,7 @@ public sealed class UncleanElectionManagerTests
         _losses.Elect(new ElectRemaining(Id, [new("orders", 0)]), FakeMetadataLeader.Sender);
         _leadership.Commit();
 
-        // IsLeftAlone: an unclean election has made one replica the sole voter.
-        Assert.Equal(expected is not null, _leadership.Partition("orders", 0).IsLeftAlone);
+        Assert.Equal(expected is not null, _leadership.Partition("orders", 0).IsSoleSurvivor);
     }
 
     [Fact]
@@ -118,8 +117,7 @@ public sealed class UncleanElectionManagerTests
         Offline(3);
         Assert.Null(Remove(3, mayLoseData: false));
 
-        // IsGivenUp means that an operator has decommissioned the node.
-        Assert.True(_leadership.Committed.Nodes[new NodeId(3)].IsGivenUp);
+        Assert.True(_leadership.Committed.Nodes[new NodeId(3)].IsDecommissioned);
         _losses.OnTick();
         Assert.Empty(_leadership.Proposed);
 
@@ -151,7 +149,7 @@ public sealed class UncleanElectionManagerTests
 
         Assert.Null(Remove(3, mayLoseData: true));
         Assert.Equal(
-            (2, true), (_leadership.Partition("orders", 0).Replicas.Single().Value, _leadership.Partition("orders", 0).IsLeftAlone));
+            (2, true), (_leadership.Partition("orders", 0).Replicas.Single().Value, _leadership.Partition("orders", 0).IsSoleSurvivor));
         Assert.True(_leadership.Committed.IsOnline(_leadership.Partition("audit", 0).Replicas.Single()));
     }
 
@@ -171,7 +169,7 @@ public sealed class UncleanElectionManagerTests
         Assert.Equal(
             [null, ControllerError.LeaderIsThere, ControllerError.NoReplicaLeft, ControllerError.UnknownPartition],
             _leadership.OneReply<MovesPlanned>().Refusals.Select(refusal => refusal?.Error));
-        Assert.True(_leadership.Partition("orders", 0).IsLeftAlone);
+        Assert.True(_leadership.Partition("orders", 0).IsSoleSurvivor);
         Assert.Equal(3, _leadership.Partition("payments", 0).Replicas.Length);
     }
 

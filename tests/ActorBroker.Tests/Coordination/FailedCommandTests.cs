@@ -30,7 +30,6 @@ public sealed class FailedCommandTests : SessionKit
         transactions.Tell(Begin(2, TooLong), Client);
         Client.ExpectMsg(new TransactionAnswered(new RequestId(2, 0), TransactionError.Failed));
 
-        // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
         Client.ExpectMsg(new ProducerBegun(new RequestId(1, 0), TransactionError.CoordinatorNotAvailable));
 
         Store(log);    // the reload waits for the write in flight

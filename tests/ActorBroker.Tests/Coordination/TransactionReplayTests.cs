@@ -30,7 +30,6 @@ public sealed class TransactionReplayTests : SessionKit
     {
         using var live = CoordinatorHarness.ForTransactions(Sys, new ModelLog());
 
-        // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
         live.Ask<ProducerBegun>(Init);
         var bump = Init with { ProducerId = 7, ProducerEpoch = 0 };
         var lost = live.Ask<ProducerBegun>(bump);

@@ -54,7 +54,6 @@ public sealed class TransactionTimeoutTests : SessionKit
         var coordinator = CoordinatorHarness.ForTransactions(Sys, new ModelLog());
         coordinator.StepClock(TimeSpan.FromMinutes(stepMinutes));
 
-        // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
         var producer = coordinator.Ask<ProducerBegun>(new BeginProducer(default, "id", Timeout, -1, -1, FreshProducerId: 7));
         coordinator.Ask<TransactionAnswered>(
             new AddToTransaction(default, "id", producer.ProducerId, producer.ProducerEpoch, [new TopicPartition("t", 0)]));

@@ -196,7 +196,6 @@ public sealed class DelayTests(DeliveryNode fixture)
     {
         await fixture.Client.CreateTopicAsync("door");
 
-        // Door is the Akka gateway's name in the released API.
         var produce = new Produce("door", null, "later"u8.ToArray()) { Headers = [new DoorHeader("deliver-after", "1s"u8.ToArray())] };
         var gateway = fixture.Node.System.ActorSelection(BrokerDoor.Path);
 

@@ -104,7 +104,7 @@ public sealed class FollowerReadTests
     }
 
     private static Fetch Near(int node, long from) =>
-        new(default, new Offset(from), 1 << 20, 0, LeaderEpoch.None) { Near = new NodeId(node) };
+        new(default, new Offset(from), 1 << 20, 0, LeaderEpoch.None) { ReadReplica = new NodeId(node) };
 
     private static Task<IReply> AskAsync(ReplicaTrio trio, int node, long from) => trio.AskAsync(node, Near(node, from));
 }

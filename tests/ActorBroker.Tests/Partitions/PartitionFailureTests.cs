@@ -29,7 +29,6 @@ public sealed class PartitionFailureTests
                 ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
             await DegradedAsync(node);
 
-            // A fenced partition is one that is offline after a storage error.
             Assert.Equal("t-1", Assert.Single(node.Health().Fenced).Partition);
 
             Assert.Equal(

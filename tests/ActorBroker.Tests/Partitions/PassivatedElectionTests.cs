@@ -19,8 +19,7 @@ public sealed class PassivatedElectionTests : IReplicaPeers
     {
         Replicas = [new NodeId(1), new NodeId(2), new NodeId(3)],
         FirstLeader = new NodeId(2),
-        // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-        IsGroup = true,
+        HasPeers = true,
     };
 
     private readonly BrokerSettings _settings = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions()));

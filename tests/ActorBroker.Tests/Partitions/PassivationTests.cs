@@ -289,7 +289,6 @@ public sealed class PassivationTests
         sole.Node.Files.Broken = "clean-close";
         Tick(sole.Node, IdlePartitions.TicksPerTimeout + 1);
 
-        // A fenced partition is one that is offline after a storage error.
         await sole.Node.NextAsync<PartitionFenced>();
 
         Assert.Equal(AppendError.DiskFailed, Assert.IsType<AppendRefused>(await sole.AppendAsync(KafkaRequests.Batch("b"))).Error);

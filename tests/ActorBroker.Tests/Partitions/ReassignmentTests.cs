@@ -132,7 +132,6 @@ public sealed class ReassignmentTests
         trio.Publish(moving);
         await Eventually.TrueAsync(() => HasFolder(trio, 2));
 
-        // MustWithdraw makes the Raft group remove the replica that was being added.
         trio.Publish(moving.With(new MoveCancelled(trio.Topic.Id, 0, 1, MustWithdraw: true)));
         await trio.FinishReassignmentAsync();
 

@@ -464,8 +464,7 @@ public class ReplicaTests
 
         await trio.StoreAsync(1, "a");
 
-        // A fenced partition is one that is offline after a storage error.
-        await Eventually.TrueAsync(() => trio[2].Directory.Find(ReplicaTrio.Name)!.Fenced is not null);
+        await Eventually.TrueAsync(() => trio[2].Directory.Find(ReplicaTrio.Name)!.IsOffline);
         await IsSentToAsync(trio, 2, leader: 1);
     }
 
@@ -480,7 +479,7 @@ public class ReplicaTests
         await Eventually.TrueAsync(() => trio[node].Directory.Find(ReplicaTrio.Name)!.Followed == new NodeId(leader));
         var route = trio[node].Directory.Find(ReplicaTrio.Name)!;
         Assert.Equal((new NodeId(leader), trio.EpochOf(leader)), (route.Followed, route.Epoch.Value));
-        Assert.Contains("no space left", route.Fenced, StringComparison.Ordinal);
+        Assert.Contains("no space left", route.OfflineReason, StringComparison.Ordinal);
         Assert.Equal(
             FetchError.NotLeader,
             Assert.IsType<FetchRefused>(await trio.AskAsync(node, new Fetch(default, Offset.Zero, 100, 0, LeaderEpoch.None))).Error);

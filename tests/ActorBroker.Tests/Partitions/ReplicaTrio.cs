@@ -85,7 +85,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     }
 
     /// <summary>Makes a single replica reopen its log in the next epoch.</summary>
-    public static ReplicaAssignment ElectionAbove(int epoch) => new(new LeaderEpoch(epoch), Move: null) { IsLeftAlone = true };
+    public static ReplicaAssignment ElectionAbove(int epoch) => new(new LeaderEpoch(epoch), Move: null) { IsSoleSurvivor = true };
 
     public async Task StartNodeAsync(int id)
     {

@@ -65,7 +65,6 @@ public sealed class SegmentAndFlushSettingTests
 
         await Eventually.TrueAsync(() => Failure() is not null);
 
-        // A fenced partition is one that is offline after a storage error.
-        object? Failure() => node.Services.Partitions.FindLeader(new("counted", 0))?.Fenced;
+        object? Failure() => node.Services.Partitions.FindLeader(new("counted", 0))?.OfflineReason;
     }
 }

@@ -168,7 +168,6 @@ public sealed class ShardFailureTests
 
         trio[1].System.ActorSelection("/user/broker/partitions/*/t-0").Tell(PoisonPill.Instance);
 
-        // A fenced partition is one that is offline after a storage error.
         await trio[1].NextAsync<PartitionFenced>();
         await trio.LeaderAsync(above: 1, 1);
         Assert.Equal(1, await trio.StoreAsync(1, "b"));

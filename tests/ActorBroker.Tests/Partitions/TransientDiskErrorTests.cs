@@ -32,7 +32,6 @@ public sealed class TransientDiskErrorTests
         Break(trio[1].Files, operation, isBroken: true);
         var reply = operation == "read" ? await trio.AskAsync(1, FromStart) : await trio.AppendAsync(1, KafkaRequests.Batch("unsure"));
 
-        // A fenced partition is one that is offline after a storage error.
         await trio[1].NextAsync<PartitionFenced>();
         await PassAsync(trio, seconds: 4);
         Assert.NotNull(trio[1].Directory.Find(ReplicaTrio.Name)!.Fenced);

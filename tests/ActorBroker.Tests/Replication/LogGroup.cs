@@ -172,7 +172,6 @@ internal sealed class LogReplica : IReplicatedLogHost, IDisposable
 
     void IReplicatedLogHost.ResetLog(ReplicaId leader, long startOffset, int epochBefore) => _group.Do(this, () =>
     {
-        // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
         Partition.StartOver(new Offset(startOffset), new LeaderEpoch(epochBefore));
         Log.WasReset();
     });

@@ -129,7 +129,6 @@ public sealed class BatchAdmissionTests
         Assert.Equal(2, await client.ProduceAsync("t", 0, "goes on"));
         Assert.Equal(["goes on"], await client.ConsumeAsync("t", 0, from: 2));
 
-        // A fenced partition is one that is offline after a storage error.
         Assert.Empty(node.Health().Fenced);
     }
 

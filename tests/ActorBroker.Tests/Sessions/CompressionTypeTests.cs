@@ -75,7 +75,6 @@ public sealed class CompressionTypeTests
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t", 1, ("compression.type", "zstd"));
 
-        // Door is the Akka gateway's name in the released API.
         using var shop = ActorSystem.Create("shop", Akka.Configuration.ConfigurationFactory.ParseString("""
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
             """).WithFallback(BrokerDoor.Config));

@@ -112,8 +112,7 @@ public sealed class FollowerTests : KafkaKit
         {
             var fetch = _replica.ExpectMsg<Fetch>();
 
-            // Near is the consumer's preferred read replica (KIP-392).
-            Assert.Equal(new NodeId(1), fetch.Near);
+            Assert.Equal(new NodeId(1), fetch.ReadReplica);
             _replica.Reply(new Fetched(fetch.Id, null, new Offset(7), new Offset(7), Offset.Zero));
         }
 
@@ -132,7 +131,7 @@ public sealed class FollowerTests : KafkaKit
 
         var first = consumer.AskAsync<FetchResponse>(request, 11);
         var fetch = _replica.ExpectMsg<Fetch>();
-        _replica.Reply(new Fetched(fetch.Id, null, new Offset(7), new Offset(9), Offset.Zero) { ReadAt = fetch.Near });
+        _replica.Reply(new Fetched(fetch.Id, null, new Offset(7), new Offset(9), Offset.Zero) { ReadAt = fetch.ReadReplica });
         var sent = (await first).Responses[0].Partitions[0];
         var second = consumer.AskAsync<FetchResponse>(request, 11);
         var again = _replica.ExpectMsg<Fetch>();

@@ -55,7 +55,6 @@ public sealed class FullDiskTests
         await using var node = await StartAsync(folder);
         await Eventually.TrueAsync(() => node.Health().Disk is not null);
 
-        // Door is the Akka gateway's name in the released API.
         var failed = await node.System.ActorSelection(node.AkkaAddress + BrokerDoor.Path)
             .Ask<ProduceFailed>(new Produce("t", "k", "v"), TimeSpan.FromSeconds(30));
 

@@ -5,7 +5,6 @@ namespace ActorBroker.Tests.Sessions;
 
 public sealed class GatewaySerializerTests
 {
-    // Door is the Akka gateway's name in the released API.
     private readonly DoorSerializer _serializer = new(null!);
 
     [Fact]

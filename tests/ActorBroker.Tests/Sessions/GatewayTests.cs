@@ -10,7 +10,6 @@ public sealed class GatewayTests : IDisposable
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
-    // Door is the Akka gateway's name in the released API.
     private readonly ActorSystem _shop = ActorSystem.Create("shop", ConfigurationFactory.ParseString("""
         akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
         """).WithFallback(BrokerDoor.Config));

@@ -49,7 +49,6 @@ public sealed class ReplicaAdminTests : KafkaKit
         var command = Controller.ExpectMsg<ElectPreferred>();
         Assert.Equal(new TopicPartition("t", 0), Assert.Single(command.Partitions));
 
-        // MovesPlanned is the reply to reassignments and elections, with one error or null for each partition.
         Controller.Reply(new MovesPlanned(command.Id, [null]));
 
         Assert.Equal(["t-0 None", "t-1 PreferredLeaderNotAvailable"], Results(await asked));

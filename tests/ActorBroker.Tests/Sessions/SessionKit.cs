@@ -87,7 +87,6 @@ public abstract class SessionKit : TestKit
         return probes[0];
     }
 
-    // A fenced partition is one that is offline after a storage error.
     protected void FailPartition(string topic) => Reroute(topic, route => route with { Fenced = "test" });
 
     protected void Reroute(string topic, Func<PartitionRoute, PartitionRoute> change) =>

@@ -52,7 +52,6 @@ public sealed class TransactionsActorTests : SessionKit
         Load(log);
         transactions.Tell(new BeginProducer(new RequestId(2, 0), "id", TimeSpan.FromMinutes(1), -1, -1, FreshProducerId: 8), Client);
 
-        // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
         Client.ExpectMsg(new ProducerBegun(new RequestId(2, 0), TransactionError.ConcurrentTransactions));
         Store(log, 0);
         Client.ExpectMsg(new ProducerBegun(new RequestId(1, 0), TransactionError.None, 7, 0));

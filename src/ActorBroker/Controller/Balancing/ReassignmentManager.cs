@@ -282,10 +282,9 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     /// back later.</summary>
     private static IEnumerable<IMetadataEvent> PendingReplicaCounts(ClusterImage image, List<Balancer.PlannedReassignment> planned)
     {
-        // IsGivenUp means that an operator has decommissioned the node.
         PlacedPartition[] awaited = [.. planned
             .Where(
-                move => move.To == NodeId.None && image.Nodes.GetValueOrDefault(move.From)?.IsGivenUp == true
+                move => move.To == NodeId.None && image.Nodes.GetValueOrDefault(move.From)?.IsDecommissioned == true
                     && image.Partition(move.Partition)!.Placed is null)
             .Select(move => new PlacedPartition(
                 image.Topics[move.Partition.Topic].Id, move.Partition.Partition, -1,
@@ -295,7 +294,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
 
     /// <summary>Whether the node is drained, decommissioned or presumed lost. A node that only restarts keeps its replicas.</summary>
     private bool MustLeave(ClusterImage image, NodeId node) =>
-        image.Nodes[node] is { IsDrained: true } or { IsGivenUp: true } || IsPresumedLost(node);
+        image.Nodes[node] is { IsDrained: true } or { IsDecommissioned: true } || IsPresumedLost(node);
 
     private bool IsPresumedLost(NodeId node) =>
         _offlineSince.TryGetValue(node, out var since) && leadership.Now - since >= leadership.Settings.Cluster.ReplaceDelay;
@@ -356,7 +355,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
                 _offlineSince.Remove(node.Id);
             }
             else if (!_offlineSince.TryAdd(node.Id, leadership.Now) && IsPresumedLost(node.Id) && _loggedLost.Add(node.Id)
-                && !node.IsGivenUp)
+                && !node.IsDecommissioned)
             {
                 LogLostNode(image, node.Id);
             }
@@ -370,7 +369,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     {
         Loss[] waiting =
             [.. UncleanElectionPlan.Of(image, other => !image.IsOnline(other))
-                .Where(loss => image.Partition(loss.Partition)!.IsWith(node))];
+                .Where(loss => image.Partition(loss.Partition)!.Involves(node))];
         leadership.Log.Warning(
             "Node {0} has been offline for {1} (broker.cluster.replace-delay): reassigning its replicas{2}", node,
             leadership.Settings.Cluster.ReplaceDelay, waiting.Length == 0 ? ""
@@ -393,7 +392,6 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         leadership.Settings.Events?.Add(MetadataHistory.Cancelled(name, topic.Partitions[partition], move, reason));
         _backoffUntil[name] = leadership.Now + leadership.Settings.Cluster.MoveRetryDelay;
 
-        // MustWithdraw makes the Raft group remove the replica that was being added.
         leadership.Propose([new MoveCancelled(topicId, partition, move.Number, MustWithdraw: true)], _ => _ending.Remove(move.Number));
     }
 

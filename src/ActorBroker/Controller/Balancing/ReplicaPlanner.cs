@@ -136,8 +136,7 @@ internal sealed class ReplicaPlanner(
 
             var place = Choose(partition, replica, HasRoom);
 
-            // IsGivenUp means that an operator has decommissioned the node.
-            if (place is not null || (image.Nodes[replica].IsGivenUp && !HasEligibleNode(partition)))
+            if (place is not null || (image.Nodes[replica].IsDecommissioned && !HasEligibleNode(partition)))
             {
                 _automaticMoves.Add(new Balancer.PlannedReassignment(name, replica, place ?? NodeId.None));
                 Count(replica);

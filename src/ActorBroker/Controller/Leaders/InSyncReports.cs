@@ -55,8 +55,7 @@ internal sealed class InSyncReports(NodeId node)
         {
             var partition = image.Topic(key.Topic)?.Partition(key.Partition);
 
-            // IsWith: the node is a replica, or the source or target of a reassignment.
-            if (partition is null || !partition.IsWith(node) || partition.Epoch > lag.Epoch)
+            if (partition is null || !partition.Involves(node) || partition.Epoch > lag.Epoch)
             {
                 _reports.Remove(key);    // it is gone, or has a later leader
             }

@@ -29,7 +29,6 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
         {
             foreach (var partition in topic.Partitions.Where(partition => partition.Move?.To == node))
             {
-                // MustWithdraw makes the Raft group remove the replica that was being added.
                 yield return new MoveCancelled(topic.Id, partition.Number, partition.Move!.Number, MustWithdraw: true);
             }
         }
@@ -96,9 +95,8 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
         }
     }
 
-    // IsWith: the node is a replica, or the source or target of a reassignment.
     private static bool IsChange(int node, TopicImage topic, LedTopic led) => led.Partitions.Zip(led.Epochs).Any(each =>
-        topic.Partition(each.First) is { } partition && partition.IsWith(new NodeId(node))
+        topic.Partition(each.First) is { } partition && partition.Involves(new NodeId(node))
         && (each.Second > partition.Epoch.Value || (each.Second == partition.Epoch.Value && partition.Leader.Value != node)));
 
     private bool IsChange(ReportLogLoss report) =>

@@ -57,8 +57,7 @@ internal sealed class LeaderReports(NodeId node)
         {
             var partition = image.Topic(key.Topic)?.Partition(key.Partition);
 
-            // IsWith: the node is a replica, or the source or target of a reassignment.
-            if (partition is null || !partition.IsWith(node) || ShowsElection(partition, epoch))
+            if (partition is null || !partition.Involves(node) || ShowsElection(partition, epoch))
             {
                 known.Add(key);
             }

@@ -39,8 +39,7 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
     {
         var (image, number) = (context.Node.Published.Current, lost.Partition.Partition);
 
-        // IsLeftAlone: an unclean election has made one replica the sole voter.
-        if (image.Topic(lost.TopicId)?.Partition(number) is not { IsLeftAlone: false } partition)
+        if (image.Topic(lost.TopicId)?.Partition(number) is not { IsSoleSurvivor: false } partition)
         {
             return;
         }

@@ -38,7 +38,6 @@ internal sealed class PreferredElections(Action<NodeId, PreferLeader> send, Acti
             {
                 _waiting.RemoveAt(i--);
 
-                // MovesPlanned is the reply to reassignments and elections, with one error or null for each partition.
                 deliver(client, new MovesPlanned(command.Id, [.. command.Partitions.Select(name => RefusalOf(image, name))]));
             }
         }

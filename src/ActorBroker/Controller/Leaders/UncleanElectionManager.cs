@@ -58,9 +58,8 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
             return;
         }
 
-        // IsGivenUp means that an operator has decommissioned the node.
         var losses = UncleanElectionPlan.Of(
-            image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true }, _damaged);
+            image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsDecommissioned: true }, _damaged);
         // Losing only the event history needs no consent.
         if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)
         {
@@ -95,8 +94,7 @@ internal sealed class UncleanElectionManager(IMetadataLeader leadership)
         ContinueEventHistory(image);
         foreach (var node in image.Nodes.Values)
         {
-            // IsWith: the node is a replica, or the source or target of a reassignment.
-            if (node.IsGivenUp && !image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.IsWith(node.Id))))
+            if (node.IsDecommissioned && !image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.Involves(node.Id))))
             {
                 leadership.Log.Info("Node {0} was removed: it held no replicas", node.Id);
                 leadership.Propose([new NodeRemoved(node.Id.Value)]);

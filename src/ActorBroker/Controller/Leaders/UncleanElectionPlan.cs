@@ -57,9 +57,9 @@ internal static class UncleanElectionPlan
     {
         var name = new TopicPartition(topic.Name, partition.Number);
 
-        // IsGivenUp means that an operator has decommissioned the node.
         NodeId[] intact = [.. partition.Replicas
-            .Where(node => !partition.ReplicasWithLostLog.Contains(node) && image.Nodes.GetValueOrDefault(node) is { IsGivenUp: false })];
+            .Where(node => !partition.ReplicasWithLostLog.Contains(node)
+                && image.Nodes.GetValueOrDefault(node) is { IsDecommissioned: false })];
 
         // If only a minority has lost its log, the last leader may be the replica that lacks its unflushed records, so the ISR comes first.
         absent = (intact.Length > 0 ? intact : [.. partition.ReplicasWithLostLog]).MaxBy(node => (

@@ -82,8 +82,7 @@ internal sealed class IsolationDetector(ControllerContext context, MetadataRepli
     /// <summary>Stores the addresses that the next start joins: those of the other nodes, or its own if none are left.</summary>
     public void OnApplied(ClusterImage image)
     {
-        // IsGivenUp means that an operator has decommissioned the node.
-        var others = image.Nodes.Values.Where(node => node.Id != context.Id && !node.IsGivenUp)
+        var others = image.Nodes.Values.Where(node => node.Id != context.Id && !node.IsDecommissioned)
             .OrderBy(node => node.Id.Value).Select(node => (node.Id, node.AkkaAddress)).ToArray();
         if (!others.SequenceEqual(_storedPeers))
         {

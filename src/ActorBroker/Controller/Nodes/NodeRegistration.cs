@@ -64,11 +64,10 @@ internal sealed class NodeRegistration(
         var showsPreviousProcess = node is { Process: not 0 } && node.Process != context.Settings.Process
             && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
 
-        var mustDeclare = node is { IsGivenUp: false } && node.Process == context.Settings.Process
+        var mustDeclare = node is { IsDecommissioned: false } && node.Process == context.Settings.Process
             && replica.Image.Supports(ClusterFeature.AgreedSettings) && !replica.Image.Agreed.Has(context.Id, context.Settings.Declared);
 
-        // IsGivenUp means that an operator has decommissioned the node.
-        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsGivenUp: false } || showsPreviousProcess || mustDeclare)
+        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsDecommissioned: false } || showsPreviousProcess || mustDeclare)
             && _admission.IsDue())
         {
             SendToLeader();

@@ -119,9 +119,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             return;
         }
 
-        // IsGivenUp means that an operator has decommissioned the node.
         leadership.Propose(
-            [new NodeStatusChanged(node.Id.Value, node.IsOnline, command.IsDraining, node.IsLeaving, node.IsGivenUp)], isCommitted =>
+            [new NodeStatusChanged(node.Id.Value, node.IsOnline, command.IsDraining, node.IsLeaving, node.IsDecommissioned)], isCommitted =>
         {
             if (isCommitted && leadership.Committed.Nodes.TryGetValue(command.Node, out var changed))
             {
@@ -163,7 +162,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     {
         var image = leadership.ProposedState.Image;
         var id = new NodeId(command.Node);
-        if (!image.Nodes.TryGetValue(id, out var node) || node.IsGivenUp)
+        if (!image.Nodes.TryGetValue(id, out var node) || node.IsDecommissioned)
         {
             client.Tell(new LeaveProgress(0, MayGo: true));
             return;

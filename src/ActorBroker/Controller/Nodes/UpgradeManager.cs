@@ -71,7 +71,7 @@ internal sealed class UpgradeManager(IMetadataLeader leader)
 
     /// <summary>Offline nodes count unless they are decommissioned, because they may still run replicas beyond a network split.</summary>
     private static IEnumerable<NodeImage> NodesOf(ClusterImage image) =>
-        image.Nodes.Values.Where(node => !node.IsGivenUp).OrderBy(node => node.Id.Value);
+        image.Nodes.Values.Where(node => !node.IsDecommissioned).OrderBy(node => node.Id.Value);
 
     private int? VersionOf(NodeImage node) =>
         node.Id == leader.Settings.Node.Id ? leader.Settings.Release.Version : leader.Peers.RunningVersionOf(node);

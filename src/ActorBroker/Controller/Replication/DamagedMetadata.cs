@@ -70,7 +70,7 @@ internal sealed class DamagedMetadata
             return own with { Records = whole.Records };
         }
 
-        IntactPart = _stored.StartingOver is null ? own with { Source = CopySource.DamagedReplica } : null;
+        IntactPart = _stored.PendingReset is null ? own with { Source = CopySource.DamagedReplica } : null;
         ExtendIntactPart(own, committed: own.Start);
         return null;
     }
@@ -93,7 +93,6 @@ internal sealed class DamagedMetadata
             Vote = theirs.Epoch > _stored.Epoch ? null : _stored.Vote,
             CommitHint = peer.Start,
             Memberships = theirs.Memberships,
-            // StartingOver is set while a log reset (InstallSnapshot) is pending.
             StartingOver = null,
             Power = powerLossEpoch == 0
                 ? _stored.Power
@@ -105,7 +104,7 @@ internal sealed class DamagedMetadata
             return new MetadataCopy(state, peer.Snapshot, peer.Records);
         }
 
-        if (_stored.StartingOver is not null || _suffix?.Continue(peer, _stored.CommitHint) is not var (records, joinedAt))
+        if (_stored.PendingReset is not null || _suffix?.Continue(peer, _stored.CommitHint) is not var (records, joinedAt))
         {
             ExtendIntactPart(peer, _stored.CommitHint);
             return null;

@@ -57,7 +57,7 @@ internal static class MetadataFiles
     /// <exception cref="LogCorruptException">A committed record in the last segment is damaged.</exception>
     public static void ThrowIfCommittedIsDamaged(NodeStorage storage, ReplicaState stored)
     {
-        if (stored.StartingOver is not null || !storage.Files.FolderExists(storage.MetadataFolder)
+        if (stored.PendingReset is not null || !storage.Files.FolderExists(storage.MetadataFolder)
             || Segments(storage).LastOrDefault() is not ({ } path, var next))
         {
             return;

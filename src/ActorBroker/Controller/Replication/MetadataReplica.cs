@@ -202,8 +202,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
 
         Log?.RunOrQueue(replica =>
         {
-            // StartingOver is set while a log reset (InstallSnapshot) is pending.
-            if (replica is { Role: not RaftRole.Stopped, HardState.StartingOver: null })
+            if (replica is { Role: not RaftRole.Stopped, HardState.PendingReset: null })
             {
                 Serve(() => Copy(Log));
             }

@@ -164,7 +164,6 @@ internal sealed class MetadataStore : IDisposable
         }
         else
         {
-            // StartOver empties the log and continues it at a given offset, as after InstallSnapshot.
             Log.StartOver(new Offset(snapshot.EndOffset));
         }
     }

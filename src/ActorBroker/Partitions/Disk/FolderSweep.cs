@@ -52,8 +52,7 @@ internal sealed class FolderSweep(NodeStorage storage, ClusterImage image, NodeI
     }
 
     private IEnumerable<string> OwnFolders(TopicImage topic) => topic.Partitions
-        // IsWith: the node is a replica, or the source or target of a reassignment.
-        .Where(partition => partition.IsWith(node))
+        .Where(partition => partition.Involves(node))
         .Select(partition => PartitionFolder.NameOf(new TopicPartition(topic.Name, partition.Number)));
 
     private bool TrySweepFolders()

@@ -47,24 +47,22 @@ internal sealed class ActiveReplicaTicker(
     {
         foreach (var (actor, partition) in active)
         {
-            // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-            // IsLeftAlone: an unclean election has made one replica the sole voter.
-            if (partition is { IsGroup: true, Assigned.IsLeftAlone: true, State: not (HostedState.Deleting or HostedState.Passivating) }
+            if (partition is { HasPeers: true, Assigned.IsSoleSurvivor: true, State: not (HostedState.Deleting or HostedState.Passivating) }
                 && TryBeginReopen(actor, partition))
             {
                 // An unclean election has dropped the other replicas.
-                (partition.IsGroup, partition.Role) = (false, ReportedRole.NotLeader);
+                (partition.HasPeers, partition.Role) = (false, ReportedRole.NotLeader);
                 partition.SendAssignment();
             }
-            else if (partition is { IsGroup: true, IsQuiesced: false } or { Role: ReportedRole.LostRecords })
+            else if (partition is { HasPeers: true, IsQuiesced: false } or { Role: ReportedRole.LostRecords })
             {
                 actor.Tell(ReplicaTick.Instance);
             }
-            else if (partition is { IsGroup: false, Assigned.IsGroup: true, IsServing: true } && TryBeginReopen(actor, partition))
+            else if (partition is { HasPeers: false, Assigned.HasPeers: true, IsServing: true } && TryBeginReopen(actor, partition))
             {
                 // The partition gains peers. This waits until the replica leads, because only then has it stored the single-voter
                 // membership that the Raft group starts from.
-                partition.IsGroup = true;
+                partition.HasPeers = true;
                 OnRecovered(partition);
                 partition.SendAssignment();
             }
@@ -90,7 +88,7 @@ internal sealed class ActiveReplicaTicker(
     public void OnRecovered(HostedPartition partition)
     {
         partition.IsQuiesced = false;
-        if (partition.IsGroup)
+        if (partition.HasPeers)
         {
             partition.Actor.Tell(_liveness with { IsFresh = IsSessionFresh });
             OnAssigned(partition);
@@ -111,7 +109,7 @@ internal sealed class ActiveReplicaTicker(
         (_liveness, _livenessAt) = (seen, _ticks);
         foreach (var (actor, partition) in active)
         {
-            if (partition.IsGroup)
+            if (partition.HasPeers)
             {
                 actor.Tell(seen);
             }
@@ -165,7 +163,7 @@ internal sealed class ActiveReplicaTicker(
     private IEnumerable<int> PeersOf(HostedPartition partition)
     {
         var (replicas, move) = (partition.Assigned.Replicas, partition.Assigned.Move);
-        var nodes = !partition.IsGroup ? [] : move is null ? replicas : replicas.Add(move.From).Add(move.To);
+        var nodes = !partition.HasPeers ? [] : move is null ? replicas : replicas.Add(move.From).Add(move.To);
         return nodes.Where(node => node != self && node != NodeId.None).Select(node => node.Value);
     }
 
@@ -178,7 +176,7 @@ internal sealed class ActiveReplicaTicker(
         }
     }
 
-    private static bool IsLeader(HostedPartition partition) => partition is { Role: ReportedRole.Leader, IsGroup: true };
+    private static bool IsLeader(HostedPartition partition) => partition is { Role: ReportedRole.Leader, HasPeers: true };
 
     private void Respond()
     {

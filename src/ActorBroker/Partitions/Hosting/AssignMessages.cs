@@ -38,12 +38,12 @@ internal sealed record ReplicaAssignment(
     /// <summary>The replica set has not changed since the partition was created.</summary>
     public bool HasFirstReplicas { get; init; }
 
-    /// <summary>The partition needs a Raft group; see <see cref="PartitionImage.IsGroup"/>. The actor is sent the value of
-    /// <see cref="HostedPartition.IsGroup"/>.</summary>
-    public bool IsGroup { get; init; }
+    /// <summary>The partition needs a Raft group; see <see cref="PartitionImage.HasPeers"/>. The actor is sent the value of
+    /// <see cref="HostedPartition.HasPeers"/>.</summary>
+    public bool HasPeers { get; init; }
 
-    /// <summary>An unclean election has left this replica as the only voter; see <see cref="PartitionImage.IsLeftAlone"/>.</summary>
-    public bool IsLeftAlone { get; init; }
+    /// <summary>An unclean election has left this replica as the only voter; see <see cref="PartitionImage.IsSoleSurvivor"/>.</summary>
+    public bool IsSoleSurvivor { get; init; }
 
     /// <summary>This node's replica has lost its log; see <see cref="PartitionImage.ReplicasWithLostLog"/>.</summary>
     public bool HasLostLog { get; init; }

@@ -31,8 +31,7 @@ internal static class Assignments
     /// <param name="drained">The drained nodes.</param>
     /// <returns>Null if the node has no replica, so its data is deleted.</returns>
     public static ReplicaAssignment? Of(TopicImage topic, PartitionImage partition, NodeId node, IReadOnlySet<NodeId> drained) =>
-        // IsWith: the node is a replica, or the source or target of a reassignment.
-        partition.IsWith(node)
+        partition.Involves(node)
         // IsAsCreated: the partition still has its initial epoch, leader and replicas.
         ? new ReplicaAssignment(partition.Epoch, partition.Move, topic.IsAsCreated(partition))
         {
@@ -40,10 +39,8 @@ internal static class Assignments
             FirstLeader = topic.IsAsCreated(partition) ? partition.Leader : NodeId.None,
             PreferredLeader = partition.PreferredLeader(drained.Contains),
             HasFirstReplicas = !partition.HasMoved,
-            // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-            IsGroup = partition.IsGroup,
-            // IsLeftAlone: an unclean election has made one replica the sole voter.
-            IsLeftAlone = partition.IsLeftAlone,
+            HasPeers = partition.HasPeers,
+            IsSoleSurvivor = partition.IsSoleSurvivor,
             HasLostLog = partition.ReplicasWithLostLog.Contains(node),
             MayHaveLostRecords = partition.MayHaveLostRecords,
         }

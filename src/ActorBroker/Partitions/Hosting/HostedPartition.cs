@@ -33,7 +33,7 @@ internal sealed class HostedPartition(
 
     /// <summary>Whether the replica runs as a member of a Raft group. After a reassignment has removed the last peer, it stays true until
     /// passivation.</summary>
-    public bool IsGroup { get; set; }
+    public bool HasPeers { get; set; }
 
     /// <summary>Its group is quiesced, and its actor needs no ticks.</summary>
     public bool IsQuiesced { get; set; }
@@ -62,10 +62,9 @@ internal sealed class HostedPartition(
     /// <summary>It leads, and its actor is not about to stop.</summary>
     public bool IsServing => State == HostedState.Active && Role == ReportedRole.Leader && Closed is null;
 
-    // IsLeftAlone: an unclean election has made one replica the sole voter.
-    public bool MayPassivate => State == HostedState.Active && !TopicNames.IsInternal(name.Topic) && (IsGroup
-        ? IsQuiesced && Route.IsOpen && Assigned is { Move: null, IsLeftAlone: false }
-        : IsServing && !Assigned.IsGroup);
+    public bool MayPassivate => State == HostedState.Active && !TopicNames.IsInternal(name.Topic) && (HasPeers
+        ? IsQuiesced && Route.IsOpen && Assigned is { Move: null, IsSoleSurvivor: false }
+        : IsServing && !Assigned.HasPeers);
 
     /// <summary>Only an actor can change the group's membership, compact the log, or check its keys.</summary>
     public bool NeedsActor => Assigned.Move is not null || Settings.Keys.IsChecking
@@ -92,7 +91,7 @@ internal sealed class HostedPartition(
     {
         var passivated = State == HostedState.Failed ? Assigned.Passivated : Replica is null ? Closed : null;
         Assigned = Assigned with { Passivated = passivated, Suspended = Replica?.Role };
-        (Actor, Closed, Role, IsGroup) = (actor, null, ReportedRole.NotLeader, Assigned.IsGroup);
+        (Actor, Closed, Role, HasPeers) = (actor, null, ReportedRole.NotLeader, Assigned.HasPeers);
         Enter(HostedState.Activating);
         IsQuiesced = false;
         DropReplica();
@@ -101,7 +100,7 @@ internal sealed class HostedPartition(
     /// <summary>The shard runs the replica's Raft from now on.</summary>
     public PassivatedReplica Passivate(ReplicaSummary summary, byte[] encoded, SuspendedRole role)
     {
-        (Closed, Passivation, IsGroup, Route.HostRunsRaft) = (summary.Log with { HasPeers = true }, null, true, true);
+        (Closed, Passivation, HasPeers, Route.HostRunsRaft) = (summary.Log with { HasPeers = true }, null, true, true);
         Route.Metrics.RemoteBytes = summary.Log.Remote?.Summary.Bytes ?? 0;
         return Replica = new PassivatedReplica(this, encoded, role)
         {
@@ -111,7 +110,7 @@ internal sealed class HostedPartition(
 
     public void DropReplica() => (Replica, Route.HostRunsRaft) = (null, false);
 
-    public void SendAssignment() => Actor.Tell(Assigned with { IsGroup = IsGroup });
+    public void SendAssignment() => Actor.Tell(Assigned with { HasPeers = HasPeers });
 
     /// <summary>Passes a retention command to the partition's actor. A passivated partition is activated only if its log may need deletion,
     /// tiering or compaction.</summary>

@@ -65,8 +65,7 @@ internal sealed class PartitionRegistry(
     {
         _drained = drained.Nodes;
 
-        // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-        foreach (var partition in _partitions.Values.Where(partition => partition is { IsGroup: true, IsDeleting: false }))
+        foreach (var partition in _partitions.Values.Where(partition => partition is { HasPeers: true, IsDeleting: false }))
         {
             if (_topics.TryGetValue(partition.TopicId, out var topic)
                 && Assignments.Of(topic, topic.Partitions[partition.Name.Partition], node.Id, _drained) is { } wanted)
@@ -207,7 +206,7 @@ internal sealed class PartitionRegistry(
     /// <summary>A partition starts passivated if its log's state is known without opening it.</summary>
     private void Add(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned)
     {
-        if (assigned.IsGroup)
+        if (assigned.HasPeers)
         {
             var isFirstTerm = known.IsFirstTerm(name, topicId, assigned);
             assigned = assigned with { IsFirstEpoch = isFirstTerm, LedEpoch = isFirstTerm ? null : known.LedEpoch(name) };

@@ -154,7 +154,6 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         OnRole<LeaderElected>(OnLeaderElected);
         OnRole<BecameFollower>(OnBecameFollower);
 
-        // A fenced partition is one that is offline after a storage error.
         OnRole<PartitionFenced>(OnOffline);
         From<ReplicaQuiesced>((partition, _) => partition.IsQuiesced = true);
         From<ReplicaUnquiesced>((partition, _) => partition.IsQuiesced = false);
@@ -222,8 +221,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
 
     private void OnReplicaLost(HostedPartition partition, ReplicaLost lost)
     {
-        // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-        partition.Role = partition.IsGroup ? ReportedRole.NotLeader : ReportedRole.LostRecords;
+        partition.Role = partition.HasPeers ? ReportedRole.NotLeader : ReportedRole.LostRecords;
         var epoch = partition.Assigned.Suspended?.Epoch ?? partition.Assigned.Passivated?.Epoch.Value;
         if (partition is { IsDeleting: false, Route.IsOpen: false } && epoch is not null)
         {
@@ -253,12 +251,12 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         var before = _node.Directory.Find(partition.Name);
         (partition.Role, partition.IsQuiesced) = (ReportedRole.NotLeader, true);
         _routes.SetFailed(partition, failure);
-        if (partition.IsGroup && before?.Fenced is null)
+        if (partition.HasPeers && before is not { IsOffline: true })
         {
             _replicaTicker.EndSessions();
         }
 
-        if ((before?.Fenced, before?.IsReadable) != (failure.Reason, failure.IsReadable))
+        if ((before?.OfflineReason, before?.IsReadable) != (failure.Reason, failure.IsReadable))
         {
             _node.Broker.Tell(failure);
         }
@@ -280,7 +278,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
     private void OnTransferLeadership(TransferPartitionLeadership command)
     {
         var partition = _registry.Find(command.TopicId, command.Partition);
-        if (partition is { IsGroup: true, Actor: not null })
+        if (partition is { HasPeers: true, Actor: not null })
         {
             partition.Route.TellActor(new TransferLeadership(command.To));
         }
@@ -352,13 +350,13 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
     /// journal keeps its Raft state until its actor has run as a single replica.</summary>
     private void OnSingleReplicaClosed(HostedPartition partition, PassivatedLog log)
     {
-        if (partition is { IsGroup: false, Assigned.IsGroup: false } && SingleReplicaSummary.CanStore(log)
+        if (partition is { HasPeers: false, Assigned.HasPeers: false } && SingleReplicaSummary.CanStore(log)
             && _node.Settings.IdleTimeout is not null && !TopicNames.IsInternal(partition.Name.Topic))
         {
             _journal.Write(partition, SingleReplicaSummary.Encode(log));
         }
 
-        partition.IsGroup = false;
+        partition.HasPeers = false;
         _activator.CompletePassivation(partition, log);
     }
 

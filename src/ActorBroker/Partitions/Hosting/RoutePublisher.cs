@@ -14,8 +14,7 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
     {
         Set(partition, PartitionRole.Leader, epoch, NodeId.None);
 
-        // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-        if (partition.IsGroup && epoch > partition.Assigned.EpochMin)
+        if (partition.HasPeers && epoch > partition.Assigned.EpochMin)
         {
             directory.CountElection();    // the first leader of a new partition is appointed
         }

@@ -57,8 +57,7 @@ internal sealed class Shard(ShardId id)
                 continue;
             }
 
-            // A fenced partition is one that is offline after a storage error.
-            if (route is { Role: PartitionRole.Leader, Fenced: null })
+            if (route is { Role: PartitionRole.Leader, IsOffline: false })
             {
                 LedEpochs[name] = route.Epoch.Value;
             }

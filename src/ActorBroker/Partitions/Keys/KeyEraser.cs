@@ -62,7 +62,7 @@ internal sealed class KeyEraser(IPartitionView actor, LeaderState leader, KeyedL
             ? Refusal($"version {version} was written without the index, and is counted from its predecessor: erase it too", false)
         : version > command.ThroughVersion + 1 && keys.Index.State.FirstOpen < end
             ? Refusal("a later version may be in an open transaction")
-        : Log.Waiting?.Kept.Value < end
+        : Log.DelayedFrom?.Value < end
             ? Refusal("delayed records may become later versions of the key: wait for their delivery, or erase all versions", false)
         : null;
 

@@ -90,11 +90,10 @@ internal sealed class LogMaintenance(
 
         (log.Erasures.IsPending ? Erasure : _erasure)?.AfterMessage(message);
 
-        // The log's Waiting tracks its delayed records; it is null if there are none.
-        if (_delivery?.Waiting != log.Waiting)
+        if (_delivery?.Waiting != log.DelayedRecords)
         {
             _delivery?.End();
-            _delivery = log.Waiting is { } waiting
+            _delivery = log.DelayedRecords is { } waiting
                 ? new DelayScheduler(waiting, actor.PartitionContext, actor.Logger, actor.ActorContext)
                 : null;
         }
@@ -109,7 +108,7 @@ internal sealed class LogMaintenance(
     /// leader may receive no other.</summary>
     public void ScheduleDelivery()
     {
-        if (log.Waiting is not null)
+        if (log.DelayedRecords is not null)
         {
             actor.ActorContext.Self.Tell(DeliveryTick.Immediate);
         }

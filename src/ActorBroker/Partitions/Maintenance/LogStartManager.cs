@@ -94,8 +94,7 @@ internal sealed class LogStartManager(PartitionActor actor, Replica replica, Lea
     /// <summary>Limits a deletion so that it keeps the delayed records that are not delivered yet.</summary>
     private Offset LimitByDelayedRecords(Offset before)
     {
-        // Waiting tracks the log's delayed records, and Kept is the first offset that they still need.
-        if (Log.Waiting is { } waiting && waiting.Kept < before)
+        if (Log.DelayedRecords is { } waiting && Log.DelayedFrom < before)
         {
             // BeginLetGo and TryLetGo unpin the part of the log whose delayed records have all been delivered.
             waiting.BeginLetGo();
@@ -103,6 +102,6 @@ internal sealed class LogStartManager(PartitionActor actor, Replica replica, Lea
             waiting.TryLetGo();
         }
 
-        return Offset.Min(before, Log.Waiting?.Kept ?? before);
+        return Offset.Min(before, Log.DelayedFrom ?? before);
     }
 }

@@ -48,8 +48,7 @@ internal sealed record PassivatedLog(
             epoch, log.Offsets.Start, log.EpochAt(log.Offsets.Start), log.Offsets.End, oldest?.NewestMs ?? -1, oldest?.Bytes ?? 0,
             log.SizeInBytes, IsNew: false)
         {
-            // The log's Waiting tracks its delayed records; it is null if there are none.
-            HasWaiting = log.Waiting is not null,
+            HasWaiting = log.DelayedRecords is not null,
             Remote = remote,
             Uncompacted = topic.IsCompacted && !UncompactedTail.HasClosedSegments(log) ? UncompactedTail.Of(log) : null,
         };
@@ -82,8 +81,7 @@ internal sealed record PassivatedLog(
     /// <summary>Whether a fetch has nothing to read from this leader. False for a single replica that has been used, because it may have an
     /// open transaction, which the summary does not show.</summary>
     public bool IsCaughtUp(Fetch fetch) =>
-        // Near is the consumer's preferred read replica (KIP-392).
-        (HasPeers || IsNew) && Epoch != LeaderEpoch.None && fetch.From == End && fetch.Near == NodeId.None
+        (HasPeers || IsNew) && Epoch != LeaderEpoch.None && fetch.From == End && fetch.ReadReplica == NodeId.None
         && (fetch.CurrentEpoch == LeaderEpoch.None || fetch.CurrentEpoch == Epoch);
 
     /// <summary>The reply to a request that the summary can serve; null for any other message.</summary>

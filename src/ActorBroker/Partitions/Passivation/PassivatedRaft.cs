@@ -175,11 +175,10 @@ internal sealed class PassivatedRaft(
             activator.Activate(replica.Partition);
             End(exchange);
         }
-        // IsQuiet means quiesced: the replica needs no heartbeats or ticks.
-        else if (core.IsQuiet || core.Role is RaftRole.Follower or RaftRole.Learner)
+        else if (core.IsQuiesced || core.Role is RaftRole.Follower or RaftRole.Learner)
         {
-            replica.Role = replica.Role with { IsQuiesced = core.IsQuiet };
-            (replica.Timeouts, replica.LeaderLeaseUntil) = core.IsQuiet ? (0, 0) : (replica.Timeouts, replica.LeaderLeaseUntil);
+            replica.Role = replica.Role with { IsQuiesced = core.IsQuiesced };
+            (replica.Timeouts, replica.LeaderLeaseUntil) = core.IsQuiesced ? (0, 0) : (replica.Timeouts, replica.LeaderLeaseUntil);
             if (core.Role == RaftRole.Leader)
             {
                 roles.OnQuiesced(replica);

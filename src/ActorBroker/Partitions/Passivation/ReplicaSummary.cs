@@ -51,16 +51,14 @@ internal sealed record ReplicaSummary(
     {
         var members = new Raft.Membership(assigned.Replicas.Select(node => new ReplicaId(node.Value)));
 
-        // Appointed: the state of a new group, as if every replica had voted for its first leader.
         var state = HardState.Appointed(members, assigned.EpochMin.Value, new ReplicaId(assigned.FirstLeader.Value));
         return new(0, state, LogState.Empty, PassivatedLog.New(assigned.EpochMin), 0, 0);
     }
 
     /// <summary>Whether the whole log is committed, and the group's voters are the assigned replicas.</summary>
     public bool IsStable(ReplicaAssignment assigned) =>
-        // StartingOver is set while a log reset (InstallSnapshot) is pending.
         // A move is a partition reassignment in progress.
-        Hard is { StartingOver: null, Power.MayLackTail: false } && Hard.CommitHint == EndIndex && assigned.Move is null
+        Hard is { PendingReset: null, Power.MayLackTail: false } && Hard.CommitHint == EndIndex && assigned.Move is null
         && Hard.Memberships[^1].Membership is { Learners.IsEmpty: true, Voters: var voters } && voters.Length == assigned.Replicas.Length
         && voters.All(voter => assigned.Replicas.Contains(new NodeId(voter.Node)));
 
@@ -68,7 +66,7 @@ internal sealed record ReplicaSummary(
 
     public byte[] Encode()
     {
-        Check.That(Hard is { StartingOver: null, Power.MayLackTail: false });
+        Check.That(Hard is { PendingReset: null, Power.MayLackTail: false });
         var bytes = new List<byte>(capacity: 64);
         Write(LogFacts is null ? [] : [FactsPrefix, LogFacts.Length]);
         bytes.AddRange(LogFacts ?? []);

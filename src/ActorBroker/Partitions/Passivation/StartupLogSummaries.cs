@@ -69,8 +69,7 @@ internal sealed class StartupLogSummaries(NodeStorage storage, PartitionSettings
     {
         isStored = false;
 
-        // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-        if (assigned.IsGroup)
+        if (assigned.HasPeers)
         {
             return null;    // it has to vote
         }
@@ -92,7 +91,7 @@ internal sealed class StartupLogSummaries(NodeStorage storage, PartitionSettings
         }
 
         // If it has lost its peers, an actor must replace any membership that is still in the journal.
-        if (hasState || assigned.IsLeftAlone || (journal.IsUnread && !isFirstTerm) || MayHaveFolder(name))
+        if (hasState || assigned.IsSoleSurvivor || (journal.IsUnread && !isFirstTerm) || MayHaveFolder(name))
         {
             return null;
         }

@@ -38,9 +38,8 @@ internal sealed record StoredSummaries(
     /// unused partitions.</summary>
     public WritePassivatedStates ReleaseOthers(ClusterImage image, NodeId node)
     {
-        // IsWith: the node is a replica, or the source or target of a reassignment.
         var held = image.Topics.Values.SelectMany(
-            topic => topic.Partitions.Where(partition => partition.IsWith(node)),
+            topic => topic.Partitions.Where(partition => partition.Involves(node)),
             (topic, partition) => NodeStorage.PersistenceIdOf(new TopicPartition(topic.Name, partition.Number), topic.Id));
         return new([.. (States?.Keys ?? []).Except(held).Select(id => (id, (byte[]?)null))]);
     }

@@ -28,8 +28,7 @@ internal static class UnusedPartitions
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
 
-        // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-        foreach (var partition in partitions.Where(partition => partition is { IsGroup: false, Closed.IsNew: true }).Take(PartitionsMax))
+        foreach (var partition in partitions.Where(partition => partition is { HasPeers: false, Closed.IsNew: true }).Take(PartitionsMax))
         {
             writer.Write(partition.TopicId.ToByteArray());
             writer.Write7BitEncodedInt(partition.Name.Partition);

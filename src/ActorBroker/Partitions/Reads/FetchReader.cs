@@ -27,8 +27,7 @@ internal sealed class FetchReader(
     {
         if (command.DelayedRecords == LinkNames.FromPending)
         {
-            // Waiting tracks the log's delayed records, and Kept is the first offset that they still need.
-            var pending = Offset.Min(log.Waiting?.Kept ?? EndFor(command), EndFor(command));
+            var pending = Offset.Min(log.DelayedFrom ?? EndFor(command), EndFor(command));
             command = command with { From = Offset.Max(command.From, Offset.Max(pending, tier.Start)) };
         }
 

@@ -102,12 +102,11 @@ internal sealed class LeaderReads(PartitionActor actor, Replica replica, LeaderE
         {
             Readers.Refuse(command.Id, error, consumer);
         }
-        // Near is the consumer's preferred read replica (KIP-392).
-        else if (command.Near != NodeId.None && HasRecords(command.Near, command.From))
+        else if (command.ReadReplica != NodeId.None && HasRecords(command.ReadReplica, command.From))
         {
             _hasFollowerReaders = true;
             consumer.Tell(
-                new Fetched(command.Id, null, command.From, Log.Offsets.HighWatermark, Tier.Start) { ReadAt = command.Near }, _self);
+                new Fetched(command.Id, null, command.From, Log.Offsets.HighWatermark, Tier.Start) { ReadAt = command.ReadReplica }, _self);
         }
         else if (command.From <= Log.Offsets.End || command.CurrentEpoch != LeaderEpoch.None)
         {

@@ -50,7 +50,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
     /// hard state is always flushed, and can show that the log went further.</summary>
     /// <remarks>During a log reset, the state may be ahead of the log. A control entry is stored before the records that precede it, so
     /// it is evidence only if they have left bytes.</remarks>
-    public static bool ReachesPast(HardState state, RecoveryReport log) => state.StartingOver is null
+    public static bool ReachesPast(HardState state, RecoveryReport log) => state.PendingReset is null
         && (log.End.Value < state.Controls.StartOffset || state.CommitHint > state.Controls.RecordIndexAt(log.End.Value)
             || (log.CutBytes > 0 && state.Controls.Entries is [.., var last] && last.Offset > log.End.Value));
 
@@ -84,7 +84,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
 
     /// <summary>Whether Raft could not use the log with this state. Only an empty log may end before the state's first entry.</summary>
     private static bool Contradicts(HardState state, PartitionLog log) => GuessedEpochs.Contradict(state, log)
-        || (state.StartingOver is null && log.Offsets.End.Value < state.Controls.StartOffset
+        || (state.PendingReset is null && log.Offsets.End.Value < state.Controls.StartOffset
             && (log.Offsets.End > Offset.Zero || !state.KnowsFirstMembers));
 
     private LogEvidence Compare(ReplicaIdentity identity, PartitionLog log, Offset? closedEnd) => log.Recovery switch

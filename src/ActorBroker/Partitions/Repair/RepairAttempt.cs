@@ -188,7 +188,7 @@ internal sealed class RepairAttempt(IReplicaView actor, Replica replica, RangeRe
 
     private void RequestCopy()
     {
-        var unused = UnusedEnd(Range, replica.Tier.LocalStart, PlaceholdersEnd, Log.Waiting?.Kept);
+        var unused = UnusedEnd(Range, replica.Tier.LocalStart, PlaceholdersEnd, Log.DelayedFrom);
         if (repair.Next < unused)
         {
             repair.AddLoss(Offset.Min(unused, Range.End));

@@ -567,8 +567,7 @@ internal sealed class Replica : IReplicatedLogHost
     /// compaction, because it needs an actor for them if it becomes the leader.</summary>
     private bool TryPassivate()
     {
-        // The log's Waiting tracks its delayed records; it is null if there are none.
-        if (!Raft.IsQuiesced || !State.IsIdle || Raft.IsFlushing || Maintenance.IsCompactionPending || Log.Waiting is not null
+        if (!Raft.IsQuiesced || !State.IsIdle || Raft.IsFlushing || Maintenance.IsCompactionPending || Log.DelayedRecords is not null
             || Log.FirstOpenTransaction != Offset.None || Assignment.Replicas.Length < 2 || Tier.IsReading || AwaitsRestore
             || IsRepairing || !Deferred.IsIdle || Keys?.PrepareToPassivate() == false)
         {

@@ -70,7 +70,6 @@ internal sealed class FailedState : IPartitionState
             actor.State.Abandon(AppendError.DiskFailed, FetchError.DiskFailed);
         }
 
-        // A fenced partition is one that is offline after a storage error.
         actor.TellHost(new PartitionFenced(name, cause.Message, IsReadable: failed._readable is not null));
         if (actor.HasPeers)
         {

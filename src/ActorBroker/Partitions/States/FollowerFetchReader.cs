@@ -25,8 +25,7 @@ internal sealed class FollowerFetchReader(
     {
         switch (message)
         {
-            // Near is the consumer's preferred read replica (KIP-392).
-            case Fetch fetch when fetch.Near != context.Node:
+            case Fetch fetch when fetch.ReadReplica != context.Node:
                 Readers.Refuse(fetch.Id, FetchError.NotLeader, consumer);
                 return true;
             case Fetch fetch when LeaderEpochs.Compare(fetch.CurrentEpoch, epoch) is { } error:

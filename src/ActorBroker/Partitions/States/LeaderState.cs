@@ -59,8 +59,7 @@ internal sealed class LeaderState : IActiveState
     /// <summary>No request, flush, transaction or delayed record is pending.</summary>
     public bool IsIdle =>
         !_isStopped && !Raft.IsFlushing && _stagedBatches.Count + PendingAckCount == 0 && !_unknownProducers.AwaitsRetry && Reads.IsIdle
-        // The log's Waiting tracks its delayed records; it is null if there are none.
-        && Log.FirstOpenTransaction == Offset.None && Log.Waiting is null && !Deletions.IsPending && _tiering?.IsIdle != false
+        && Log.FirstOpenTransaction == Offset.None && Log.DelayedRecords is null && !Deletions.IsPending && _tiering?.IsIdle != false
         && !Tier.IsReading && Replica.Deferred.IsIdle;
 
     public bool CanPropose => !_isStopped && Raft.CanPropose && !Raft.IsBusy;
@@ -560,15 +559,13 @@ internal sealed class LeaderState : IActiveState
                 _actor.Stop();
                 return true;
 
-            // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-            case ReplicaAssignment { IsGroup: true } assignment:
+            case ReplicaAssignment { HasPeers: true } assignment:
                 // Followers cannot confirm leadership in a term that may have been resumed, so the group grows in a new one.
                 Close();
                 _actor.Reopen(assignment, Replica.Encode(Raft.HardState));
                 return true;
 
-            // IsLeftAlone: an unclean election has made one replica the sole voter.
-            case ReplicaAssignment { IsLeftAlone: true } assignment when assignment.EpochMin >= Epoch:
+            case ReplicaAssignment { IsSoleSurvivor: true } assignment when assignment.EpochMin >= Epoch:
                 // An unclean election has chosen this replica before it knew of any peers. The metadata waits for a higher epoch.
                 Close();
                 _actor.Reopen(assignment);

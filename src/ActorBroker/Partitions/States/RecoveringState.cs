@@ -67,8 +67,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     {
         if (wasCompacting)
         {
-            // IsGroup: the partition has several replicas or a reassignment, and so needs a Raft group.
-            (_afterCleaner, actor.HasPeers) = (assignment, assignment.IsGroup);
+            (_afterCleaner, actor.HasPeers) = (assignment, assignment.HasPeers);
             PartitionContext.Cleaner.Tell(new CancelCleaning());
         }
         else
@@ -85,7 +84,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
             PartitionContext.Storage.Disposal.RemoveFolder(PartitionContext.Folder, Removal.Outdated, PartitionContext.TopicId);
         }
 
-        actor.HasPeers = assignment.IsGroup;
+        actor.HasPeers = assignment.HasPeers;
         if (actor.HasPeers && stored is { Boot: not null }
             && LogFolders.HasFailedFlush(PartitionContext.Storage.Files, PartitionContext.Folder))
         {
@@ -135,7 +134,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         : Voters.More;
 
     private LossRecord LossRecordOf(ReplicaAssignment assignment) => assignment.MayHaveLostRecords ? LossRecord.Majority
-        : assignment is { HasLostLog: false, IsLeftAlone: false } && assignment.Replicas.Contains(PartitionContext.Node)
+        : assignment is { HasLostLog: false, IsSoleSurvivor: false } && assignment.Replicas.Contains(PartitionContext.Node)
             && PartitionContext.Peers.Supports(ClusterFeature.IsrResets) ? LossRecord.Unaware
         : LossRecord.Acknowledged;
 

@@ -38,8 +38,7 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
     /// can a sweep, which deletes unlisted objects, rely on it: a restore takes the newest manifest, which may be an uncommitted one that
     /// lists older objects from a compaction pass.</summary>
     public bool NeedsOwnManifest { get; private set; } = replica.Tier.Active is { } root
-        // IsLeftAlone: an unclean election has made one replica the sole voter.
-        && (root.HasGarbage || (replica.Assignment.IsLeftAlone && root.Manifest.Length > 0 && root.Epoch != replica.Raft.Epoch));
+        && (root.HasGarbage || (replica.Assignment.IsSoleSurvivor && root.Manifest.Length > 0 && root.Epoch != replica.Raft.Epoch));
 
     public AcceptedLoss? Loss { get; set; }
 
@@ -58,8 +57,7 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
 
     /// <summary>Delayed records and the topic's table still need the records from here on.</summary>
     private Offset NeededFrom => Offset.Min(
-        // Waiting tracks the log's delayed records, and Kept is the first offset that they still need.
-        Log.Waiting?.Kept ?? Log.Offsets.End,
+        Log.DelayedFrom ?? Log.Offsets.End,
         actor.Topic.Table.FirstNeededOffset(actor.PartitionContext.TopicId, actor.PartitionContext.Name.Partition));
 
     private PartitionLog Log => replica.Log;

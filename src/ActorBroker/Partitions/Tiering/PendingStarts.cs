@@ -17,8 +17,7 @@ internal sealed class PendingStarts
     {
         var end = Offset.Min(log.Offsets.HighWatermark, log.Offsets.Flushed);
 
-        // Waiting tracks the log's delayed records, and Kept is the first offset that they still need.
-        var latest = new PendingStart(Offset.Min(log.Waiting?.Kept ?? end, end).Value, end.Value);
+        var latest = new PendingStart(Offset.Min(log.DelayedFrom ?? end, end).Value, end.Value);
         _oldest = _oldest?.End > root.End.Value ? _oldest : latest;
         return [_oldest.Value, latest];
     }

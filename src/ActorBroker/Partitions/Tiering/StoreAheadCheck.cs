@@ -12,8 +12,7 @@ internal sealed class StoreAheadCheck(PartitionContext context, Replica replica,
     private readonly int _epoch = replica.Raft.Epoch;
     private readonly RemoteObjects _objects = replica.Tier.Objects;
 
-    // IsLeftAlone: the operator has accepted a loss by an unclean election.
-    private bool _hasPassed = replica.Assignment.IsLeftAlone;
+    private bool _hasPassed = replica.Assignment.IsSoleSurvivor;
 
     /// <exception cref="ObjectStoreException">The store is ahead, or cannot be read.</exception>
     public async Task RunAsync(RemoteRoot root, CancellationToken cancel)

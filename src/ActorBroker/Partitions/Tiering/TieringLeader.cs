@@ -320,8 +320,7 @@ internal sealed class TieringLeader : IDisposable
             start = Offset.Max(start, Offset.Min(new Offset(entries[^(ControlEntriesMax / 2)].Offset), committed.End));
         }
 
-        // Waiting tracks the log's delayed records, and Kept is the first offset that they still need.
-        start = Offset.Min(start, Offset.Min(Log.Offsets.HighWatermark, Log.Waiting?.Kept ?? start));
+        start = Offset.Min(start, Offset.Min(Log.Offsets.HighWatermark, Log.DelayedFrom ?? start));
 
         // While every record is still local, retention needs no object store and does not wait for uploads.
         if (!Tier.IsRemote(Tier.Start))

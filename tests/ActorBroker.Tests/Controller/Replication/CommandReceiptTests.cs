@@ -23,7 +23,6 @@ public sealed class CommandReceiptTests
         IMetadataEvent[] events = [new NodeRemoved(3)];
         var command = new ElectRemaining(default, [new("t", 0), new("t", 9)]);
 
-        // MovesPlanned is the reply to reassignments and elections, with one error or null for each partition.
         var outcome = new MovesPlanned(default, [null, new(ControllerError.UnknownPartition, "unknown")]);
         var receipt = CommandOutcomes.ReceiptOf(new ForwardedCommand(7, command, Origin), events, outcome)!;
 

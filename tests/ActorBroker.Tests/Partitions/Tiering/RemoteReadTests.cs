@@ -154,8 +154,7 @@ public sealed class RemoteReadTests
         trio.Configure("remote.storage.enable", "true");
         await Eventually.TrueAsync(() => trio.RecordsOf(2).Count == 0);
 
-        // Near is the consumer's preferred read replica (KIP-392).
-        var fetch = From(1) with { Near = new(2), BytesMax = 1 };
+        var fetch = From(1) with { ReadReplica = new(2), BytesMax = 1 };
 
         var fetched = Assert.IsType<Fetched>(await trio.AskAsync(2, fetch));
 

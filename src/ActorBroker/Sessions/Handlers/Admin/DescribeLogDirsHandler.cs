@@ -90,8 +90,7 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
 
         private void Measure(TopicPartition name, PartitionRoute route)
         {
-            // Fenced is set if the replica has failed.
-            if (route.Fenced is not null)
+            if (route.IsOffline)
             {
                 _response.Results.Add(
                     new FolderResult { LogDir = Request.Node.Storage.FolderOf(name), ErrorCode = (short)ErrorCode.KafkaStorageError });

@@ -102,7 +102,6 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
             {
                 Elect(_postponed!);
             }
-            // MovesPlanned is the reply to reassignments and elections, with one error or null for each partition.
             else if (reply is MovesPlanned { Refusals: var refusals })
             {
                 Check.That(refusals.Length == _submitted.Count);

@@ -125,7 +125,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
             {
                 PartitionIndex = name.Partition,
                 IsLeader = route.Role == PartitionRole.Leader,
-                IsFenced = route.Fenced is not null,
+                IsFenced = route.IsOffline,
                 HighWatermark = route.Metrics?.HighWatermark ?? -1,
                 Bytes = route.Metrics?.Bytes ?? 0,
                 Waiting = route.Metrics?.Waiting ?? 0,

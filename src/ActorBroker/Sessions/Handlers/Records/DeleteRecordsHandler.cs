@@ -58,8 +58,7 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
                         response.ErrorCode = (short)ErrorCode.InvalidTopicException;
                         Request.LogRejection($"{topic.Name} is an internal topic");
                     }
-                    // A fenced partition is one that is offline after a storage error.
-                    else if (Request.Node.Partitions.FindLeader(name) is { Fenced: null } route)
+                    else if (Request.Node.Partitions.FindLeader(name) is { IsOffline: false } route)
                     {
                         if (route.Settings.Link.WhyReadOnly(topic.Name) is { } readOnly)
                         {

@@ -94,7 +94,7 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
 
     private void Erase(ClusterImage image, TopicPartition name, DeleteRecordsRequest.EraseCommand command)
     {
-        if (Request.Node.Partitions.FindLeader(name) is not { Fenced: null } route || image.Topic(route.TopicId) is not { } topic)
+        if (Request.Node.Partitions.FindLeader(name) is not { IsOffline: false } route || image.Topic(route.TopicId) is not { } topic)
         {
             Refuse(MissingRoute.ErrorFor(Request.Node, name), null);
             return;
@@ -149,11 +149,11 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         {
             Refuse(ErrorCode.InvalidRequest, $"this is no erasure of {name}");
         }
-        else if (!partition.IsWith(Request.Node.Node))
+        else if (!partition.Involves(Request.Node.Node))
         {
             SendSubRequest(OfCopies, Request.Node.Trash, _copies);
         }
-        else if (Request.Node.Partitions.Find(name) is { Fenced: null } route && route.TopicId == topic.Id)
+        else if (Request.Node.Partitions.Find(name) is { IsOffline: false } route && route.TopicId == topic.Id)
         {
             SendSubRequest(OfReplica, route.Actor, new CheckErasure(Request.SubRequestId(OfReplica), batches));
         }

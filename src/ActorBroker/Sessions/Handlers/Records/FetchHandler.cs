@@ -247,8 +247,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     WaitsForCompletion = !_fitsInResponse,
                     IsCommittedOnly = body.IsolationLevel == CommittedOnly,
                     NeedsRecords = ClientWorkarounds.FailsOnEmptyBatches(request.ClientSoftware, request.Header.Version),
-                    // Near is the consumer's preferred read replica (KIP-392).
-                    Near = PreferredReplicaOf(part),
+                    ReadReplica = PreferredReplicaOf(part),
                     PrefersEmptyToWaiting = body.MaxWaitMs > 0 || _parts.Count > 1,
                     DelayedRecords = body.DelayedRecords,
                 };

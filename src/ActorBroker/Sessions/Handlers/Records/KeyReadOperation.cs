@@ -86,7 +86,7 @@ internal sealed class KeyReadOperation(PendingRequest request) : ScatterGatherOp
     private void Read(
         TopicPartition name, List<KeyLookup> lookups, int bytesMax, List<ListOffsetsResponse.ListOffsetsPartitionResponse> items)
     {
-        if (Request.Node.Partitions.FindLeader(name) is not { Fenced: null } route
+        if (Request.Node.Partitions.FindLeader(name) is not { IsOffline: false } route
             || Request.Node.Metadata.Current.Topic(name.Topic) is not { } topic)
         {
             Refuse(items, MissingRoute.ErrorFor(Request.Node, name));

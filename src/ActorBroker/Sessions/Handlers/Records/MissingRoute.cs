@@ -8,7 +8,7 @@ namespace ActorBroker.Sessions.Handlers.Records;
 internal enum RouteMissReason
 {
     /// <summary>The local replica has failed after a storage error.</summary>
-    Fenced,
+    StorageError,
 
     /// <summary>The partition has no leader: it is starting, or its node is down.</summary>
     NotLed,
@@ -26,7 +26,7 @@ internal static class MissingRoute
     public static RouteMissReason ReasonFor(NodeServices node, TopicPartition partition)
     {
         var image = node.Metadata.Current;
-        return node.Partitions.FindLeader(partition) is { Fenced: not null } ? RouteMissReason.Fenced
+        return node.Partitions.FindLeader(partition) is { IsOffline: true } ? RouteMissReason.StorageError
             : image.Partition(partition) is not { } known ? RouteMissReason.Unknown
             : image.LeaderOf(known) == NodeId.None ? RouteMissReason.NotLed
             : RouteMissReason.Elsewhere;
@@ -36,7 +36,7 @@ internal static class MissingRoute
     /// refresh.</summary>
     public static ErrorCode ErrorFor(NodeServices node, TopicPartition partition) => ReasonFor(node, partition) switch
     {
-        RouteMissReason.Fenced => ErrorCode.KafkaStorageError.OrNotLeader(node, partition),
+        RouteMissReason.StorageError => ErrorCode.KafkaStorageError.OrNotLeader(node, partition),
         RouteMissReason.NotLed or RouteMissReason.Elsewhere => ErrorCode.NotLeaderOrFollower,
         RouteMissReason.Unknown => ErrorCode.UnknownTopicOrPartition,
     };

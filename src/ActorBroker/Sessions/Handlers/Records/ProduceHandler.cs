@@ -301,8 +301,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return new(MissingRoute.ErrorFor(Request.Node, partition), null);
             }
 
-            // A fenced partition is one that is offline after a storage error.
-            if (route.Fenced is not null)
+            if (route.IsOffline)
             {
                 return new(ErrorCode.KafkaStorageError, $"{partition} is offline after a storage error");
             }

@@ -10,7 +10,6 @@ internal sealed class EndTxnHandler() : RequestHandler<EndTxnRequest>(ApiKey.End
     private const short FirstVersionWithFenced = 2;
     private const short FirstVersionWithEpochBump = 5;
 
-    // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
     protected override void Handle(PendingRequest request, EndTxnRequest body) => new TransactionOperation<ProducerBegun>(
         request,
         fresh => new FinishTransaction(

@@ -29,7 +29,6 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
         }
         else
         {
-            // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
             new TransactionOperation<ProducerBegun>(
                 request,
                 fresh => new BeginProducer(

@@ -24,7 +24,6 @@ internal sealed class TransactionOperation<TReply>(
     {
         switch (reply)
         {
-            // ProducerBegun is the reply to both InitProducerId and EndTxn: the producer ID and epoch to use next.
             case ProducerBegun { Error: TransactionError.NeedsProducerId }:
                 request.Node.Metadata.Controller.Tell(new ReserveProducerId(request.SubRequestId(0)), request.Session);
                 break;

@@ -65,8 +65,7 @@ internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersR
                 return;
             }
 
-            // Fenced is set if the replica has failed.
-            if (Request.Node.Partitions.FindLeader(partition) is not { Fenced: null } route)
+            if (Request.Node.Partitions.FindLeader(partition) is not { IsOffline: false } route)
             {
                 response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, partition);
                 return;
