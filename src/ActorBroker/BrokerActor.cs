@@ -286,8 +286,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             {
                 var name = new TopicPartition(topic.Name, partition.Number);
 
-                // A move is a partition reassignment in progress.
-                if (partition.Replicas.Contains(_settings.NodeId) && partition.Move is null
+                if (partition.Replicas.Contains(_settings.NodeId) && !partition.IsReassigning
                     && !NeedsNoLeaderWait(started.Image, name, null))
                 {
                     _missingLeaders.Add(name, null);

@@ -88,7 +88,8 @@ public sealed record ClusterImage(
     /// <summary>The partition's leader if it and a majority of the replicas are online; otherwise <see cref="NodeId.None"/>.</summary>
     /// <remarks>During a reassignment only the Raft group knows its voters, so an online leader is enough.</remarks>
     public NodeId LeaderOf(PartitionImage partition) =>
-        IsOnline(partition.Leader) && !partition.IsLeaderless && (partition.Move is not null || IsMajorityOnline(partition.Replicas))
+        partition.LeaderStatus == LeaderStatus.Elected && IsOnline(partition.Leader)
+        && (partition.IsReassigning || IsMajorityOnline(partition.Replicas))
             ? partition.Leader
             : NodeId.None;
 
@@ -97,7 +98,7 @@ public sealed record ClusterImage(
         partition.PreferredLeader(node => Nodes.GetValueOrDefault(node)?.IsDrained == true);
 
     /// <summary>Whether the replica is online and in the ISR.</summary>
-    public bool IsInSync(PartitionImage partition, NodeId replica) => IsOnline(replica) && partition.OutOfSync?.Contains(replica) != true;
+    public bool IsInSync(PartitionImage partition, NodeId replica) => IsOnline(replica) && !partition.IsOutOfSync(replica);
 
     public bool IsOnline(NodeId node) => Nodes.TryGetValue(node, out var image) && image.IsOnline;
 

@@ -97,7 +97,10 @@ public sealed record StartedMove(Guid TopicId, int Partition, long Number, int F
 /// <param name="Leader">That leader. −1 occurs only in logs of earlier releases. It means that the target was copied from the only replica,
 /// and is the new leader.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveFinished(Guid TopicId, int Partition, long Number, int Epoch, int Leader = -1) : IMetadataEvent;
+public sealed record MoveFinished(Guid TopicId, int Partition, long Number, int Epoch, int Leader = -1) : IMetadataEvent
+{
+    internal bool IsLegacyCopy => Leader < 0;
+}
 
 /// <summary>Event: a reassignment was cancelled.</summary>
 /// <param name="MustWithdraw">The Raft group must remove the replica that the reassignment may have added. False occurs only in logs of

@@ -235,8 +235,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     private static PartitionImage? WithReassignment(PartitionImage partition, StartedMove move)
     {
         var started = new PartitionMove(move.Number, NodeOrNone(move.From), NodeOrNone(move.To));
-        return partition.Move is null && partition.CanBeginReassignment(started)
-            ? partition with { Move = started, CountedOn = started.From == started.To ? partition.CountedOn : null }
+        return !partition.IsReassigning && partition.CanBeginReassignment(started)
+            ? partition with { Move = started, CountedOn = started.Kind == MoveKind.Rebuild ? partition.CountedOn : null }
             : null;
     }
 
@@ -272,7 +272,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             var before = copies.TryGetValue(topicId, out var copy) ? copy[number] : original;
             if (apply(before, change) is { } after)
             {
-                var isRebuilt = before.Move is { } move && move.From == move.To;
+                var isRebuilt = before.Move is { Kind: MoveKind.Rebuild };
                 var hasSameNodes = before.Replicas.Length == after.Replicas.Length && before.Replicas.All(after.Replicas.Contains);
                 copies[topicId] = copy ??= [.. topic.Partitions];
                 copy[number] = after with { HasMoved = after.HasMoved || isRebuilt || !hasSameNodes };
@@ -320,7 +320,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             topic.FirstEpoch),
         [.. topic.Partitions.Select(partition => partition.Leader.Value)],
         [.. topic.Partitions.Select(partition => partition.Epoch.Value)],
-        [.. topic.Partitions.Where(partition => partition.Move is not null).Select(partition => new StartedMove(
+        [.. topic.Partitions.Where(partition => partition.IsReassigning).Select(partition => new StartedMove(
             topic.Id, partition.Number, partition.Move!.Number, partition.Move.From.Value, partition.Move.To.Value))],
         Placed: null,
         topic.Partitions.Any(partition => partition.OutOfSync is not null)

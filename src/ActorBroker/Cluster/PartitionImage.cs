@@ -4,7 +4,35 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cluster;
 
+internal enum LeaderStatus
+{
+    /// <summary>A leader was elected. Its node may be offline.</summary>
+    Elected,
+
+    /// <summary>It has no leader, although its nodes may be online: a majority of the replicas is unresponsive or has lost its
+    /// data.</summary>
+    Leaderless,
+
+    /// <summary>An unclean election has chosen a replica, which does not lead yet.</summary>
+    AwaitingSurvivor,
+}
+
+/// <summary>What decides a partition's replicas.</summary>
+internal enum PlacementKind
+{
+    /// <summary>The balancer chooses the nodes, and keeps their number.</summary>
+    Automatic,
+
+    /// <summary>A replication factor is not reached yet, and any nodes will do.</summary>
+    CountOnly,
+
+    /// <summary>An operator has named the nodes.</summary>
+    Pinned,
+}
+
 /// <summary>A partition of a topic.</summary>
+/// <remarks>The parameters are the released form, which nodes also send each other. Read its states from <see cref="LeaderStatus"/>,
+/// <see cref="Placement"/> and <see cref="PartitionMove.Kind"/>, which decode the special values.</remarks>
 /// <param name="Replicas">Nodes that hold it, the preferred leader first.</param>
 /// <param name="Leader">The last elected leader, online or not (see <see cref="ClusterImage.LeaderOf"/>). <see cref="NodeId.None"/> after
 /// an unclean election, until the remaining replica leads.</param>
@@ -29,6 +57,23 @@ public sealed record PartitionImage(
     /// <see cref="OutOfSync"/>.</summary>
     internal ImmutableArray<NodeId> ReplicasWithLostLog { get; init; } = [];
 
+    internal LeaderStatus LeaderStatus =>
+        Leader == NodeId.None ? LeaderStatus.AwaitingSurvivor : IsOutOfSync(Leader) ? LeaderStatus.Leaderless : LeaderStatus.Elected;
+
+    internal PlacementKind Placement =>
+        Placed is not [var first, ..] ? PlacementKind.Automatic : first == NodeId.None ? PlacementKind.CountOnly : PlacementKind.Pinned;
+
+    /// <summary>The nodes that an operator has named, preferred leader first; null if there are none.</summary>
+    internal NodeId[]? PinnedReplicas => Placement == PlacementKind.Pinned ? Placed : null;
+
+    /// <summary>The number of replicas once the placement is reached.</summary>
+    internal int TargetReplicaCount => Placed?.Length ?? Replicas.Length;
+
+    internal bool IsReassigning => Move is not null;
+
+    /// <summary>No reassignment is in progress and no placement is requested, so a balancer may change the replicas.</summary>
+    internal bool MayBeBalanced => !IsReassigning && Placement == PlacementKind.Automatic;
+
     /// <summary>A majority of the replicas have lost their logs, so a committed record may have lost all its copies.</summary>
     internal bool HasMajorityLostLog => ReplicasWithLostLog.Length > Replicas.Length / 2;
 
@@ -41,11 +86,11 @@ public sealed record PartitionImage(
     internal bool IsLeaderlessAfterLostLog => IsLeaderless && !ReplicasWithLostLog.IsEmpty;
 
     /// <summary>Whether it has several replicas or a reassignment, and so needs a Raft group.</summary>
-    internal bool HasPeers => Replicas.Length > 1 || Move is not null;
+    internal bool HasPeers => Replicas.Length > 1 || IsReassigning;
 
     /// <summary>An unclean election has dropped the other replicas. The remaining one is the sole voter, whatever its Raft membership
     /// was.</summary>
-    internal bool IsSoleSurvivor => Leader == NodeId.None && !HasPeers;
+    internal bool IsSoleSurvivor => LeaderStatus == LeaderStatus.AwaitingSurvivor && !HasPeers;
 
     /// <inheritdoc cref="HasPeers"/>
     public bool IsGroup => HasPeers;
@@ -53,9 +98,8 @@ public sealed record PartitionImage(
     /// <inheritdoc cref="IsSoleSurvivor"/>
     public bool IsLeftAlone => IsSoleSurvivor;
 
-    /// <summary>It has no leader, although its nodes may be online: a majority of the replicas is unresponsive or has lost its
-    /// data.</summary>
-    public bool IsLeaderless => OutOfSync?.Contains(Leader) == true;
+    /// <inheritdoc cref="LeaderStatus.Leaderless"/>
+    public bool IsLeaderless => LeaderStatus == LeaderStatus.Leaderless;
 
     /// <inheritdoc cref="Involves"/>
     public bool IsWith(NodeId node) => Involves(node);
@@ -69,7 +113,7 @@ public sealed record PartitionImage(
     {
         foreach (var replica in Replicas)
         {
-            if (lagging.Contains(replica) != (OutOfSync?.Contains(replica) == true) && image.IsOnline(replica))
+            if (lagging.Contains(replica) != IsOutOfSync(replica) && image.IsOnline(replica))
             {
                 return false;
             }
@@ -127,8 +171,8 @@ public sealed record PartitionImage(
     internal bool HasMajority(Predicate<NodeId> isAvailable)
     {
         // A replica that is being rebuilt still counts as a voter, but cannot vote.
-        var isRebuilt = Move is not null && Replicas.Contains(Move.From) && (Move.To == Move.From || Move.IsWithdrawal);
-        var moving = Move is null ? NodeId.None : Move.To != NodeId.None ? Move.To : Move.From;
+        var isRebuilt = Move is { Kind: MoveKind.Rebuild or MoveKind.Cleanup } && Replicas.Contains(Move.From);
+        var moving = Move is null ? NodeId.None : Move.HasTarget ? Move.To : Move.From;
         NodeId[] certainVoters = [.. Replicas.Where(node => isRebuilt || node != moving)];
         var available = certainVoters.Count(node => isAvailable(node) && node != moving);
         return available > certainVoters.Length / 2
@@ -136,9 +180,12 @@ public sealed record PartitionImage(
     }
 
     /// <summary>A reassignment must neither remove the last replica nor add a node that already has one.</summary>
-    internal bool CanBeginReassignment(PartitionMove move) =>
-        (move.From == NodeId.None ? move.To != NodeId.None : Replicas.Contains(move.From))
-        && (move.To == NodeId.None || move.To == move.From ? Replicas.Length > 1 : !Replicas.Contains(move.To));
+    internal bool CanBeginReassignment(PartitionMove move) => move.Kind switch
+    {
+        MoveKind.Add => !Replicas.Contains(move.To),
+        MoveKind.Replace => Replicas.Contains(move.From) && !Replicas.Contains(move.To),
+        MoveKind.Rebuild or MoveKind.Remove or MoveKind.Cleanup => Replicas.Contains(move.From) && Replicas.Length > 1,
+    };
 
     /// <summary>The partition after its reassignment. A leader's report from any epoch completes the reassignment, but only a report from a
     /// newer epoch changes the leader.</summary>
@@ -146,7 +193,7 @@ public sealed record PartitionImage(
     internal PartitionImage With(MoveFinished finished, bool keepsIsr)
     {
         Check.That(Move is not null);
-        if (finished.Leader < 0 && Replicas.Contains(Move.From) && Move.To != NodeId.None)
+        if (finished.IsLegacyCopy && Replicas.Contains(Move.From) && Move.HasTarget)
         {
             var only = this with
             {
@@ -158,12 +205,13 @@ public sealed record PartitionImage(
             return only.WithPlacementCompleted();
         }
 
-        var moved = Move switch
+        var moved = Move.Kind switch
         {
-            { To: var to } when to == NodeId.None =>
-                this with { Replicas = Move.IsWithdrawal ? Replicas : Replicas.Remove(Move.From), Move = null },
-            { From: var from } when from == NodeId.None => this with { Replicas = Replicas.Add(Move.To), Move = null },
-            _ => this with { Replicas = Replicas.Replace(Move.From, Move.To), Move = Move.RemovalPhase(Move.From) },
+            MoveKind.Add => this with { Replicas = Replicas.Add(Move.To), Move = null },
+            MoveKind.Replace or MoveKind.Rebuild =>
+                this with { Replicas = Replicas.Replace(Move.From, Move.To), Move = Move.CleanupOn(Move.From) },
+            MoveKind.Remove => this with { Replicas = Replicas.Remove(Move.From), Move = null },
+            MoveKind.Cleanup => this with { Move = null },
         };
         if (finished.Epoch > Epoch.Value)
         {
@@ -180,13 +228,13 @@ public sealed record PartitionImage(
     /// <summary>The partition after a cancellation. The Raft group must still remove the replica that was being added.</summary>
     internal PartitionImage With(MoveCancelled cancelled) =>
         Move is null || !cancelled.MustWithdraw ? this with { Move = null }
-        : Move.To == NodeId.None ? this    // a removal cannot be cancelled
-        : this with { Move = Move.RemovalPhase(Move.To) };
+        : !Move.HasTarget ? this    // a removal cannot be cancelled
+        : this with { Move = Move.CleanupOn(Move.To) };
 
     /// <summary>The partition after an unclean election. Its replica count is restored afterwards.</summary>
     internal PartitionImage WithSoleReplica(NodeId node, LeaderEpoch epoch)
     {
-        var wanted = Placed?.Length ?? Replicas.Length;
+        var wanted = TargetReplicaCount;
         return this with
         {
             Replicas = [node],
@@ -202,23 +250,8 @@ public sealed record PartitionImage(
 
     /// <summary>Once the manual placement is reached, applies its order, or clears it if it was only a replica count.</summary>
     internal PartitionImage WithPlacementCompleted() =>
-        Placed is null || Placed.Length != Replicas.Length || Move is { To: var to, IsWithdrawal: false } && to == NodeId.None ? this
-        : Placed[0] == NodeId.None ? this with { Placed = null }
-        : Replicas.All(node => Placed.Contains(node)) ? this with { Replicas = [.. Placed] }
+        TargetReplicaCount != Replicas.Length || Move is { Kind: MoveKind.Remove } ? this
+        : Placement == PlacementKind.CountOnly ? this with { Placed = null }
+        : PinnedReplicas is { } pinned && Replicas.All(node => pinned.Contains(node)) ? this with { Replicas = [.. pinned] }
         : this;
-}
-
-/// <summary>One reassignment step: moves, adds or removes a replica.</summary>
-/// <param name="Number">Unique in the cluster, and increasing.</param>
-/// <param name="From">The node that loses its replica; <see cref="NodeId.None"/> if a replica is only added.</param>
-/// <param name="To">The node that gains a replica; <see cref="NodeId.None"/> if a replica is only removed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionMove(long Number, NodeId From, NodeId To)
-{
-    /// <summary>Whether this is the last phase of a reassignment, in which the Raft group removes its member on <see cref="From"/>. A
-    /// negated <see cref="Number"/> marks this phase. If that node is still a replica, it was rebuilt after a data loss: the group then has
-    /// an old and a new member on it, and keeps the new one.</summary>
-    public bool IsWithdrawal => Number < 0;
-
-    internal PartitionMove RemovalPhase(NodeId from) => new(-Number, from, NodeId.None);
 }

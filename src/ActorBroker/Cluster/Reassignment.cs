@@ -12,16 +12,15 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
     /// <returns>Null if nothing is left to do, or the partition waits for an offline node.</returns>
     public static Reassignment? Of(ClusterImage image, PartitionImage partition)
     {
-        // Placed is the replica assignment that an operator requested, if any.
-        if (partition is { Placed: null, Move: null })
+        if (partition.MayBeBalanced)
         {
             return null;
         }
 
-        var (adding, removing, missing) = partition.Placed is { } placed ? RemainingSteps(image, partition, placed) : ([], [], 0);
+        var (adding, removing, missing) = partition.Placement == PlacementKind.Automatic ? ([], [], 0) : RemainingSteps(image, partition);
         if (partition.Move is { } move)
         {
-            missing -= move.To != NodeId.None && missing > 0 ? 1 : 0;
+            missing -= move.HasTarget && missing > 0 ? 1 : 0;
             Include(adding, move.To);
             Include(removing, move.From);
         }
@@ -29,23 +28,20 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
         return adding.Count + removing.Count + missing == 0 ? null : new Reassignment(adding, removing, missing);
     }
 
-    private static (List<NodeId> Adding, List<NodeId> Removing, int Missing) RemainingSteps(
-        ClusterImage image, PartitionImage partition, NodeId[] placed)
+    private static (List<NodeId> Adding, List<NodeId> Removing, int Missing) RemainingSteps(ClusterImage image, PartitionImage partition)
     {
-        var isAnywhere = placed[0] == NodeId.None;
-        List<NodeId> adding = isAnywhere
-            ? []
-            : [.. placed.Where(node => !partition.Replicas.Contains(node) && StatusOf(image, node) == NodeStatus.Online)];
-        var tooMany = Math.Max(0, partition.Replicas.Length + adding.Count - placed.Length);
+        var (pinned, wanted) = (partition.PinnedReplicas ?? [], partition.TargetReplicaCount);
+        List<NodeId> adding = [.. pinned.Where(node => !partition.Replicas.Contains(node) && StatusOf(image, node) == NodeStatus.Online)];
+        var tooMany = Math.Max(0, partition.Replicas.Length + adding.Count - wanted);
         // Remove the least useful replicas first, and the preferred leader last.
-        List<NodeId> removing = [.. partition.Replicas.Reverse().Where(node => !placed.Contains(node))
+        List<NodeId> removing = [.. partition.Replicas.Reverse().Where(node => !pinned.Contains(node))
             .OrderByDescending(node => node == partition.Move?.From).ThenByDescending(node => StatusOf(image, node))
             .ThenBy(node => image.IsInSync(partition, node)).ThenBy(node => node == partition.Leader).Take(tooMany)];
 
         // Any node may replace an assigned node that is decommissioned or drained. A node that is only offline is waited for.
-        var unfilled = isAnywhere ? placed.Length : placed.Count(node => !partition.Replicas.Contains(node)
+        var unfilled = partition.Placement == PlacementKind.CountOnly ? wanted : pinned.Count(node => !partition.Replicas.Contains(node)
             && image.Nodes.GetValueOrDefault(node) is null or { IsDecommissioned: true } or { IsDrained: true });
-        return (adding, removing, Math.Clamp(placed.Length - partition.Replicas.Length - adding.Count, 0, unfilled));
+        return (adding, removing, Math.Clamp(wanted - partition.Replicas.Length - adding.Count, 0, unfilled));
     }
 
     private static NodeStatus StatusOf(ClusterImage image, NodeId node) =>

@@ -44,11 +44,10 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         MovesStarted when all[^1] is PartitionsBalanced => [],    // recorded with the measurements that caused them
         MovesStarted started => started.Moves.SelectMany(OfReassignmentStart),
         PartitionsBalanced balanced => balanced.Partitions.SelectMany(each => OfLoadStep(each, (all[0] as MovesStarted)?.Moves ?? [])),
-        // A withdrawal is the last phase of a reassignment, in which the Raft group removes a member.
         MoveFinished finished
-            when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
+            when Find(finished.TopicId, finished.Partition) is (var name, { Move: { Kind: not MoveKind.Cleanup } move } partition) =>
             [OfReassignment(
-                $"the cluster finished {DescribeReassignment(move.From, move.To)}", move.To == NodeId.None
+                $"the cluster finished {DescribeReassignment(move.From, move.To)}", move.Kind == MoveKind.Remove
                     ? "the other replicas have agreed"
                     : $"node {move.To} has caught up", name, partition, move.From, move.To)],
         NodeStarted { IsEmpty: true } started => OfLostLogs(new NodeId(started.Node), image.Topics.Values.SelectMany(
@@ -180,10 +179,9 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             _ when from == to => $"node {from} has lost its data",
             { IsDecommissioned: true } => $"node {from} is decommissioned",
             { IsDrained: true } => $"node {from} is drained",
-            // Placed is the replica assignment that an operator requested, if any.
-            _ when Reassignment.Of(image, partition) is not null => partition.Placed is [var first, ..] placed && first != NodeId.None
+            _ when Reassignment.Of(image, partition) is not null => partition.PinnedReplicas is { } placed
                 ? $"an operator assigned the replicas to {MessageFormat.Nodes(placed)}"
-                : $"the target is {MessageFormat.Count(partition.Placed?.Length ?? 0, "replica")}",
+                : $"the target is {MessageFormat.Count(partition.TargetReplicaCount, "replica")}",
             { IsOnline: false } => $"node {from} has been offline for too long (broker.cluster.replace-delay)",
             null => "internal topics follow the default replication factor",
             _ => $"node {from} holds more replicas than node {to}",

@@ -100,8 +100,7 @@ internal static class BrokerRole
                 .Select(topic => new TopicSummary(topic.Name, [.. topic.Partitions.Select(
                 partition => new PartitionSummary(
                     partition.Number, image.LeaderOf(partition).Value, partition.Epoch.Value,
-                    // A move is a partition reassignment in progress.
-                    [.. partition.Replicas.Select(node => node.Value)], partition.Move is not null))]))]);
+                    [.. partition.Replicas.Select(node => node.Value)], partition.IsReassigning))]))]);
     }
 
     private static string[] MembersOf(BrokerNode node)

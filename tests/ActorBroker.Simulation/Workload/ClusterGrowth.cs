@@ -162,7 +162,7 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
     }
 
     // Move is the reassignment in progress.
-    private static bool IsStable(PartitionImage partition) => partition is { Move: null, OutOfSync: null };
+    private static bool IsStable(PartitionImage partition) => partition is { IsReassigning: false, OutOfSync: null };
 
     private Task AwaitStableAsync()
     {

@@ -154,7 +154,6 @@ internal sealed class DataLosses(
     /// <summary>After a decommission, a partition has a full ISR of two until its third replica is added.</summary>
     private bool HasFullIsrs(Node node) => node.Metadata.Current is { Version: > 0 } image
         && image.Topics.Values.SelectMany(topic => topic.Partitions).All(partition =>
-            // A move is a partition reassignment in progress.
-            image.LeaderOf(partition) != NodeId.None && (!MayLoseFolder || partition is { Move: null, Replicas.Length: >= 3 })
+            image.LeaderOf(partition) != NodeId.None && (!MayLoseFolder || partition is { IsReassigning: false, Replicas.Length: >= 3 })
             && partition.Replicas.All(replica => image.IsInSync(partition, replica)));
 }

@@ -23,8 +23,7 @@ internal sealed class DiskDamage(VirtualWorld world, IReadOnlyList<Node> nodes, 
     /// <summary>Damages batches that every other replica has intact.</summary>
     public void HitRecords(Node node)
     {
-        // A move is a partition reassignment in progress.
-        if (PickReplica(node) is not var (name, partition) || partition is not { Move: null, Replicas.Length: > 1 })
+        if (PickReplica(node) is not var (name, partition) || partition is not { IsReassigning: false, Replicas.Length: > 1 })
         {
             return;
         }

@@ -193,7 +193,7 @@ internal sealed class LostRecords(int seed, int nodeCount, Trace trace)
     }
 
     private bool IsStable() => Image.Topics.Values.SelectMany(topic => topic.Partitions).All(partition =>
-        partition is { Move: null, OutOfSync: null } && Reassignment.Of(Image, partition) is null
+        partition is { IsReassigning: false, OutOfSync: null } && Reassignment.Of(Image, partition) is null
         && Image.LeaderOf(partition) != NodeId.None);
 
     private async Task ExpectAsync(string condition, Func<bool> holds)

@@ -69,9 +69,8 @@ internal sealed class MissedChanges(int seed, int nodeCount, Trace trace)
         {
             await Client.Admin.MovePartitionsAsync([new(Topic, 0), new(Topic, 1)], to);
 
-            // A move is a partition reassignment in progress.
             await ExpectAsync($"the partitions are on nodes {string.Join(", ", to)}", () =>
-                Image.Topic(Topic)?.Partitions.All(each => each.Move is null && each.Replicas.ToHashSet().SetEquals(to)) == true);
+                Image.Topic(Topic)?.Partitions.All(each => !each.IsReassigning && each.Replicas.ToHashSet().SetEquals(to)) == true);
         }
     }
 

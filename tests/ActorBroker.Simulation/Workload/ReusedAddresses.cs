@@ -180,8 +180,7 @@ internal sealed class ReusedAddresses(int seed, int nodeCount, Trace trace) : Cl
             {
                 var name = new TopicPartition(Topic, partition.Number);
 
-                // A move is a partition reassignment in progress.
-                if (partition.Move is not null || partition.Replicas.Count(replica => image.IsInSync(partition, replica)) != 3
+                if (partition.IsReassigning || partition.Replicas.Count(replica => image.IsInSync(partition, replica)) != 3
                     || _running.Find(node => node.Id == partition.Leader)?.Directory.FindLeader(name) is null)
                 {
                     yield return $"{name} lacks its leader or a replica in the metadata of node {id}";

@@ -60,7 +60,7 @@ internal sealed class UnevenDisks(int seed, int nodeCount, Trace trace)
     {
         await Client.Admin.DrainNodeAsync(node.Id);
 
-        if (!await WithinAsync(TimeSpan.FromMinutes(1), () => Partitions.All(each => each.Move is null && !each.Involves(node.Id))))
+        if (!await WithinAsync(TimeSpan.FromMinutes(1), () => Partitions.All(each => !each.IsReassigning && !each.Involves(node.Id))))
         {
             Report($"the drained node {node.Id} still has replicas");
         }

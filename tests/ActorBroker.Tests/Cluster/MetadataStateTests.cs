@@ -59,8 +59,7 @@ public sealed class MetadataStateTests
                     image.Topics.Values, topic =>
                         Assert.Equal(Enumerable.Range(0, topic.Partitions.Length), topic.Partitions.Select(partition => partition.Number)));
 
-                // A move is a partition reassignment in progress. A withdrawal is its last phase, in which the Raft group removes a member.
-                Assert.All(image.Partitions().Where(partition => partition.Move is not null), partition => Assert.True(
+                Assert.All(image.Partitions().Where(partition => partition.IsReassigning), partition => Assert.True(
                     partition.Move!.IsWithdrawal
                         ? partition.Move.From != NodeId.None && partition.Move.To == NodeId.None
                         : partition.Replicas.Contains(partition.Move.From) == (partition.Move.From != NodeId.None)

@@ -32,7 +32,6 @@ internal static class MetadataText
 
             foreach (var partition in topic.Partitions)
             {
-                // A move is a partition reassignment in progress.
                 text.Append(' ').Append(partition.Number).Append('[').AppendJoin(',', partition.Replicas).Append("] ")
                     .Append(partition.Leader).Append('@').Append(partition.Epoch).Append(' ').Append(partition.Move).Append(" placed ")
                     .AppendJoin(',', partition.Placed ?? [])

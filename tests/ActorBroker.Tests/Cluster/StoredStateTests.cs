@@ -60,7 +60,6 @@ public sealed class StoredStateTests
 
         Assert.Equal(
             ("2", 2, 1, 1),
-            // A move is a partition reassignment in progress.
             (string.Join(',', partition.Replicas), partition.Leader.Value, partition.Move!.To.Value, partition.Placed!.Single().Value));
     }
 

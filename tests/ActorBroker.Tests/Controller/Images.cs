@@ -47,7 +47,6 @@ internal static class Images
     public static PartitionImage Partition(int number, params int[] replicas) =>
         new(number, [.. replicas.Select(id => new NodeId(id))], new NodeId(replicas[0]), new LeaderEpoch(0));
 
-    // A move is a partition reassignment in progress.
     public static PartitionImage Moving(this PartitionImage partition, int to) =>
         partition with { Move = new PartitionMove(1, partition.Replicas[0], new NodeId(to)) };
 

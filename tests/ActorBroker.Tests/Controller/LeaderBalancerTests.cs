@@ -33,7 +33,6 @@ public sealed class LeaderBalancerTests
         var partition = Images.Partition(0, 1, 2, 3);
         var image = Images.OfNodes(3).WithTopic(
             "orders",
-            // Placed is the replica assignment that an operator requested, if any.
             partition with { Placed = [.. partition.Replicas] },
             partition with { Number = 1, OutOfSync = [new NodeId(2)] },
             partition with { Number = 2, Move = new PartitionMove(1, new NodeId(1), new NodeId(4)) });

@@ -93,7 +93,7 @@ internal sealed class LoadedCluster
     /// <summary>Also lets the preferred leaders lead.</summary>
     private void FinishMoves()
     {
-        while (Array.Find(Partitions, each => each.Move is not null) is { Move: { } move } partition)
+        while (Array.Find(Partitions, each => each.IsReassigning) is { Move: { } move } partition)
         {
             State = State.Apply(
                 new MoveFinished(Image.Topics[Topic].Id, partition.Number, move.Number, partition.Epoch.Value, partition.Leader.Value));

@@ -45,7 +45,7 @@ public sealed class ReassignmentManagerTests
 
         for (var round = 0; round < 10; round++)
         {
-            foreach (var partition in _leadership.Committed.Topics["orders"].Partitions.Where(partition => partition.Move is not null))
+            foreach (var partition in _leadership.Committed.Topics["orders"].Partitions.Where(partition => partition.IsReassigning))
             {
                 Ready(topic, partition.Number);
             }
@@ -307,7 +307,7 @@ public sealed class ReassignmentManagerTests
             _leadership.Commit();
             foreach (var topic in _leadership.Committed.Topics.Values)
             {
-                foreach (var partition in topic.Partitions.Where(partition => partition.Move is not null))
+                foreach (var partition in topic.Partitions.Where(partition => partition.IsReassigning))
                 {
                     Ready(topic.Id, partition.Number);
                 }
@@ -336,7 +336,7 @@ public sealed class ReassignmentManagerTests
     }
 
     private IEnumerable<PartitionMove> Moving() =>
-        _leadership.Committed.Partitions().Where(partition => partition.Move is not null).Select(partition => partition.Move!);
+        _leadership.Committed.Partitions().Where(partition => partition.IsReassigning).Select(partition => partition.Move!);
 
     private int OngoingCount() => Moving().Count();
 }

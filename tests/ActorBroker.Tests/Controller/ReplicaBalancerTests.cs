@@ -42,7 +42,6 @@ public sealed class ReplicaBalancerTests
     {
         var image = Images.OfNodes(3).WithPlacedTopic("orders", 8, 3).With(Images.Node(4));
 
-        // Placed is the replica assignment that an operator requested, if any.
         var pinned = image.WithTopic(
             "orders", [.. image.Partitions().Select(partition => partition with { Placed = [.. partition.Replicas] })]);
 

@@ -61,13 +61,12 @@ public sealed class ReplicaReassignmentTests
 
         for (var round = 0; round < 30; round++)
         {
-            Assert.InRange(_leadership.Committed.Partitions().Count(partition => partition.Move is not null), 0, 4);
+            Assert.InRange(_leadership.Committed.Partitions().Count(partition => partition.IsReassigning), 0, 4);
             Finish();
         }
 
         Assert.All(
             _leadership.Committed.Partitions(),
-            // Placed is the replica assignment that an operator requested, if any.
             partition => Assert.Equal((factor, true), (partition.Replicas.Length, partition.Placed is null)));
         if (factor == 3)
         {
@@ -386,7 +385,7 @@ public sealed class ReplicaReassignmentTests
         _leadership.Commit();
         foreach (var topic in _leadership.Committed.Topics.Values)
         {
-            foreach (var partition in topic.Partitions.Where(partition => partition.Move is not null))
+            foreach (var partition in topic.Partitions.Where(partition => partition.IsReassigning))
             {
                 var move = partition.Move!;
                 var leader = partition.Leader != move.From
@@ -404,7 +403,7 @@ public sealed class ReplicaReassignmentTests
     {
         for (var end = _leadership.Now + time; _leadership.Now < end;)
         {
-            Assert.InRange(_leadership.Committed.Partitions().Count(partition => partition.Move is not null), 0, 2);    // per-node limit
+            Assert.InRange(_leadership.Committed.Partitions().Count(partition => partition.IsReassigning), 0, 2);    // per-node limit
             Finish();
         }
     }

@@ -30,7 +30,6 @@ public sealed class FolderSweepTests : IDisposable
         [
             new(0, [Self], Self, new LeaderEpoch(1)),
             new(1, [new NodeId(2)], new NodeId(2), new LeaderEpoch(2)),
-            // A move is a partition reassignment in progress.
             new(2, [new NodeId(2)], new NodeId(2), new LeaderEpoch(2), new PartitionMove(4, new NodeId(2), Self)),
             new(3, [new NodeId(2)], new NodeId(2), new LeaderEpoch(2)),
         ];

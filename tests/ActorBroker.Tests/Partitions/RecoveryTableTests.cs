@@ -72,7 +72,7 @@ public sealed class RecoveryTableTests
     }
 
     private static ReplicaAssignment RemovalOf(NodeId node, NodeId last) =>
-        new(new LeaderEpoch(5), new PartitionMove(7, new NodeId(3), Self).RemovalPhase(node)) { Replicas = [new(1), new(2), last] };
+        new(new LeaderEpoch(5), new PartitionMove(7, new NodeId(3), Self).CleanupOn(node)) { Replicas = [new(1), new(2), last] };
 
     private static int TrustIn(RecoveryCase found) => RecoveryTable.Decide(found) switch
     {

@@ -46,7 +46,6 @@ public sealed class AdminProtocolTests : KafkaKit
         Topic("t");
         var topic = Image.Topic("t")!;
 
-        // A move is a partition reassignment in progress.
         Image = Image.With(topic with { Partitions = [topic.Partitions[0] with { Move = new PartitionMove(1, new(1), new(2)) }] });
 
         var partition = (await AskAsync<DescribeTopicPartitionsResponse>(new DescribeTopicPartitionsRequest(), 0)).Topics[0].Partitions[0];

@@ -252,13 +252,17 @@ internal static class Balancer
     /// is placed manually or by load moves only if its node is drained or its assigned node is unknown.</summary>
     private static int IndexIfMovable(NodeTable nodes, PartitionImage partition)
     {
-        if (partition.Move is not null || partition.Replicas.Length != 1 || partition.Leader != partition.Replicas[0]) return -1;
+        if (partition.IsReassigning || partition.Replicas.Length != 1 || partition.Leader != partition.Replicas[0]) return -1;
         var index = nodes.IndexOf(partition.Leader);
         if (index < 0) return -1;
         var node = nodes.Nodes[index];
 
-        // Placed is the replica assignment that an operator requested, if any.
-        var isUnpinned = partition is { Placed: null, CountedOn: null } || (partition.Placed is [var only] && nodes.IndexOf(only) < 0);
+        var isUnpinned = partition.Placement switch
+        {
+            PlacementKind.Automatic => partition.CountedOn is null,
+            PlacementKind.CountOnly => partition.TargetReplicaCount == 1,
+            PlacementKind.Pinned => partition.PinnedReplicas is [var only] && nodes.IndexOf(only) < 0,
+        };
         return IsDrained(node) || (node.Status == NodeStatus.Online && isUnpinned) ? index : -1;
     }
 }

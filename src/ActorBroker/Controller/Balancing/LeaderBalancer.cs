@@ -51,10 +51,8 @@ internal static class LeaderBalancer
 
         return changes;
 
-        // Placed is the replica assignment that an operator requested, if any.
-        // A move is a partition reassignment in progress.
         bool MayChangeLeader(PartitionImage partition) =>
-            partition is { Move: null, Placed: null, CountedOn: null, OutOfSync: null, Replicas.Length: > 1 }
+            partition is { MayBeBalanced: true, CountedOn: null, OutOfSync: null, Replicas.Length: > 1 }
                 && image.LeaderOf(partition) != NodeId.None;
     }
 

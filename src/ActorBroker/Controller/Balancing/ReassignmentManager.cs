@@ -150,8 +150,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
 
         if (target.Replicas.IsEmpty)
         {
-            // Placed is the replica assignment that an operator requested, if any.
-            if (partition is { Move: null, Placed: null })
+            if (partition is { IsReassigning: false, Placement: PlacementKind.Automatic })
             {
                 return new MoveRefusal(ControllerError.NoMoveUnderWay, $"{name} has no reassignment in progress and no manual placement.");
             }
@@ -185,7 +184,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     /// those in the ISR.</summary>
     private ImmutableArray<NodeId> ResizePlacement(PartitionImage partition, ImmutableArray<NodeId> wanted)
     {
-        if (!IsCountOnly(wanted) || partition.Placed is not { } placed || IsCountOnly([.. placed]))
+        if (!IsCountOnly(wanted) || partition.PinnedReplicas is not { } placed)
         {
             return wanted;
         }
@@ -209,7 +208,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         : null;
 
     private static bool IsPartOf(PartitionMove move, ImmutableArray<NodeId> wanted) =>
-        !IsCountOnly(wanted) && (move.To == NodeId.None || wanted.Contains(move.To)) && !wanted.Contains(move.From);
+        !IsCountOnly(wanted) && (!move.HasTarget || wanted.Contains(move.To)) && !wanted.Contains(move.From);
 
     /// <summary>Starts the next reassignments, up to the concurrency limits.</summary>
     private void Plan()
@@ -285,7 +284,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         PlacedPartition[] awaited = [.. planned
             .Where(
                 move => move.To == NodeId.None && image.Nodes.GetValueOrDefault(move.From)?.IsDecommissioned == true
-                    && image.Partition(move.Partition)!.Placed is null)
+                    && image.Partition(move.Partition)!.Placement == PlacementKind.Automatic)
             .Select(move => new PlacedPartition(
                 image.Topics[move.Partition.Topic].Id, move.Partition.Partition, -1,
                 [.. image.Partition(move.Partition)!.Replicas.Select(_ => NodeId.None.Value)]))];
@@ -321,7 +320,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         {
             _scannedTopics = image.Topics;
             _inProgress = [.. image.Topics.Values.SelectMany(
-                topic => topic.Partitions.Where(partition => partition.Move is not null),
+                topic => topic.Partitions.Where(partition => partition.IsReassigning),
                 (topic, partition) => (topic.Id, partition.Number, partition.Move!))];
         }
 
@@ -330,7 +329,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         {
             present.Add(move.Number);
             _started.TryAdd(move.Number, leadership.Now);
-            if (move.To != NodeId.None && !image.IsOnline(move.To))
+            if (move.HasTarget && !image.IsOnline(move.To))
             {
                 Cancel(topicId, partition, move, $"node {move.To} is offline");
             }
@@ -381,7 +380,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
 
     private void Cancel(Guid topicId, int partition, PartitionMove move, string reason)
     {
-        if (move.To == NodeId.None || !_ending.Add(move.Number))
+        if (!move.HasTarget || !_ending.Add(move.Number))
         {
             return;    // a removal cannot be cancelled
         }

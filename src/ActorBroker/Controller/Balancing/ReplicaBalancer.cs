@@ -69,8 +69,7 @@ internal sealed class ReplicaBalancer
 
             foreach (var partition in topic.Partitions)
             {
-                // Placed is the replica assignment that an operator requested, if any.
-                if (partition is { Move: null, Placed: null, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None
+                if (partition is { MayBeBalanced: true, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None
                     && (FindMissingRack(partition) ?? FindBalancingMove(partition, inTopic)) is var (from, to))
                 {
                     moves.Add(
@@ -92,7 +91,7 @@ internal sealed class ReplicaBalancer
 
     private bool LacksRack(PartitionImage partition)
     {
-        if (_racks < 2 || partition.Placed is not null)
+        if (_racks < 2 || partition.Placement != PlacementKind.Automatic)
         {
             return false;
         }

@@ -39,11 +39,11 @@ internal sealed class ReplicaPlanner(
         {
             if (partition.Move is { } move)
             {
-                HasInternalPartitionsToGrow |= IsInternal(topic) && move.From == NodeId.None;
+                HasInternalPartitionsToGrow |= IsInternal(topic) && move.Kind == MoveKind.Add;
                 if (partition.HasMajority(image.IsOnline))
                 {
                     freeSlots--;    // reassignments without a majority may wait indefinitely, and take no slot
-                    Count(move.From == NodeId.None ? partition.Leader : move.From);
+                    Count(move.Kind == MoveKind.Add ? partition.Leader : move.From);
                     Count(move.To);
                 }
             }
@@ -71,7 +71,7 @@ internal sealed class ReplicaPlanner(
 
     private void PlanOne(TopicImage topic, PartitionImage partition, int freeSlots)
     {
-        if (partition.Move is not null || image.LeaderOf(partition) == NodeId.None)
+        if (partition.IsReassigning || image.LeaderOf(partition) == NodeId.None)
         {
             return;    // a membership change could not commit without a majority
         }
@@ -110,8 +110,7 @@ internal sealed class ReplicaPlanner(
 
     /// <summary>Internal topics grow automatically, because an operator who adds nodes would overlook them.</summary>
     private bool NeedsMoreReplicas(TopicImage topic, PartitionImage partition) =>
-        // Placed is the replica assignment that an operator requested, if any.
-        IsInternal(topic) && partition.Placed is null && partition.Replicas.Length < internalReplicas
+        IsInternal(topic) && partition.Placement == PlacementKind.Automatic && partition.Replicas.Length < internalReplicas
         && (mayStartGrowing || partition.Replicas.Length > 1);
 
     private void Add(PartitionImage partition, TopicPartition name)
@@ -159,7 +158,7 @@ internal sealed class ReplicaPlanner(
             to = Choose(partition, NodeId.None, _ => true) ?? NodeId.None;
         }
 
-        var isGrowing = to != NodeId.None && partition.Replicas.Length < partition.Placed!.Length;
+        var isGrowing = to != NodeId.None && partition.Replicas.Length < partition.TargetReplicaCount;
         var from = remaining.Removing.Count == 0 || isGrowing ? NodeId.None : remaining.Removing[0];
         return from == to || (to == NodeId.None && IsNeededForMajority(partition, from)) ? null : (from, to);
     }

@@ -129,8 +129,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        // The current or target replica count of the existing partitions.
-        var factor = topic.Partitions[0] is { Placed: { } placed } ? placed.Length : topic.Partitions[0].Replicas.Length;
+        var factor = topic.Partitions[0].TargetReplicaCount;
         if (command.Assignment.Length > 0
             && (command.Assignment.Length != added || ValidateAssignment(command.Assignment, factor) is not null))
         {

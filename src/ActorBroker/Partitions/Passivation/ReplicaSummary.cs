@@ -57,7 +57,6 @@ internal sealed record ReplicaSummary(
 
     /// <summary>Whether the whole log is committed, and the group's voters are the assigned replicas.</summary>
     public bool IsStable(ReplicaAssignment assigned) =>
-        // A move is a partition reassignment in progress.
         Hard is { PendingReset: null, Power.MayLackTail: false } && Hard.CommitHint == EndIndex && assigned.Move is null
         && Hard.Memberships[^1].Membership is { Learners.IsEmpty: true, Voters: var voters } && voters.Length == assigned.Replicas.Length
         && voters.All(voter => assigned.Replicas.Contains(new NodeId(voter.Node)));

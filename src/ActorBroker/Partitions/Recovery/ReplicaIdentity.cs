@@ -1,3 +1,4 @@
+using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
@@ -63,7 +64,7 @@ internal sealed record ReplicaIdentity(Origin Origin, HardState? State, int Inca
 
     /// <summary>Whether the last phase of a reassignment removes this node, which may never have had the log, or has deleted it.</summary>
     public static bool IsLeaving(ReplicaAssignment assigned, NodeId self) =>
-        assigned.Move is { IsWithdrawal: true } && !assigned.Replicas.Contains(self);
+        assigned.Move is { Kind: MoveKind.Cleanup } && !assigned.Replicas.Contains(self);
 
     /// <summary>The state for <see cref="RecoveryVerdict.Unsure"/>.</summary>
     public HardState Distrusted(DateTimeOffset now) => IsStored ? State!.WithoutLog() : State! with

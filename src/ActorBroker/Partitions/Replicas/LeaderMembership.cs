@@ -30,7 +30,7 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
     private NodeRanks Ranks => PartitionContext.Storage.Ranks;
 
     /// <summary>The node whose replica a reassignment is removing.</summary>
-    private NodeId Leaving => Assignment.Move is { } move && move.To == NodeId.None ? move.From : NodeId.None;
+    private NodeId Leaving => Assignment.Move is { HasTarget: false } move ? move.From : NodeId.None;
 
     /// <summary>Continues with the ISR that this leader had while it was passivated.</summary>
     public void Resume(SuspendedRole role) => InSync.Resume(role.OutOfSync, role.Confirmed, role.ConfirmedIn);
@@ -107,7 +107,7 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
     /// <summary>The target joins the ISR when its reassignment ends, so by then it must have shown that it holds every committed
     /// record.</summary>
     private bool IsTargetCaughtUp(PartitionMove move) =>
-        move.To == NodeId.None || move.To == PartitionContext.Node || InSync.Confirmations.IsConfirmed(MembershipPlanner.IdOf(move));
+        !move.HasTarget || move.To == PartitionContext.Node || InSync.Confirmations.IsConfirmed(MembershipPlanner.IdOf(move));
 
     /// <summary>Takes one step towards the membership in the metadata. A step is repeated on each tick until it has taken effect.</summary>
     private void AdvanceReassignment()

@@ -37,14 +37,13 @@ internal static class MembershipPlanner
             return (StepKind.Nothing, default);
         }
 
-        // A withdrawal is the last phase of a reassignment, in which the Raft group removes a member.
-        return move.To != NodeId.None
+        return move.HasTarget
             ? AddMember(members, IdOf(move))
-            : RemoveMember(members, self, move, isReplaced: move.IsWithdrawal && replicas.Contains(move.From));
+            : RemoveMember(members, self, move, isReplaced: move.Kind == MoveKind.Cleanup && replicas.Contains(move.From));
     }
 
     /// <summary>The replica that a reassignment adds.</summary>
-    public static ReplicaId IdOf(PartitionMove move) => new(move.To.Value, checked((int)move.Number));
+    public static ReplicaId IdOf(PartitionMove move) => new(move.To.Value, checked((int)move.Incarnation));
 
     private static (StepKind, MembershipChange) AddMember(Raft.Membership members, ReplicaId added) =>
         members.IsVoter(added) ? (StepKind.Done, default)
@@ -56,7 +55,7 @@ internal static class MembershipPlanner
     private static (StepKind, MembershipChange) RemoveMember(Raft.Membership members, ReplicaId self, PartitionMove move, bool isReplaced)
     {
         var onNode = members.Voters.Concat(members.Learners)
-            .Where(member => member.Node == move.From.Value && member.Incarnation <= Math.Abs(move.Number))
+            .Where(member => member.Node == move.From.Value && member.Incarnation <= move.Incarnation)
             .OrderBy(member => member.Incarnation).ToArray();
         var leaving = isReplaced ? onNode.Where(member => member != onNode.LastOrDefault(members.IsVoter)).ToArray() : onNode;
         return leaving.Length == 0 ? (StepKind.Done, default)

@@ -81,8 +81,8 @@ internal sealed class ClusterLoad
             : _nodes.GetValueOrDefault(image.Leader);
         partition.Leader?.Traffic += partition.Traffic;
 
-        // Placed is the replica assignment that an operator requested. Moving an internal partition would interrupt its coordinator.
-        partition.IsMovable = image is { Placed: null, Move: null, OutOfSync: null } && !partition.Topic.IsInternal
+        // Moving an internal partition would interrupt its coordinator.
+        partition.IsMovable = image is { MayBeBalanced: true, OutOfSync: null } && !partition.Topic.IsInternal
             && _image.LeaderOf(image) != NodeId.None && partition.Replicas.Length == image.Replicas.Length;
     }
 }

@@ -143,7 +143,7 @@ internal sealed class LoadBalancer(IMetadataLeader leadership, Predicate<TopicPa
         if (_scannedTopics != Image.Topics)
         {
             _scannedTopics = Image.Topics;
-            _moving = Image.Topics.Values.Sum(topic => topic.Partitions.Count(partition => partition.Move is not null));
+            _moving = Image.Topics.Values.Sum(topic => topic.Partitions.Count(partition => partition.IsReassigning));
         }
 
         return _moving == 0 ? null

@@ -98,7 +98,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
                 return (ErrorCode.UnknownTopicOrPartition, $"There is no partition {name}.");
             }
 
-            var factor = partition.Placed?.Length ?? partition.Replicas.Length;
+            var factor = partition.TargetReplicaCount;
             return factor == wanted ? null : (ErrorCode.InvalidReplicationFactor,
                 $"{name}: the replication factor would change from {factor} to {wanted}; keep it, or allow the change in the request");
         }
