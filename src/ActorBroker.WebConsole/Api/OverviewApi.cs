@@ -96,7 +96,6 @@ internal static class OverviewApi
         if (node.State == NodeState.Offline) yield return new(Severity.Error, $"Node {node.Id} is offline.", []);
         if (node.State == NodeState.Silent) yield return new(Severity.Error, $"Node {node.Id} does not respond.", []);
 
-        // A fenced partition is one that is offline after a storage error.
         if (node.Fenced > 0)
         {
             yield return new(

@@ -76,7 +76,7 @@ internal sealed record PartitionPlace(
         NumberOf(image.LeaderOf(partition)),
         [.. partition.Replicas.Select(node => node.Value)],
         [.. partition.Replicas.Where(node => image.IsInSync(partition, node)).Select(node => node.Value)],
-        NumberOf(partition.Move?.To));    // A move is a partition reassignment in progress.
+        NumberOf(partition.Move?.To));
 
     public static int? NumberOf(NodeId? node) => node == NodeId.None ? null : node?.Value;
 }
