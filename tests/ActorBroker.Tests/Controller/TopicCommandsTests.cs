@@ -227,6 +227,25 @@ public sealed class TopicCommandsTests
         Assert.All(_leadership.OneReply<TopicReady>().Topic.Partitions, partition => Assert.Equal(expected, partition.Replicas.Length));
     }
 
+    [Theory]
+    [InlineData("retention.ms", "1000", true)]
+    [InlineData("key.index", "false", false)]
+    public void Replacing_all_settings_turns_the_key_index_off_only_by_name(string name, string value, bool staysOn)
+    {
+        _leadership.Given(new ClusterUpgraded(ClusterFeature.KeyIndex.Version));
+        _leadership.GivenReplicatedTopic("orders", 2, 1, 2);
+        _leadership.Given(new TopicConfigured("orders", new() { ["key.index"] = "true", ["key.partitioner"] = "crc32" }));
+
+        _topics.Configure(
+            new ConfigureTopic(Id, "orders", [new(name, SettingOperation.Set, value)], IsWhole: true, ValidateOnly: false),
+            FakeMetadataLeader.Sender);
+        _leadership.Commit();
+
+        var configs = _leadership.OneReply<TopicReady>().Topic.Configs;
+        Assert.Equal((value, staysOn), (configs[name], KeySettings.IsIndexedIn(configs)));
+        Assert.Equal(staysOn ? "crc32" : null, KeySettings.PartitionerIn(configs));
+    }
+
     [Fact]
     public void New_partitions_have_as_many_replicas_as_the_old_ones()
     {
