@@ -42,7 +42,7 @@ internal sealed class PartitionsNode : IAsyncDisposable
     /// <param name="peers">The routes to replicas on other nodes.</param> <param name="boot">The machine's boot id, see
     /// <see cref="Log.Files.ILogFiles.Boot"/>.</param> <param name="time">Null: the real clock.</param>
     public static async Task<PartitionsNode> StartAsync(
-        int id, string folder, Func<NodeId, NodeThrottle?> throttles, IReplicaPeers peers, int boot = 0, AutoAdvancingTime? time = null,
+        int id, string folder, Func<NodeId, NodeThrottle?> throttles, IReplicaPeers peers, int? boot = 0, AutoAdvancingTime? time = null,
         IObjectStore? bucket = null, params string[] settings)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions
@@ -51,7 +51,7 @@ internal sealed class PartitionsNode : IAsyncDisposable
         });
         var read = BrokerSettings.Read(config);
         var system = time?.CreateSystem($"node{id}", config) ?? ActorSystem.Create($"node{id}", config);
-        var files = new FailingFiles { Boot = $"boot {boot}" };
+        var files = new FailingFiles { Boot = boot is null ? null : $"boot {boot}" };
         var clock = time?.Clock ?? TimeProvider.System;
         var storage = new NodeStorage(files, folder, clock) { Bucket = new(read.ObjectStore, files, folder, clock, bucket) };
         NodeStorage.Register(system, storage);

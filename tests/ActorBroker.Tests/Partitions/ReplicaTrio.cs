@@ -49,6 +49,9 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     /// <summary>Sees each Raft message that is delivered, and may change its records.</summary>
     public Action<ReplicaEnvelope>? Delivering { get; set; }
 
+    /// <summary>False for nodes that start as they do outside Linux.</summary>
+    public bool HasBootIds { get; set; } = true;
+
     /// <summary>The replication throttle of each node.</summary>
     public Func<NodeId, NodeThrottle?> ThrottleOf { get; set; } = _ => null;
 
@@ -91,7 +94,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     {
         var node = await PartitionsNode.StartAsync(
             id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id),
-            _boots.GetValueOrDefault(id), _time,
+            HasBootIds ? _boots.GetValueOrDefault(id) : null, _time,
             Bucket, _settings);
         _nodes[id] = node;
         node.OnEvent = seen =>

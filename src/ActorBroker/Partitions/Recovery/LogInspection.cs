@@ -31,9 +31,9 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
     /// <summary>A folder that was emptied counts as missing, because nothing in it tells what the log had.</summary>
     public bool HasFiles => Files.FolderExists(Context.Folder) && Files.ListFiles(Context.Folder).Count > 0;
 
-    /// <summary>Whether unflushed writes are known to have been interrupted. Without boot IDs, that is only suspected.</summary>
+    /// <summary>Whether unflushed writes were interrupted. On a system without boot IDs, any crash may have been a power failure.</summary>
     public bool WasInterrupted => Log is { Recovery: { WasClean: false } report } && AcknowledgedUnflushed
-        && (report.HadFailedFlush || (stored?.Boot is not null && MayHaveRebooted));
+        && (report.HadFailedFlush || Files.Boot is null || (stored?.Boot is not null && MayHaveRebooted));
 
     /// <summary>The log is judged by the flush policy under which it was written. Until the journal has that, the current one is all
     /// that is known.</summary>

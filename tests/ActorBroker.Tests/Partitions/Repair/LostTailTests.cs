@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Partitions.Repair;
@@ -78,6 +79,23 @@ public class LostTailTests
         Assert.Equal(Offset.Zero, (await OpenDamageAsync(trio, 1)).From);
         Assert.Equal(0, await trio.StoreAsync(1, "new"));
         await AssertAlarmLastsUntilAcceptedAsync(trio, 1, Offset.Zero);
+    }
+
+    [Fact]
+    public async Task Without_boot_ids_a_crash_raises_the_alarm_of_a_power_failure_and_a_clean_stop_does_not()
+    {
+        await using var trio = await StartAsync([1]);
+        trio.HasBootIds = false;
+        await RestartAsync(trio, 1, isClean: true);
+        await trio.LeaderAsync(above: 1, 1);
+        await trio.StoreAsync(1, "unflushed");
+        Assert.Empty(trio[1].Storage.Disposal.SetAside.Entries);
+
+        await RestartAsync(trio, 1, isClean: false);
+        await trio.LeaderAsync(above: 1, 1);
+        await trio.StoreAsync(1, "next");
+
+        Assert.Equal(SetAsideKind.Unflushed, Assert.Single(trio[1].Storage.Disposal.SetAside.Entries).Kind);
     }
 
     [Fact]
