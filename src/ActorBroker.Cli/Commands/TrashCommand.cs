@@ -47,7 +47,8 @@ internal static class TrashCommand
         {
             var (item, progress) = (await FindAsync(context, context.Get(entry)), new Progress(io));
             var target = context.Get(name) ?? item.Entry.Topic;
-            if (item.Entry.Kind is TrashNames.Rollback or TrashNames.UnknownObjects or TrashNames.PossibleLoss)
+            if (item.Entry.Kind is TrashNames.Rollback or TrashNames.UnknownObjects or TrashNames.PossibleLoss
+                or TrashNames.UncheckedRecords)
             {
                 throw new CliException($"an entry of the kind {item.Entry.Kind} cannot be restored: see docs/data-is-missing.md");
             }
@@ -82,7 +83,7 @@ internal static class TrashCommand
         var entry = new Argument<string?>("TOPIC") { Description = Entry().Description, Arity = ArgumentArity.ZeroOrOne };
         var kind = OptionFactory.Text("--kind", "Purge all entries of a kind that `trash list` shows.", "KIND").AcceptOnlyFromAmong(
             TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects,
-            TrashNames.PossibleLoss);
+            TrashNames.PossibleLoss, TrashNames.UncheckedRecords);
         return new Command("purge", "Destroy an entry for good, and end its alarm.") { entry, kind }.WithAction(io, async context =>
         {
             var items = (context.Get(entry), context.Get(kind)) switch
@@ -101,7 +102,8 @@ internal static class TrashCommand
     /// <summary>A name is never resolved by guessing: a topic that a client has created again may be in the trash too.</summary>
     private static async Task<TrashItem> FindAsync(CommandContext context, string name) =>
         Array.FindAll(await ReadAsync(context), item => item.Entry.EntryId == name
-            || (name.Length > 0 && item.Entry.Topic == name && item.Entry.Kind != TrashNames.Tail)) switch
+            || (name.Length > 0 && item.Entry.Topic == name
+                && item.Entry.Kind is not (TrashNames.Tail or TrashNames.UncheckedRecords))) switch
         {
             [var item] => item,
             [] => throw new CliException($"the trash has no topic or entry '{name}': see `{CommandLine.Name} trash list`"),

@@ -15,6 +15,9 @@ internal static class TrashNames
     /// <summary>The kind of an entry without data: a power failure may have taken a partition's last records.</summary>
     public const string PossibleLoss = "possible-loss";
 
+    /// <summary>The kind of an entry without data: a topic has stored records without checking their conditions or schemas.</summary>
+    public const string UncheckedRecords = "unchecked-records";
+
     /// <summary>The kinds of notices that are no entries.</summary>
     public const string SettingsDiffer = "settings-differ", RestoreUnfinished = "restore-unfinished";
 
