@@ -170,3 +170,15 @@ tests:
         exp_samples:
           - labels: '{alertname="BrokerDataSetAside"}'
             value: 1
+
+  # A node stores a condition unchecked.
+  - interval: 1m
+    input_series:
+      - series: 'actorbroker_unchecked_alarms{job="actorbroker", instance="one"}'
+        values: "0 1 1"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname="BrokerRecordsUnchecked", alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - labels: '{alertname="BrokerRecordsUnchecked"}'
+            value: 1

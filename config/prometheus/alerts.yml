@@ -101,6 +101,13 @@ groups:
           summary: "{{ $labels.instance }} has set data aside, or has gone back in time"
           description: "Topics may lack acknowledged records. `actorbroker trash list` names the cause."
 
+      - alert: BrokerRecordsUnchecked
+        expr: actorbroker_unchecked_alarms > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has stored records without checking their conditions or schemas"
+          description: "`actorbroker doctor` names the topic and the remedy."
+
       - alert: BrokerUpgradeNotFinalized
         expr: max by (job) (last_over_time(actorbroker_upgrade_pending[1h])) > 0
         for: 7d

@@ -105,9 +105,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         BrokerSettings settings, NodeStorage storage, IReadOnlyList<IClientListener> listeners, NodeImage node, NodeViews views,
         NodeEnvironment environment)
     {
-        (_settings, _process) = (settings, ProcessId.From(environment.NewId()));
         var (image, directory, faults, meter) = views;
-        (_image, _faults, _views) = (image, faults, views);
+        (_settings, _process, _image, _faults, _views) = (settings, ProcessId.From(environment.NewId()), image, faults, views);
         GuardData(storage);
         var events = _events = settings.KeepsEvents ? new EventRecorder(Self, settings.NodeId, storage.Clock) : null;
 
@@ -137,8 +136,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _transactions = Context.ActorOf(
             Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, groupCoordinators, transport)),
             "transactions");
-        var deadLetters = Context.ActorOf(
-            Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, environment.NewId, transport)), "dead-letters");
+        var trash = Context.ActorOf(TrashActor.Props(self, storage, image), "trash");
+        var deadLetters = Context.ActorOf(Props.Create(
+            () => new DeadLettersActor(self, defaults, metadata, served, environment.NewId, transport, trash)), "dead-letters");
         var shares = StartShares(new(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters, storage.Disposal));
         Context.ActorOf(Props.Create(() => new RetentionSchedulerActor(partitions, interval)), "janitor");
         StartDiskWatch(storage, settings.Space, events);
@@ -155,7 +155,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Shares = shares,
             Scrubber = StartScrubber(storage, peers),
             Scrubs = _scrubReadings,
-            Trash = Context.ActorOf(TrashActor.Props(self, storage, image), "trash"),
+            Trash = trash,
             BuiltInDefaults = settings.BuiltInTopicDefaults,
             DefaultReplicas = settings.DefaultReplicas,
             DefaultPartitions = settings.DefaultPartitions,
@@ -183,7 +183,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     }
 
     private NodeServices WithRecordChecks(NodeServices node, Func<Guid> newId) =>
-        node with { Validation = CreateValidation(node, newId), UncheckedConditions = new(_log, _events, node.Clock) };
+        node with { Validation = CreateValidation(node, newId), UncheckedConditions = new(_log, _events, node.Clock, node.Trash) };
 
     /// <summary>It reads the registry through the real routes, whatever faults a test injects for clients.</summary>
     private SchemaValidation CreateValidation(NodeServices node, Func<Guid> newId)

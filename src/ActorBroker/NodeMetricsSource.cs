@@ -8,6 +8,7 @@ using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Versions;
 using Akka.Actor;
 
@@ -152,7 +153,10 @@ internal sealed class NodeMetricsSource(
 
     public bool IsUpgradePending => published.Current.ClusterVersion < BrokerRelease.Current.Version;
 
-    public int TrashAlarms => Undo.TrashContents.OwnOf(node.Metadata, node.Node, node.Storage).Count(each => each.Kind != TrashNames.Tail);
+    public int TrashAlarms => Undo.TrashContents.OwnOf(node.Metadata, node.Node, node.Storage)
+        .Count(each => each.Kind is not (TrashNames.Tail or TrashNames.UncheckedRecords));
+
+    public int UncheckedAlarms => node.Storage.Disposal.SetAside.Entries.Count(each => each.Kind == SetAsideKind.Unchecked);
 
     public int? OpenFiles => (node.Storage.Files as DiskFiles)?.OpenFileCount;
 

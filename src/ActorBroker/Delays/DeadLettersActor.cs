@@ -4,6 +4,7 @@ using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -22,6 +23,7 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     private readonly PartitionDirectory _directory;
     private readonly Func<Guid> _newId;
     private readonly IActorRef _transport;
+    private readonly IActorRef _trash;
 
     /// <summary>The reply callbacks, by the ID of a local append or of a peer RPC.</summary>
     private readonly Dictionary<object, Action<string?>> _pending = [];
@@ -29,9 +31,11 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
 
     /// <param name="defaults">The node's topic defaults.</param>
     public DeadLettersActor(
-        NodeId node, TopicSettings defaults, IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId, IActorRef transport)
+        NodeId node, TopicSettings defaults, IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId, IActorRef transport,
+        IActorRef trash)
     {
         (_node, _defaults, _metadata, _directory, _newId, _transport) = (node, defaults, metadata, directory, newId, transport);
+        _trash = trash;
         Receive<WriteDeadLetters>(OnWrite);
         Receive<ForwardDeadLetters>(OnForward);
         Receive<DeadLettersForwarded>(passed => CompleteRequest(passed.CorrelationId, passed.Problem));
@@ -84,11 +88,24 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     {
         if (_directory.FindLeader(to) is { } leader)
         {
+            ReportIfValidated(to.Topic, leader.Settings.Validation);
             leader.Actor.Tell(new Append(Begin(new RequestId(++_appends, 0), reply), BatchLease.CopyOf(batch), Acks.All), Self);
         }
         else
         {
             reply($"{to} has no leader now");
+        }
+    }
+
+    /// <summary>Dead letters are not validated, because a refused one would hold up all that follow it.</summary>
+    private void ReportIfValidated(string topic, ValidationSettings validation)
+    {
+        if (validation is { IsOn: true, OnlyWarns: false })
+        {
+            _trash.Tell(new RecordsUnchecked(
+                topic,
+                $"topic {topic} rejects invalid records, but the broker moves dead letters there without validating them. Run "
+                    + $"`actorbroker schemas check {topic}`, and set its {ValidationNames.Action}=warn or turn its validation off"));
         }
     }
 

@@ -37,6 +37,8 @@ internal sealed class BrokerMeter : IDisposable
             "actorbroker.upgrade.pending", () => node.IsUpgradePending ? 1 : 0, "{upgrade}", "1 while an upgrade is not finalized.");
         _meter.CreateObservableGauge(
             "actorbroker.trash.alarms", () => node.TrashAlarms, "{entry}", "Data that was set aside, and rollbacks that were noticed.");
+        _meter.CreateObservableGauge(
+            "actorbroker.unchecked.alarms", () => node.UncheckedAlarms, "{entry}", "Alarms about unchecked conditions or dead letters.");
         RegisterCluster(node);
         RegisterResources(node);
     }

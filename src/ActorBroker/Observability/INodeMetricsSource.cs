@@ -71,6 +71,9 @@ internal interface INodeMetricsSource : IShareReadings
 
     /// <summary>The entries in the trash that wait for an operator.</summary>
     int TrashAlarms { get; }
+
+    /// <summary>The alarms about unchecked records. They are no <see cref="TrashAlarms"/>, because no data is missing.</summary>
+    int UncheckedAlarms { get; }
 }
 
 /// <param name="Led">The partitions that this node leads.</param>

@@ -33,16 +33,17 @@ internal sealed record EraseCopies(RequestId Id, Guid TopicId, TopicPartition Na
 /// <summary>Event: the metadata's entries have changed.</summary>
 internal sealed record TrashChanged : IDeadLetterSuppression;
 
-/// <summary>Does the disk work of the trash on the I/O dispatcher: reads for restores, erasures, and purges.</summary>
+/// <summary>Does the disk work of the trash on the I/O dispatcher: reads for restores, erasures, purges, and alarms.</summary>
 internal sealed class TrashActor : ReceiveActor, IWithTimers
 {
-    private const int ReadersMax = 100, ErasersMax = 10_000;
+    private const int ReadersMax = 100, ErasersMax = 10_000, UncheckedAlarmsMax = 100;
 
     private static readonly TimeSpan CollectDelay = TimeSpan.FromSeconds(1), CollectInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<(string Entry, int Partition), TrashedObjects> _objects = [];
     private readonly Dictionary<(Guid TopicId, int Partition, KeyHash Receipts), TrashEraser> _erasers = [];
+    private readonly HashSet<RecordsUnchecked> _unwrittenAlarms = [];
     private readonly NodeId _self;
     private readonly NodeStorage _storage;
     private readonly PublishedImage _image;
@@ -53,6 +54,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         (_self, _storage, _image, _reader) = (self, storage, image, new SegmentFileReader(storage.Files, storage.Disposal.Trash));
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
         Receive<EraseCopies>(request => Sender.Tell(Erase(request), ActorRefs.NoSender));
+        Receive<RecordsUnchecked>(Raise);
         Receive<CollectTick>(_ => Collect());
         Receive<TrashChanged>(_ =>
         {
@@ -100,8 +102,32 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     private void ForgetCached((Guid TopicId, int Number)? erased) => _storage.Bucket.Cache.Forget(
         name => RemoteObjects.PartitionOf(name) is var (topicId, number) && ((topicId, number) == erased || !Holds(topicId, number)));
 
+    private void Raise(RecordsUnchecked alarm)
+    {
+        var raised = Disposal.SetAside.Entries.FindAll(entry => entry.Kind == SetAsideKind.Unchecked);
+        if (raised.Count < UncheckedAlarmsMax && !raised.Exists(entry => entry.Reason == alarm.Finding) && !TryWrite(alarm))
+        {
+            _unwrittenAlarms.Add(alarm);
+        }
+    }
+
+    private bool TryWrite(RecordsUnchecked alarm)
+    {
+        try
+        {
+            Disposal.SetAside.Add(SetAsideKind.Unchecked, alarm.Topic, alarm.Finding);
+            return true;
+        }
+        catch (LogIOException cause)
+        {
+            _log.Warning("The alarm about unchecked records in topic {0} is not stored yet, will retry: {1}", alarm.Topic, cause.Message);
+            return false;
+        }
+    }
+
     private void Collect()
     {
+        _unwrittenAlarms.RemoveWhere(TryWrite);
         ForgetCached(erased: null);
         try
         {

@@ -33,11 +33,12 @@ internal static class TrashContents
                 SetAsideKind.Tail => TrashNames.Tail,
                 SetAsideKind.Rollback => TrashNames.Rollback,
                 SetAsideKind.Unflushed => TrashNames.PossibleLoss,
+                SetAsideKind.Unchecked => TrashNames.UncheckedRecords,
             },
             Topic = entry.Topic,
             AtMs = entry.AtMs,
             ExpiresAtMs = entry.Kind == SetAsideKind.Tail ? entry.AtMs + (long)storage.Disposal.TailRetention.TotalMilliseconds : 0,
-            Reason = entry.Kind is SetAsideKind.Rollback or SetAsideKind.Unflushed
+            Reason = entry.Kind is SetAsideKind.Rollback or SetAsideKind.Unflushed or SetAsideKind.Unchecked
                 ? entry.Reason
                 : $"node {self} has set aside {entry.Reason}",
         }),

@@ -20,7 +20,15 @@ internal enum SetAsideKind
 
     /// <summary>No data, but the finding that a partition has continued although records may be gone, usually unflushed ones.</summary>
     Unflushed,
+
+    /// <summary>No data, but the finding of a <see cref="RecordsUnchecked"/>.</summary>
+    Unchecked,
 }
+
+/// <summary>Event for the trash's actor, which raises a lasting alarm: a topic takes records without a check that their producer or its
+/// consumers may rely on.</summary>
+/// <param name="Finding">One line with the remedy. Equal findings share an alarm.</param>
+internal sealed record RecordsUnchecked(string Topic, string Finding);
 
 /// <param name="AtMs">Milliseconds since 1970. Unique on its node.</param>
 /// <param name="Topic">Empty if it concerns no single topic.</param>

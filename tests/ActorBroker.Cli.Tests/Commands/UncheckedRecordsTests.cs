@@ -1,0 +1,118 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Cli.Tests.Why;
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Cli.Tests.Commands;
+
+/// <summary>The alarm for records that a topic has stored without a check that their producer or the topic asks for.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class UncheckedRecordsTests : IAsyncLifetime
+{
+    /// <summary>Tells this node's metrics from those of other tests.</summary>
+    private const int NodeId = 83;
+
+    private const string Check = "unchecked-records";
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private BrokerNode _node = null!;
+
+    public async Task InitializeAsync() => _node = await BrokerNode.StartAsync(new BrokerNodeOptions
+    {
+        NodeId = NodeId,
+        DataFolder = _folder.FullName,
+        Set = ["akka.loglevel=OFF", "broker.cluster.trash-retention=1h"],
+    });
+
+    public async Task DisposeAsync()
+    {
+        await _node.StopAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Condition_for_a_topic_without_an_index_is_stored_with_a_lasting_alarm()
+    {
+        await RunAsync("topics create carts --partitions 1");
+
+        await ProduceAsync("carts", "expected-version");
+
+        await AssertAlarmLastsUntilPurgedAsync("carts", "key.index=true");
+    }
+
+    [Fact]
+    public async Task Dead_letter_for_a_validated_topic_is_stored_with_a_lasting_alarm()
+    {
+        await RunAsync("groups retry billing --delays 1s");
+        await RunAsync("groups retry plain --delays 1s");
+        await RunAsync("topics alter billing.dead-letters --config schema.validation.value=full");
+        await ProduceAsync("plain.retry", "retry.give-up");
+        await StoredAsync("plain.dead-letters");
+
+        await ProduceAsync("billing.retry", "retry.give-up");
+
+        await AssertAlarmLastsUntilPurgedAsync("billing.dead-letters", "schemas check billing.dead-letters");
+    }
+
+    [Fact]
+    public async Task Alarm_does_not_make_the_name_of_a_deleted_topic_ambiguous()
+    {
+        await RunAsync("topics create carts --partitions 1");
+        await ProduceAsync("carts", "expected-version");
+        await AlarmAsync();
+        await RunAsync("topics delete carts");
+
+        await RunAsync("trash purge carts");
+
+        await AlarmAsync();
+    }
+
+    private static int Gauge(string name)
+    {
+        var result = -1;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == name && instrument.Meter.Tags!.Any(tag => tag.Value is NodeId))
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<int>((_, value, _, _) => result = value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return result;
+    }
+
+    private async Task AssertAlarmLastsUntilPurgedAsync(string topic, string remedy)
+    {
+        await StoredAsync(topic);
+        await AlarmAsync();
+
+        await _node.StopAsync();
+        await InitializeAsync();
+
+        Assert.Contains(remedy, await AlarmAsync(), StringComparison.Ordinal);
+        Assert.Equal((1, 0), (Gauge("actorbroker.unchecked.alarms"), Gauge("actorbroker.trash.alarms")));
+        await RunAsync($"trash purge --kind {Check}");
+        Assert.DoesNotContain(Check, await DoctorAsync(), StringComparison.Ordinal);
+        Assert.Equal(0, Gauge("actorbroker.unchecked.alarms"));
+    }
+
+    private async Task ProduceAsync(string topic, string header)
+    {
+        using var admin = new BrokerAdmin(_node.Bootstrap);
+        var batch = new BatchWriter();
+        batch.Add(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "alice"u8, "tea"u8, [new(header, "7"u8.ToArray())]);
+        await new PartitionBatches(admin, new(topic, 0)).AppendAsync([batch.ToArray()]);
+    }
+
+    private Task StoredAsync(string topic) => Eventually.TrueAsync(async () => (await _node.ReadAsync(topic)).Count == 1);
+
+    private Task<string> AlarmAsync() => Eventually.GetAsync(DoctorAsync, found => found.Contains(Check, StringComparison.Ordinal));
+
+    private async Task<string> DoctorAsync() => (await _node.RunAsync("doctor --json")).Output;
+
+    private async Task RunAsync(string command) => (await _node.RunAsync(command)).Ok();
+}
