@@ -10,7 +10,8 @@ namespace ActorBroker.WebConsole.Api;
 internal sealed record TrashEntryView(
     string Id,
     string? Topic,
-    [property: Description("deleted, retention, set-aside, tail, rollback or unknown-objects.")] string Kind,
+    [property: Description("deleted, retention, set-aside, tail, rollback, unknown-objects, possible-loss or unchecked-records.")]
+    string Kind,
     DateTimeOffset? Since,
     [property: Description("Absent if it stays until it is purged.")] DateTimeOffset? Until,
     string? Reason);

@@ -5,7 +5,8 @@ import { moment, number } from './format.js';
 import { actionDialog, field, input } from './forms.js';
 import { badge, button, card, empty, filterField, heading, live, muted, pager, table } from './widgets.js';
 
-const tones = { 'set-aside': 'error', rollback: 'error', 'unknown-objects': 'warning' };
+const tones = { 'set-aside': 'error', rollback: 'error', 'unknown-objects': 'warning', 'possible-loss': 'warning', 'unchecked-records': 'warning' };
+const isOnlyAlarm = ({ kind }) => kind === 'possible-loss' || kind === 'unchecked-records';
 
 export const trashPage = view => [
   heading(view, 'Trash', { about: 'Deleted topics, what a shortened retention has removed, and data that nodes have set aside.' }),
@@ -17,7 +18,7 @@ export const trashPage = view => [
       { title: 'Kind', cell: ({ kind }) => badge(kind, tones[kind]) },
       { title: 'Since', cell: ({ since }) => since && moment(since) },
       { title: 'Kept until', cell: ({ until }) => until ? moment(until) : 'it is purged' },
-      { style: 'number', cell: entry => entry.topic && button('Restore', () => restore(view, entry), 'small', `Restore ${entry.topic}`) },
+      { style: 'number', cell: entry => entry.topic && !isOnlyAlarm(entry) && button('Restore', () => restore(view, entry), 'small', `Restore ${entry.topic}`) },
       { style: 'number', cell: entry => button('Purge', () => purge(view, entry), 'small risky', `Purge ${entry.topic ?? entry.kind}`) },
     ], page.items), pager(view, page)), 5000),
 ];
@@ -44,6 +45,7 @@ const purge = (view, entry) => actionDialog(view, {
   isDangerous: true,
   content: h('p', entry.kind === 'rollback'
     ? 'Retention, compaction and uploads will resume, and newer records in the object store will be deleted. This cannot be undone.'
+    : isOnlyAlarm(entry) ? 'This ends the alarm, and deletes no records.'
     : 'Its records will be destroyed. This cannot be undone.'),
   async act() {
     await send('DELETE', path`trash/${entry.id}`);
