@@ -64,7 +64,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
                 Warning, "offset-past-end", committed.GroupId,
                 $"group {committed.GroupId} has committed offset {committed.Offset} in {committed.Partition}, which ends at "
                     + $"{ends[committed.Partition].Offset}: it will skip the records that are written up to there",
-                "stop its consumers, and use `groups reset-offsets` to go back to the first offset that was lost; its offsets are shown by",
+                "stop its consumers, and go back to the first lost offset with `groups reset-offsets --by -N`; its offsets are shown by",
                 "groups", "describe", committed.GroupId));
     }
 
