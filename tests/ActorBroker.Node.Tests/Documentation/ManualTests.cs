@@ -21,9 +21,9 @@ public sealed class ManualTests
         var (tool, node) = (CommandReference.Tool, CommandReference.Node);
         AssertEach(
             from block in Markdown.CodeBlocks("sh")
-            let script = block.Code.Replace("\\\n", "", StringComparison.Ordinal).Replace('\'', '"')
+            let script = block.Code.Replace("\\\n", "", StringComparison.Ordinal)
             from call in Regex.Matches(script, @"(?m)(?:^ *|\| )actorbroker(-node)? ([^#|\n]+)")
-            select (block.Page, IsNode: call.Groups[1].Success, Arguments: call.Groups[2].Value),
+            select (block.Page, IsNode: call.Groups[1].Success, Arguments: WithDoubleQuotes(call.Groups[2].Value)),
             call => Assert.Empty((call.IsNode ? node : tool).Parse(call.Arguments).Errors));
     }
 
@@ -38,6 +38,10 @@ public sealed class ManualTests
         from name in Regex.Matches(page.Text, @"(?<=`)broker(\.[a-z-]+){2}(?=[`. ])")
         select (page.Path, Key: string.Join('.', SettingAliases.ToReleased(name.Value.Split('.')))),
         setting => Assert.True(NodeConfig.Defaults.HasPath(setting.Key) || RemovedSettings.Keys.Contains(setting.Key)));
+
+    /// <summary>The parser knows only double quotes. Single quotes inside them, as in SQL, are text.</summary>
+    private static string WithDoubleQuotes(string arguments) =>
+        Regex.Replace(arguments, "\"[^\"]*\"|'", match => match.Value == "'" ? "\"" : match.Value);
 
     private static void AssertEach<T>(IEnumerable<T> found, Action<T> check)
     {
