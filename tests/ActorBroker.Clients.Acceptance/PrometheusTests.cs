@@ -43,13 +43,7 @@ public sealed class PrometheusTests
         await admin.CreateTopicAsync(new NewTopic("replicated", 1, ReplicationFactor: 2));
         using var folder = new TemporaryFolder();
         var port = FreePorts.Take();
-        await File.WriteAllTextAsync(Path.Combine(folder.Path, "prometheus.yml"), $$"""
-            global: { scrape_interval: 1s }
-            scrape_configs: [{ job_name: actorbroker, static_configs: [{ targets: ["127.0.0.1:{{node.HttpPort}}", "127.0.0.1:{{second.HttpPort}}"] }] }]
-            """);
-        await using var prometheus = ChildProcess.Start(
-            "prometheus", ["--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address=127.0.0.1:{port}"],
-            workingFolder: folder.Path);
+        await using var prometheus = await ScrapeAsync(folder, port, node, second);
         using var http = new HttpClient();
 
         var conditions = (await File.ReadAllLinesAsync(Path.Combine(Rules, "alerts.yml")))
@@ -76,6 +70,66 @@ public sealed class PrometheusTests
                 (await ResultsAsync(http, port, series))[0].GetProperty("metric").TryGetProperty(label, out _),
                 $"{series} has no label {label}");
         }
+    }
+
+    [SkippableFact]
+    public async Task The_manuals_equivalents_of_JMX_alerts_have_results_and_fire_as_nodes_fail()
+    {
+        await ClientPrograms.Prometheus.RequireAsync();
+        var page = await File.ReadAllTextAsync(Path.GetFullPath("../../docs/monitoring.md", ClientPrograms.Folder));
+        var section = page.Split("\n## ").Single(text => text.StartsWith("From Kafka's JMX", StringComparison.Ordinal));
+        var rows = Regex.Matches(section, @"(?m)^\| `(?<mbean>.+?)`[^|]*\| `(?<query>(?<value>.+?)(?<condition> [>=]+ 0)?)`");
+        var rules = await File.ReadAllTextAsync(Path.Combine(Rules, "alerts.yml"));
+        Assert.True(rows.Count > 20);
+        Assert.All(
+            Regex.Matches(section, @"(?<=`)Broker\w+"), alert => Assert.Contains($"alert: {alert}\n", rules, StringComparison.Ordinal));
+
+        await using var cluster = await ThreeNodes.StartAsync();
+        await cluster[0].CreateTopicAsync("orders", 3, "min.insync.replicas=3");
+        using var admin = new BrokerAdmin(cluster.Brokers);
+        await admin.CreateTopicAsync(new NewTopic("unreplicated", 6, ReplicationFactor: 1));
+        await ProduceAndCommitAsync(cluster.Brokers);
+        using var folder = new TemporaryFolder();
+        var port = FreePorts.Take();
+        await using var prometheus = await ScrapeAsync(folder, port, cluster.Nodes);
+        using var http = new HttpClient();
+        await Eventually.GetAsync(() => KnownAsync(http, port), names => names.Any(), TimeLimit);
+        foreach (var value in rows.Select(row => row.Groups["value"].Value))
+        {
+            await Eventually.GetAsync(() => ResultsAsync(http, port, value), results => results.Length > 0, TimeLimit, value);
+        }
+
+        await ExpectFiringAsync();
+        await cluster[2].KillAsync();
+        await ExpectFiringAsync("UnderReplicatedPartitions", "UnderMinIsrPartitionCount", "OfflinePartitionsCount", "FencedBrokerCount");
+        await cluster[1].KillAsync();
+        await ExpectFiringAsync("ActiveControllerCount");
+
+        Task ExpectFiringAsync(params string[] mbeans) =>
+            Eventually.GetAsync(FiringAsync, firing => firing.SetEquals(mbeans), TimeLimit, wanted: $"[{string.Join(", ", mbeans)}]");
+
+        async Task<HashSet<string>> FiringAsync()
+        {
+            HashSet<string> firing = [];
+            foreach (var row in rows.Where(row => row.Groups["condition"].Success))
+            {
+                if ((await ResultsAsync(http, port, row.Groups["query"].Value)).Length > 0) firing.Add(row.Groups["mbean"].Value);
+            }
+
+            return firing;
+        }
+    }
+
+    private static async Task<ChildProcess> ScrapeAsync(TemporaryFolder folder, int port, params IEnumerable<NodeProcess> nodes)
+    {
+        var targets = JsonSerializer.Serialize(nodes.Select(node => $"127.0.0.1:{node.HttpPort}"));
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "prometheus.yml"), $$"""
+            global: { scrape_interval: 1s }
+            scrape_configs: [{ job_name: actorbroker, static_configs: [{ targets: {{targets}} }] }]
+            """);
+        return ChildProcess.Start(
+            "prometheus", ["--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address=127.0.0.1:{port}"],
+            workingFolder: folder.Path);
     }
 
     /// <summary>The queries of the dashboard's panels, and the series and labels of its variables, expanded as Grafana does for
