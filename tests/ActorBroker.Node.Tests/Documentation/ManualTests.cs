@@ -15,6 +15,17 @@ public sealed class ManualTests
         select (page.Path, Target: file == "" ? page.Path : Path.Combine(Path.GetDirectoryName(page.Path)!, file), link.Groups[2].Value),
         link => Assert.Contains(link.Value, Markdown.Anchors(Repository.Read(link.Target).Text)));
 
+    /// <summary>The site's navigation is generated from these rows.</summary>
+    [Fact]
+    public void Each_page_has_one_row_in_the_index()
+    {
+        var index = Repository.Read("docs/README.md");
+        string[] listed = [.. Regex.Matches(index.Text, @"(?m)^\| \[.+?\]\((.+?)\)").Select(row => $"docs/{row.Groups[1]}")];
+        AssertEach(
+            Markdown.Pages.Where(page => page.IsIn("docs/") && page.Path != index.Path).Select(page => page.Path),
+            page => Assert.Single(listed, page));
+    }
+
     [Fact]
     public void Commands_parse()
     {
