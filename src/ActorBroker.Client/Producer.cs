@@ -82,7 +82,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
 
     /// <param name="transform">Maps a batch, which may span partitions and is ordered within each.</param>
     /// <inheritdoc cref="TransformAsync{TInKey, TInValue}(Consumer{TInKey, TInValue}, Func{ConsumeResult{TInKey, TInValue},
-    ///     IEnumerable{ProducerRecord{TKey, TValue}}}, CancellationToken)"/>
+    ///     IEnumerable{ProducerRecord{TKey, TValue}}}, CancellationToken)" path="/*[not(@name='transform')]"/>
     public Task TransformAsync<TInKey, TInValue>(
         Consumer<TInKey, TInValue> consumer,
         Func<IReadOnlyList<ConsumeResult<TInKey, TInValue>>, CancellationToken, Task<IEnumerable<ProducerRecord<TKey, TValue>>>> transform,

@@ -49,7 +49,6 @@ public sealed class ProducerTransaction : IAsyncDisposable
     }
 
     /// <summary>Adds the given offsets of a consumer to the transaction.</summary>
-    /// <param name="consumer">A consumer with a group and <see cref="CommitMode.Manual"/>.</param>
     /// <param name="offsets">The next offsets to read, in partitions that the consumer owns.
     /// <see cref="ConsumerOptions{TKey, TValue}.OnRevoked"/> is the last chance to add those of revoked partitions.</param>
     /// <inheritdoc cref="SendOffsetsAsync{TKey, TValue}(Consumer{TKey, TValue}, CancellationToken)"/>

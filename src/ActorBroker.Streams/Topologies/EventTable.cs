@@ -139,7 +139,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     /// <summary>Left foreign-key join of two tables, which keeps all keys of this table.</summary>
     /// <param name="join">Receives <c>default</c> if the other table lacks the foreign key. A null result omits the key.</param>
     /// <inheritdoc cref="Join{TOtherKey, TOther, TOut}(string, EventTable{TOtherKey, TOther}, Func{TValue, TOtherKey}, Func{TValue,
-    ///     TOther, TOut})" path="/param"/>
+    ///     TOther, TOut})" path="/param[@name!='join']"/>
     public EventTable<TKey, TOut> LeftJoin<TOtherKey, TOther, TOut>(
         string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join) =>
         Join(name, other, key, join, isLeft: true);
