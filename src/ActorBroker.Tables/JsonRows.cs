@@ -25,9 +25,14 @@ internal sealed class JsonRows(RowBuffer buffer, ColumnEvolution evolution, Cell
     /// <exception cref="FormatException">The value is not a JSON object, or the table cannot have its columns.</exception>
     public void Put(int row, ReadOnlySpan<byte> json, bool isChange, ChangeRows? defined)
     {
-        if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..] || !Utf8.IsValid(json))
+        if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..])
         {
             throw new FormatException($"the value has no schema and is not a JSON object. For such topics, set {TableNames.Format}=bytes");
+        }
+
+        if (!Utf8.IsValid(json))
+        {
+            throw new FormatException($"the value is not UTF-8. Change its producer's encoding, or set {TableNames.Format}=bytes");
         }
 
         var previous = buffer.Root;

@@ -26,6 +26,8 @@ internal sealed class TableAlarms
 
     public void Notify(string text) => (Notice, NoticedAtMs) = (text, 0);
 
+    public bool HasNotice(long nowMs) => Notice is not null && (NoticedAtMs == 0 || nowMs - NoticedAtMs < NoticeMs);
+
     public void Stamp(long nowMs)
     {
         if (Notice is not null && NoticedAtMs == 0) NoticedAtMs = nowMs;

@@ -38,6 +38,8 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
 
     private string Rebuild => $"{KnownLosses.ResetCommand(context.Name)} builds a new table";
 
+    private long NowMs => context.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+
     private string AheadAlarm =>
         $"the table was ahead of the log, and skips new records at those offsets. After an unclean leader election, {Rebuild}";
 
@@ -165,6 +167,12 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         {
             Raise(batch.State, "missed", $"records were missed: see {context.Name}{InternalNames.DeadLettersSuffix}. {Rebuild}");
         }
+        else if (batch is { State.Latest: null, Rejections: [var first, ..] } && !batch.State.Alarms.HasNotice(NowMs))
+        {
+            // Plain records have no source to differ from, so this is no known loss, and it hides no other notice.
+            batch.State.Alarms.Notify($"the table lacks unreadable records, which are in {context.Name}{InternalNames.DeadLettersSuffix}. "
+                + $"At {first.Origin}, {first.Reason}");
+        }
 
         await table.WriteAsync(batch, ct);
         await CommitAsync(table, options, batch, ct);
@@ -185,7 +193,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         // Transaction markers and aborted records leave gaps too, so only the age of the records can rule compaction out.
         var hasGaps = TableTail.LagOf(table.Offsets, [.. batch.Offsets]) > batch.Accepted + batch.Rejections.Count;
         var oldestMs = Math.Min(table.Metadata.UpdatedMs, batch.Rows.Timestamp.Has(0) ? batch.Rows.Timestamp[0] / 1000 : long.MaxValue);
-        return hasGaps && context.Clock.GetUtcNow().ToUnixTimeMilliseconds() - oldestMs >= lagMs
+        return hasGaps && NowMs - oldestMs >= lagMs
             ? "compaction may have removed records before this append table read them: set min.compaction.lag.ms above the table's lag"
             : null;
     }

@@ -92,6 +92,25 @@ public sealed class TableConnectorTests
         await table.StatusAsync(status => status.Lag is { Alarm: null });
     }
 
+    [Theory]
+    [InlineData("[1]", "is not a JSON object")]
+    [InlineData("{\"name\":\"caf\u00e9\"}", "is not UTF-8")]
+    public async Task An_unreadable_record_of_an_append_table_is_an_alarm_for_the_status_and_for_queries(string value, string reason)
+    {
+        var store = new MemoryObjectStore();
+        await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(store)));
+        var topic = await harness.CreateTableTopicAsync("logs", 1);
+        await TableConnector.EnsureAsync(harness.Catalog, [(topic.Name, topic.Id)], default);
+        await using var producer = harness.Client.CreateProducer<string, byte[]>();
+
+        await producer.SendAsync(new("logs", "1", Encoding.Latin1.GetBytes(value)));
+
+        var url = (await harness.AwaitEntryAsync("logs", "offsets", "1"))["metadata"];
+        using var table = await TableWriter.OpenAsync(new(store), url, TimeProvider.System, default);
+        Assert.Contains(reason, table.Alarm, StringComparison.Ordinal);
+        await harness.StatusAsync(await harness.TableOfAsync("logs"), status => status.Lag?.Alarm == table.Alarm);
+    }
+
     [Fact]
     public async Task Status_is_disabled_while_the_table_is()
     {
