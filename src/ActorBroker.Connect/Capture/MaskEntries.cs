@@ -7,26 +7,38 @@ namespace ActorBroker.Connect.Capture;
 /// <param name="ignoresCase">Whether the database takes column names that differ in case for the same.</param>
 internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, SourceProgress progress, bool ignoresCase)
 {
-    public const string AlarmOffset = "unmatched masks";
+    private const string AlarmOffset = "unmatched masks";
 
-    /// <summary>Marks an entry that has named a column, and so is no mistake once that column is renamed or dropped.</summary>
-    private const string MatchedPrefix = $"{SourceResources.LastingPrefix}mask ";
+    public static IEnumerable<string?> AlarmsIn(IReadOnlyDictionary<string, string> offsets) =>
+        [offsets.GetValueOrDefault(AlarmOffset), AlarmOf([.. MaskUsage.MissedIn(offsets)], "no published record has had as a field")];
 
     /// <summary>Raises or ends the alarm about the entries that match no column of the selected tables.</summary>
     public void Match(IReadOnlyList<SourceTable> tables)
     {
-        foreach (var entry in progress.NamesAfter(MatchedPrefix).Except(rules.Masked)) progress[MatchedPrefix + entry] = null;
-        List<string> unmatched = [];
-        foreach (var entry in rules.Masked.Where(entry => !HasMatched(entry)))
+        foreach (var prefix in (string[])[MaskUsage.MatchedPrefix, MaskUsage.AwaitedPrefix, MaskUsage.MissedPrefix])
         {
-            if (tables.Any(table => Names(entry, table))) progress[MatchedPrefix + entry] = "matched";
-            else if (!tables.Any(table => table.Columns.Any(column => Means(entry, table, column)))) unmatched.Add(entry);
+            foreach (var entry in progress.NamesAfter(prefix).Except(rules.Masked)) progress[prefix + entry] = null;
         }
 
-        // The fields of an outbox's payloads are unknown, and an empty collection has only its key.
-        progress[AlarmOffset] = unmatched is [] || settings.Outbox is not null || tables.All(table => table.Columns.Length <= 1) ? null
-            : $"the setting mask names {string.Join(", ", unmatched)}, which no captured table has as a column, so that hides nothing: "
-                + "correct or remove it; records that are already published stay as they are";
+        List<string> unmatched = [];
+        foreach (var entry in rules.Masked)
+        {
+            var matched = MaskUsage.MatchedPrefix + entry;
+            List<string> holders = [.. from table in tables where table.Columns.Any(column => IsMember(entry, column)) select $"{table}"];
+
+            // An earlier version stored another mark, which it also gave to every name that could be a member.
+            if (holders is not [] && progress[matched] != MaskUsage.Matched) progress[matched] = null;
+            if (tables.Any(table => table.IndexOf(entry) >= 0)) progress[matched] = MaskUsage.Matched;
+            var isOpen = progress[matched] is null
+                && (holders is not [] || !tables.Any(table => table.Columns.Any(column => Means(entry, table, column))));
+            if (settings.Outbox is not null) holders.Add(MaskUsage.Outbox);
+            progress[MaskUsage.AwaitedPrefix + entry] = isOpen && holders is not [] ? string.Join('\n', holders) : null;
+            if (isOpen && holders is []) unmatched.Add(entry);
+        }
+
+        // An empty collection has only its key.
+        progress[AlarmOffset] = tables.All(each => each.Columns.Length <= 1) ? null
+            : AlarmOf(unmatched, "no captured table has as a column");
     }
 
     /// <returns>Null unless an entry evidently means a column whose values would be published.</returns>
@@ -38,7 +50,9 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
         select $"the setting mask names {entry}, which does not hide the column {column.Name} of {table}, because it takes exact column "
             + $"names, for all tables and before any rename: add {column.Name} to the setting mask").FirstOrDefault();
 
-    private bool HasMatched(string entry) => progress[MatchedPrefix + entry] is not null;
+    private static string? AlarmOf(List<string> entries, string finding) => entries is [] ? null
+        : $"the setting mask names {string.Join(", ", entries)}, which {finding}, so that hides nothing: "
+            + "correct or remove it; records that are already published stay as they are";
 
     private bool Names(string entry, SourceTable table) => table.Columns.Any(column => column.Name == entry || IsMember(entry, column));
 
@@ -50,7 +64,8 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
 
     private bool Means(string entry, SourceTable table, SourceColumn column)
     {
-        var hasOtherUse = HasMatched(entry) || table.IsOutbox;
+        var hasOtherUse = table.IsOutbox || progress[MaskUsage.MatchedPrefix + entry] is not null
+            || progress[MaskUsage.AwaitedPrefix + entry] is not (null or MaskUsage.Outbox);
         if (entry.Equals(column.Name, StringComparison.OrdinalIgnoreCase)) return !hasOtherUse || (ignoresCase && !table.IsOutbox);
         return (entry.Length > column.Name.Length && $".{table}.{column.Name}".EndsWith($".{entry}", StringComparison.OrdinalIgnoreCase))
             || (!hasOtherUse && rules.Renamed(column.Name) == entry);

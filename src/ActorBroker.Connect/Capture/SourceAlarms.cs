@@ -17,11 +17,9 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
 
     /// <summary>The alarms about uncaptured tables and unmatched masks, or null. The framework reports the losses.</summary>
     public static string? Read(IReadOnlyDictionary<string, string> offsets) =>
-        (offsets.GetValueOrDefault(Skipped), offsets.GetValueOrDefault(MaskEntries.AlarmOffset)) switch
-        {
-            ({ } skipped, { } masks) => $"{skipped}; {masks}",
-            var (skipped, masks) => skipped ?? masks,
-        };
+        string.Join("; ", MaskEntries.AlarmsIn(offsets).Prepend(offsets.GetValueOrDefault(Skipped)).OfType<string>()) is [_, ..] text
+            ? text
+            : null;
 
     /// <summary>The alarms about tables that the settings select, but the connector does not capture.</summary>
     public static IEnumerable<string> OfUncaptured(IReadOnlyDictionary<string, string> offsets) => offsets

@@ -4,6 +4,7 @@ namespace ActorBroker.Connect.Running;
 internal sealed class FieldRules(ConnectorSettings settings)
 {
     public const string MaskText = "***";
+    private readonly bool[] _matched = new bool[settings.List("mask").Count];
 
     public bool Flattens { get; } = settings.Flag("flatten");
 
@@ -17,11 +18,23 @@ internal sealed class FieldRules(ConnectorSettings settings)
 
     public bool IsPicked(string name) => Picked.Count == 0 || Picked.Contains(name);
 
+    /// <summary>Tests whether a field that a record has is masked, and remembers that for <see cref="HasMatched"/>.</summary>
+    public bool Match(string name) => IndexOfMask(name) is >= 0 and var at && (_matched[at] = true);
+
+    public bool HasMatched(string entry) => _matched[IndexOfMask(entry)];
+
     public string Renamed(string name) => Renames.GetValueOrDefault(name, name);
 
     public void RefuseMaskedKey(Func<string, bool> isInKey)
     {
         if (Masked.FirstOrDefault(isInKey) is not { } name) return;
         throw settings.Wrong("mask", $"names {name}, which is in the records' keys: masked, all would be the same");
+    }
+
+    private int IndexOfMask(string name)
+    {
+        var at = Masked.Count - 1;
+        while (at >= 0 && Masked[at] != name) at--;
+        return at;
     }
 }

@@ -22,7 +22,11 @@ internal sealed class JsonProjection(FieldRules rules)
         var unchanged = RowChange.TakeUnchanged(row).Where(rules.IsPicked).Select(name => (JsonNode)rules.Renamed(name)).ToArray();
 
         // Mask before flattening as well as after it, or the fields of a masked object would appear under their own names.
-        foreach (var name in rules.Masked.Where(name => row[name] is not null)) row[name] = FieldRules.MaskText;
+        foreach (var name in rules.Masked)
+        {
+            if (row.TryGetPropertyValue(name, out var value) && rules.Match(name) && value is not null) row[name] = FieldRules.MaskText;
+        }
+
         var clash = Refill(row, [.. (rules.Flattens ? Mask(Flat(row, "")) : row).Where(field => rules.IsPicked(field.Key))]);
         if (unchanged.Length > 0) row[RowChange.UnchangedField] = new JsonArray(unchanged);
         return clash;
@@ -34,7 +38,7 @@ internal sealed class JsonProjection(FieldRules rules)
             : [new(prefix + field.Key, JsonNulls.Copy(field.Value, keepsMarks: true))]);
 
     private IEnumerable<KeyValuePair<string, JsonNode?>> Mask(IEnumerable<KeyValuePair<string, JsonNode?>> fields) =>
-        fields.Select(field => field.Value is not null && rules.Masked.Contains(field.Key) ? new(field.Key, FieldRules.MaskText) : field);
+        fields.Select(field => rules.Match(field.Key) && field.Value is not null ? new(field.Key, FieldRules.MaskText) : field);
 
     private string? Refill(JsonObject row, KeyValuePair<string, JsonNode?>[] fields)
     {

@@ -50,7 +50,7 @@ internal sealed record RowProjection(DataType Type, Func<object?, object?> Conve
     private static IEnumerable<Output> Expand(Output output, FieldRules rules)
     {
         var (field, origin, read) = output;
-        if (rules.Masked.Contains(field.Name))
+        if (rules.Match(field.Name))
         {
             var text = field with { Type = DataType.Of(DataKind.String).OrNull(field.Type.IsNullable) };
             return [new(text, origin, row => read(row) is null ? null : FieldRules.MaskText)];

@@ -70,6 +70,7 @@ internal sealed class SourceRun(
                 if (batch.Rejections.Count > rejected) RaiseAlarm(batch, batch.Records[i].Topic, batch.Details[i]);
             }
 
+            if (_records.Count > 0) MaskUsage.Record(transforms.Rules, batch, transactions.Positions);
             if (source.StoresLosses) await resources.CopyLastingAsync(batch.Positions, ct);
             foreach (var (name, value) in inherited) batch.Positions.TryAdd(name, value);
             inherited.Clear();

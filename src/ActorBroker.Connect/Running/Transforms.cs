@@ -11,7 +11,6 @@ namespace ActorBroker.Connect.Running;
 internal sealed class Transforms
 {
     private readonly ConditionalWeakTable<DataType, RowProjection> _keys = [], _rows = [], _envelopes = [];
-    private readonly FieldRules _rules;
     private readonly JsonProjection _json;
     private readonly RecordFilter? _filter;
     private readonly RouteTemplate? _route;
@@ -19,8 +18,8 @@ internal sealed class Transforms
 
     public Transforms(ConnectorSettings settings)
     {
-        _rules = new(settings);
-        _json = new(_rules);
+        Rules = new(settings);
+        _json = new(Rules);
         _filter = settings.OptionalText(RecordFilter.Setting) is { } filter ? new(settings, filter) : null;
         _route = settings.OptionalText("route") is { } route ? new(route) : null;
         _routes = settings.Section("routes").ToDictionary(each => each.Key, each => new RouteTemplate(each.Value));
@@ -28,13 +27,15 @@ internal sealed class Transforms
         RoutesByField = fields.Length > 0;
         var moved = settings.Choice("moved-rows", "auto", "delete", "keep");
         (MovesRows, MovesKeyedRecords) = (moved != "keep" && (Filters || RoutesByField), moved == "delete");
-        if (fields.FirstOrDefault(_rules.Masked.Contains) is { } masked)
+        if (fields.FirstOrDefault(Rules.Masked.Contains) is { } masked)
         {
             throw settings.Wrong("mask", $"names {masked}, whose values a route would reveal: route by another field");
         }
     }
 
-    public bool ChangesRows => !_rules.IsEmpty;
+    public FieldRules Rules { get; }
+
+    public bool ChangesRows => !Rules.IsEmpty;
 
     public bool Filters => _filter is not null;
 
@@ -222,7 +223,7 @@ internal sealed class Transforms
     private TypedValue Project(
         TypedValue value, ConditionalWeakTable<DataType, RowProjection> cache, Func<DataType, FieldRules, RowProjection> compile)
     {
-        var projection = cache.GetOrAdd(value.Type, compile, _rules);
+        var projection = cache.GetOrAdd(value.Type, compile, Rules);
         return new(projection.Type, projection.Convert(value.Value));
     }
 }

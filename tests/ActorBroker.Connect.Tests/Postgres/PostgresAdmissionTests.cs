@@ -65,6 +65,24 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await HiddenColumnScenarios.ExpectHiddenAsync(shared.Harness, capture.Name, "public", capture.RunAsync, steps, remedy);
     }
 
+    [SkippableTheory]
+    [InlineData("pni", "pin", "outbox=outbox", "outbox-topic={topic}")]
+    [InlineData("payload_pni", "payload_pin", "flatten=on")]
+    public async Task A_mask_that_no_published_field_matches_is_reported(string wrong, string right, params string[] settings)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(
+            server, shared, $"{CaptureHarness.Items} CREATE TABLE outbox (aggregateid int PRIMARY KEY, payload jsonb)");
+        var user = await StartAsync(capture, right == "pin" ? [0, 1] : [1, 0], [$"mask={wrong},{right}", .. settings]);
+
+        await capture.RunAsync("INSERT INTO outbox VALUES (1, '{}')");
+        await user.ExpectAsync($"names {right}, {wrong}, which no published record");
+        await capture.RunAsync("""INSERT INTO outbox VALUES (2, '{"pin":7}')""");
+        await user.ExpectAsync($"names {wrong}, which no published record");
+
+        await user.RunAsync("restart", "--set", $"mask={right}");
+        await user.ExpectHealthyAsync();
+    }
+
     [SkippableFact]
     public async Task A_mask_that_names_no_column_exactly_is_reported()
     {
