@@ -12,7 +12,9 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public MovedRows Moves => field ??= new(new(Context.Settings), Records, Alarms);
 
-    public HiddenColumns HiddenColumns => field ??= new(Context, Settings, Progress, History, Masks, StampOf);
+    public KnownTables KnownTables => field ??= new(Context.Lineage, Progress, HasTableIds);
+
+    public HiddenColumns HiddenColumns => field ??= new(new(Context.Settings), Settings, Progress, KnownTables, Masks);
 
     public MaskEntries Masks => field ??= new(new(Context.Settings), Settings, Progress, IgnoresColumnCase);
 
@@ -22,8 +24,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     protected virtual bool IgnoresColumnCase => false;
 
-    /// <summary>A text that changes whenever a table's columns may have exchanged their numbers. Null if it is unknown.</summary>
-    protected virtual string? StampOf(SourceTable table) => $"{table.Id}";
+    protected virtual bool HasTableIds => true;
 
     public void Add(in Change change)
     {

@@ -1,7 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
@@ -9,244 +7,172 @@ using ActorBroker.Connect.Running;
 namespace ActorBroker.Connect.Capture;
 
 /// <summary>Keeps a column that <c>mask</c> or <c>pick</c> hides from being published under another name.</summary>
-/// <remarks>A table with such a column has an offset with the columns that last passed the check. It stays while the table is left out
-/// and through a reset, and only columns that pass replace it. Once the connector has skipped a part of the log, that offset is in doubt
-/// until the table's stamp proves to be the same, or the user confirms the settings. A renamed table brings its columns to
-/// the offset of its new name, and must pass against those as well as against the columns that the name had before.</remarks>
+/// <remarks>A table that the <see cref="KnownTables"/> identify must hide what it hid before. Any other table could be one that is lost,
+/// so it waits for the user's confirmation while a lost table has hidden columns.</remarks>
 internal sealed partial class HiddenColumns(
-    ConnectorContext context, CaptureSettings settings, SourceProgress progress, ColumnHistory history, MaskEntries masks,
-    Func<SourceTable, string?> stampOf)
+    FieldRules rules, CaptureSettings settings, SourceProgress progress, KnownTables known, MaskEntries masks)
 {
-    private const string Prefix = $"{SourceResources.LastingPrefix}columns ";
-    private readonly FieldRules _rules = new(context.Settings);
-    private Dictionary<string, SourceTable> _selected = [];
-    private Func<string, bool> _hadTopic = _ => false;
+    private const int ListedMax = 10;
+    private IReadOnlyList<SourceTable> _selected = [];
 
-    /// <summary>The tables that have hidden columns.</summary>
-    public List<string> Tables => progress.NamesAfter(Prefix);
+    public bool IsActive => rules.Masked.Count + rules.Picked.Count > 0;
 
-    /// <summary>Follows the tables that have kept their ID under a new name, and brings the offsets up to date.</summary>
+    private List<KnownTable> Lost => [.. known.All.Where(known.IsLost).OrderBy(each => each.Name, StringComparer.Ordinal)];
+
+    /// <summary>Applies changed settings to the known tables, and adds those that are new or were captured without such rules.</summary>
     /// <param name="tables">All selected ones, from the catalog, which can be ahead of the published records.</param>
-    /// <param name="hadTopic">Whether a table was published before a reset.</param>
-    public void Begin(IReadOnlyList<SourceTable> tables, Func<string, bool> hadTopic)
+    public void Begin(IReadOnlyList<SourceTable> tables, Func<SourceTable, PublishedColumns?> historyOf)
     {
-        (_selected, _hadTopic) = (tables.DistinctBy(table => $"{table}").ToDictionary(table => $"{table}"), hadTopic);
-        var names = tables.Where(table => table.Id != 0).ToLookup(table => table.Id, table => $"{table}");
-        var renames = from name in Tables
-                      from before in Read(name)
-                      from now in names[before.Table]
-                      where now != name && !before.IsFollowed
-                      select (name, now);
-        Rename([.. renames.Distinct()]);
-        foreach (var table in tables) Begin(table);
-        GuessRenames();
-    }
-
-    /// <summary>Applies renames that happen at once. An old name keeps its own columns, for the table that may take it.</summary>
-    /// <param name="renames">A dropped table has no new name.</param>
-    public void Rename(params (string From, string? To)[] renames)
-    {
-        var moved = Array.ConvertAll(renames, each => Read(each.From));
-        foreach (var (from, _) in renames)
+        _selected = tables;
+        if (!IsActive) known.Clear();
+        AcceptLost();
+        foreach (var table in tables.Where(_ => IsActive))
         {
-            Write(from, Read(from).Where(old => old.From is null)
-                .Select(old => old with { Stamp = null, IsGone = true, IsFollowed = true }));
+            if (known.Identify(table) is { } before) ApplySettings(before, table);
+            else if (!known.All.Any(each => each.Name == table.ToString())) Adopt(table, historyOf(table));
         }
-
-        foreach (var ((from, to), all) in renames.Zip(moved).Where(each => each.First.To is not null))
-        {
-            Write(to!, [.. all.Select(old => old with { From = old.From ?? from, Stamp = null, IsGone = false }), .. Read(to!)]);
-        }
-    }
-
-    /// <summary>After a gap, a table that is gone or in doubt may be any new table, or have replaced one that now looks like it.</summary>
-    public void GuessRenames()
-    {
-        foreach (var name in Tables)
-        {
-            var isGone = !_selected.TryGetValue(name, out var present);
-            present ??= new(0, name.Split('.', 2)[0], name.Split('.', 2)[1]);
-            var missed = Array.FindAll(Read(name), old => !old.IsGone && (isGone || !old.IsGuess) && IsInDoubt(old, present));
-            if (missed is []) continue;
-            foreach (var (other, table) in _selected.Where(each => each.Key != name))
-            {
-                var isNew = progress[table].Shape.Length == 0 && !_hadTopic(other);
-                var guesses = missed.Where(old => isNew || (isGone && Read(other) is [] && Resembles(table, old)))
-                    .Select(old => old with { Table = 0, Stamp = null, From = old.From ?? name, IsGuess = true });
-                Write(other, [.. Read(other), .. guesses]);
-            }
-
-            if (isGone) Update(name, old => old with { IsGone = true });
-        }
-
-        bool Resembles(SourceTable table, CheckedTable old) =>
-            table.Columns.Length == old.Columns.Length && old.Columns.All(column => Hides(column) || table.IndexOf(column.Name) >= 0);
     }
 
     /// <summary>Call it before rows with these columns are published.</summary>
     /// <exception cref="TableProblemException">They would reveal a hidden column.</exception>
     public void Check(SourceTable table)
     {
+        if (!IsActive) return;
+        AcceptLost();
         if (ProblemWith(table) is { } problem) throw new TableProblemException($"{table}", new(problem));
-        Store(table);
+        Store(table, table.Id, ColumnsOf(table, isInPlace: true));
     }
 
-    /// <summary>Applies a statement of a database whose columns have no numbers of their own.</summary>
-    /// <param name="rename">Gives a column's name after the statement, or null if it is dropped.</param>
-    public void Follow(string table, Func<string, string?> rename) => Update(table, before => before with
+    public string? ProblemWith(SourceTable table)
     {
-        Columns = Array.ConvertAll(before.Columns, old => old with { LatestName = old.LatestName is { } name ? rename(name) : null }),
-        Stamp = null,
-    });
-
-    /// <summary>Records that the log may lack statements about a table.</summary>
-    /// <param name="gap">Tells this gap from others.</param>
-    public void Miss(string table, string gap) =>
-        Update(table, before => before.Stretch == context.Lineage ? before with { Stretch = gap } : before);
-
-    public bool HasMissed(string table) => Read(table).Any(before => before.Stretch != context.Lineage);
-
-    /// <summary>Records a table's present stamp. Call it once the log is read up to where the table got it.</summary>
-    public void Stamp(string table, string stamp) => Update(table, before =>
-        before.Stretch == context.Lineage || before.Stamp == stamp ? before with { Stretch = context.Lineage, Stamp = stamp } : before);
-
-    public string? ProblemWith(SourceTable table) => masks.ProblemWith(table)
-        ?? Read($"{table}").Select(before => ProblemWith(table, before)).FirstOrDefault(problem => problem is not null);
+        if (masks.ProblemWith(table) is { } inexact) return inexact;
+        if (known.Identify(table) is { } before) return Compare(before, table);
+        List<string> lost =
+        [
+            .. from each in Lost
+            where !each.IsGone || each.Name == table.ToString()
+            from old in each.Columns
+            where table.Columns.Any(now => Reveals(old, table, now))
+            select $"{each.From ?? each.Name}.{old.Name}",
+        ];
+        return lost is []
+            ? known.All.Where(each => each.Name == table.ToString()).Select(each => Compare(each, table))
+                .FirstOrDefault(problem => problem is not null)
+            : $"{table} may have been altered or renamed by statements that the connector has not seen, so it may have the values of "
+                + $"{string.Join(", ", lost.Take(ListedMax))}{(lost.Count > ListedMax ? " and other hidden columns" : "")}: find the "
+                + $"columns that have them now, in any table, hide those with mask or pick, and add {CodeOf(Lost)} to the setting "
+                + "checked-columns";
+    }
 
     [GeneratedRegex(@"(.+?):\d+(?:\(\d+\))?(?: |$)")]
     private static partial Regex NameInShape();
 
-    /// <summary>Applies changed settings to a table's offset, or creates it for a new table or one of an earlier release.</summary>
-    private void Begin(SourceTable table)
+    private void AcceptLost()
     {
-        if (Read($"{table}") is [var before, .. var others])
+        if (Lost is not [_, ..] lost) return;
+        var living = lost.FindAll(each => !each.IsGone);
+        if (settings.CheckedColumns.Contains(CodeOf(lost))) lost.ForEach(known.Accept);
+        else if (!living.Exists(each => each.Columns.Any(Hides))) living.ForEach(known.Accept);
+    }
+
+    /// <summary>It holds for no later gap or alteration. It depends neither on the settings, which the user changes along with it, nor on
+    /// the new offsets, as a refused reset is undone.</summary>
+    private string CodeOf(List<KnownTable> lost) => Convert.ToHexStringLower(XxHash32.Hash(Encoding.UTF8.GetBytes(string.Join(' ',
+        from each in lost.Exists(each => each is { IsPlain: false, IsGone: false }) ? lost.Where(each => !each.IsPlain) : lost
+        select $"{each.Name} {each.Table} {each.Stretch} {known.StampOf(each.Name)}"))));
+
+    /// <summary>While no column has a new name, only the user can have changed what is hidden.</summary>
+    private void ApplySettings(KnownTable before, SourceTable table)
+    {
+        var isSame = table.Id != 0 && before.Table == table.Id
+            && before.Columns.Select(old => (old.Number, old.Name)).SequenceEqual(table.Columns.Select(now => (now.Number, now.Name)));
+        if (!isSame) return;
+        KnownColumn[] columns = [.. before.Columns.Zip(table.Columns, (old, now) => old with { IsExcluded = IsExcluded(table, now) })];
+        if (before.IsPlain == columns.Any(Hides) || !columns.SequenceEqual(before.Columns)) Store(table, table.Id, columns);
+    }
+
+    /// <summary>Begins with the columns that were last published under the table's name, if there are any.</summary>
+    private void Adopt(SourceTable table, PublishedColumns? published)
+    {
+        var at = progress[table];
+        var names = NameInShape().Matches(at.Shape).Select(match => match.Groups[1].Value);
+        var columns = at.Shape.Length == 0 || at.Shape == table.Shape ? null
+            : published?.Columns.Select(old => new KnownColumn(old.Name, old.Number, old.Name)).ToArray()
+                ?? [.. names.Select(name => new KnownColumn(name, 0, name))];
+        if (table.Id != 0 && at.Id == table.Id)
         {
-            var isSame = others is [] && table.Id != 0 && before.Table == table.Id
-                && before.Columns.Select(old => (old.Number, old.Name)).SequenceEqual(table.Columns.Select(now => (now.Number, now.Name)));
-            if (isSame && !IsInDoubt(before, table)) Store(table);
+            Store(table, columns is null ? table.Id : published?.Table ?? 0, columns ?? ColumnsOf(table, isInPlace: false));
         }
-        else if (_rules.Masked.Count + _rules.Picked.Count > 0)
+        else if (columns?.Any(Hides) == true)
         {
-            var (shape, published) = (progress[table].Shape, history.Of(table));
-            var columns = published?.Columns.Select(old => new Column(old.Name, old.Number, old.Name))
-                ?? NameInShape().Matches(shape).Select(match => match.Groups[1].Value).Select(name => new Column(name, 0, name));
-            if (shape.Length == 0 || shape == table.Shape) Store(table);
-            else Write($"{table}", [new(published?.Table ?? 0, context.Lineage, [.. columns])]);
+            known.AddGone($"{table}", columns);
+        }
+        else if (table.Id != 0 && ProblemWith(table) is null)
+        {
+            Store(table, table.Id, ColumnsOf(table, isInPlace: false));
         }
     }
 
-    private string? ProblemWith(SourceTable table, CheckedTable before)
+    private string? Compare(KnownTable before, SourceTable table)
     {
-        if (IsInDoubt(before, table) && before.Columns.Any(old => table.Columns.Any(now => Reveals(old, now)))
-            && CodeOf(before, table) is var code && !settings.CheckedColumns.Contains(code))
-        {
-            var origin = before.IsGuess ? $" may be {before.From} under a new name, and" : "";
-            return $"{table}{origin} may have been altered in a part of the log that the connector has not read, so the values of "
-                + $"{string.Join(", ", before.Columns.Where(Hides).Select(old => old.Name))} may be in another column now: "
-                + $"look at its rows, hide any such column too with mask or pick, and add {code} to the setting checked-columns";
-        }
-
-        if (before.IsGuess) return null;
         var hasNumbers = table.Id != 0 && before.Table == table.Id;
-        var successors = Array.ConvertAll(before.Columns, old =>
-            Array.Find(table.Columns, now => hasNumbers ? now.Number == old.Number : now.Name == old.LatestName));
-        foreach (var (old, successor) in before.Columns.Zip(successors))
+        var pairs = Array.ConvertAll(before.Columns, old =>
+            (Old: old, Now: Array.Find(table.Columns, now => hasNumbers ? now.Number == old.Number : now.Name == old.LatestName)));
+
+        // Columns that have changed places without a statement may have exchanged their names.
+        var unmoved = Array.FindAll(pairs, pair => !before.IsGone && pair is { Old.IsInPlace: true, Now: not null });
+        var byPlace = unmoved.Select(pair => pair.Old).Zip(unmoved.Select(pair => pair.Now).OrderBy(now => table.IndexOf(now!.Name)));
+        foreach (var (old, now) in pairs.Concat(byPlace))
         {
-            if (successor is not null && Reveals(old, successor)) return Describe(table, [old], [successor]);
+            if (now is not null && Reveals(old, table, now)) return Describe(table, [old], [now]);
         }
 
         // Any new column can have the values of a masked one that is gone.
-        Column[] gone = [.. before.Columns.Where((old, at) => successors[at] is null && IsMasked(old.Name) && table.IndexOf(old.Name) < 0)];
-        SourceColumn[] added = [.. table.Columns.Except(successors.OfType<SourceColumn>())
+        KnownColumn[] gone = [.. pairs.Where(pair => pair.Now is null).Select(pair => pair.Old)
+            .Where(old => IsMasked(old.Name) && table.IndexOf(old.Name) < 0)];
+        SourceColumn[] added = [.. table.Columns.Except(pairs.Select(pair => pair.Now).OfType<SourceColumn>())
             .ExceptBy(before.Columns.Select(old => old.Name), now => now.Name)];
-        return added.Count(IsHidden) < Math.Min(gone.Length, added.Length) ? Describe(table, gone, added) : null;
-
-        bool IsHidden(SourceColumn now) => IsMasked(now.Name) || IsExcluded(table, now);
-
-        bool Reveals(Column old, SourceColumn now) => !IsHidden(now)
-            && (IsMasked(old.Name) || (old.IsExcluded && !_rules.IsPicked(old.Name))
-                || (IsFlattened(now) && MaskedMembersOf(old.Name).Except(MaskedMembersOf(now.Name)).Any()));
+        return added.Count(now => IsHidden(table, now)) < Math.Min(gone.Length, added.Length) ? Describe(table, gone, added) : null;
     }
 
     /// <summary>The settings apply to all tables, so the remedy must neither reveal another's column nor leave its copy stale.</summary>
-    private string Describe(SourceTable table, Column[] lost, SourceColumn[] found)
+    private string Describe(SourceTable table, KnownColumn[] lost, SourceColumn[] found)
     {
         var (from, to) = (string.Join(", ", lost.Select(old => old.Name)), string.Join(", ", found.Select(now => now.Name)));
         var (kind, hide, harmless, publish) = lost[0].IsExcluded && !IsMasked(lost[0].Name)
             ? ("excluded", $"take {to} out of the setting pick", $"the values of {from} may be published", "add it there")
             : ("masked", $"add {to} to the setting mask", table.IndexOf(from) < 0 ? $"{from} was dropped" : "they may be published",
                 "take it out there");
-        var other = _selected.Values.FirstOrDefault(each => $"{each}" != $"{table}" && lost.Any(old => each.IndexOf(old.Name) >= 0));
+        var other = _selected.FirstOrDefault(each => $"{each}" != $"{table}" && lost.Any(old => each.IndexOf(old.Name) >= 0));
         var change = table.IndexOf(from) < 0 ? $"column {from}, and has {to} now" : $"values of {from} to the column {to} by a rename";
         return $"{table} has lost the {kind} {change}: {hide}, and run `connect snapshot` for each table with "
             + $"{to}; if {harmless}, "
             + (other is null ? $"{publish} instead" : $"undo that afterwards and repeat the snapshots ({other} must still hide {from})");
     }
 
-    private bool IsInDoubt(CheckedTable before, SourceTable table) =>
-        before.Stretch != context.Lineage && stampOf(table) != (before.Stamp ?? $"{before.Table}");
+    private bool Reveals(KnownColumn old, SourceTable table, SourceColumn now) => !IsHidden(table, now)
+        && (IsMasked(old.Name) || (old.IsExcluded && !rules.IsPicked(old.Name))
+            || (IsFlattened(now) && MaskedMembersOf(old.Name).Except(MaskedMembersOf(now.Name)).Any()));
 
-    /// <summary>It holds for no later gap or alteration. It does not depend on the new offsets, as a refused reset is undone.</summary>
-    private string CodeOf(CheckedTable before, SourceTable table) => Convert.ToHexStringLower(
-        XxHash32.Hash(Encoding.UTF8.GetBytes($"{table} {before.Stretch} {(before.IsGuess ? table.Shape : stampOf(table))}")));
+    private bool IsHidden(SourceTable table, SourceColumn column) => IsMasked(column.Name) || IsExcluded(table, column);
 
-    private bool Hides(Column column) => column.IsExcluded || IsMasked(column.Name) || MaskedMembersOf(column.Name).Any();
+    private bool Hides(KnownColumn column) => column.IsExcluded || IsMasked(column.Name) || MaskedMembersOf(column.Name).Any();
 
-    private bool IsMasked(string name) => _rules.Masked.Contains(name);
+    private bool IsMasked(string name) => rules.Masked.Contains(name);
 
     /// <summary>In an outbox, <c>pick</c> names fields of the payload.</summary>
     private bool IsExcluded(SourceTable table, SourceColumn column) =>
-        !table.IsOutbox && !_rules.IsPicked(column.Field) && !(IsFlattened(column) && MembersOf(column.Name, _rules.Picked).Any());
+        !table.IsOutbox && !rules.IsPicked(column.Field) && !(IsFlattened(column) && MembersOf(column.Name, rules.Picked).Any());
 
-    private bool IsFlattened(SourceColumn column) => _rules.Flattens && column.Type.Data.Kind is DataKind.Row or DataKind.Json;
+    private bool IsFlattened(SourceColumn column) => rules.Flattens && column.Type.Data.Kind is DataKind.Row or DataKind.Json;
 
-    private IEnumerable<string> MaskedMembersOf(string column) => MembersOf(column, _rules.Masked);
+    private IEnumerable<string> MaskedMembersOf(string column) => MembersOf(column, rules.Masked);
 
     private IEnumerable<string> MembersOf(string column, IEnumerable<string> fields) => fields
-        .Where(name => _rules.Flattens && name.StartsWith($"{column}_", StringComparison.Ordinal)).Select(name => name[column.Length..]);
+        .Where(name => rules.Flattens && name.StartsWith($"{column}_", StringComparison.Ordinal)).Select(name => name[column.Length..]);
 
-    private CheckedTable[] Read(string table) => progress[Prefix + table] switch
-    {
-        null => [],
-        ['[', ..] and var text => JsonSerializer.Deserialize<CheckedTable[]>(text, JsonText.Options)!,
-        var text => [JsonSerializer.Deserialize<CheckedTable>(text, JsonText.Options)!],
-    };
+    private KnownColumn[] ColumnsOf(SourceTable table, bool isInPlace) =>
+        Array.ConvertAll(table.Columns, now => new KnownColumn(now.Name, now.Number, now.Name, IsExcluded(table, now), isInPlace));
 
-    private void Store(SourceTable table)
-    {
-        var columns = Array.ConvertAll(table.Columns, now => new Column(now.Name, now.Number, now.Name, IsExcluded(table, now)));
-        var stamp = Read($"{table}").Select(before => before.Stamp).FirstOrDefault(each => each == stampOf(table));
-        Write($"{table}", [new(table.Id, context.Lineage, columns, stamp)]);
-    }
-
-    private void Update(string name, Func<CheckedTable, CheckedTable> change) => Write(name, Read(name).Select(change));
-
-    private void Write(string name, IEnumerable<CheckedTable> tables)
-    {
-        string[] texts = [.. tables.Where(old => old.Columns.Any(Hides)).Select(old => JsonSerializer.Serialize(old, JsonText.Options))];
-        progress[Prefix + name] = texts.Length <= 1 ? texts.FirstOrDefault() : $"[{string.Join(',', texts.Distinct())}]";
-    }
-
-    /// <param name="Table">The ID to which the numbers of the columns belong, or 0.</param>
-    /// <param name="Stretch">The ID of the offsets under which all statements were followed, or else the gap that has ended that.</param>
-    /// <param name="Stamp">Null if it is unknown, or is the table's ID.</param>
-    private sealed record CheckedTable(
-        uint Table, [property: JsonPropertyName("lineage")] string Stretch, Column[] Columns, string? Stamp = null)
-    {
-        /// <summary>The name under which the columns passed the check, if it was another.</summary>
-        public string? From { get; init; }
-
-        /// <summary>Whether the table only may be <see cref="From"/>.</summary>
-        public bool IsGuess { get; init; }
-
-        /// <summary>Whether the table has left this name, and the tables that it may have become have its columns.</summary>
-        public bool IsGone { get; init; }
-
-        /// <summary>Whether its rename was applied. It keeps its ID, because the stream may use the old name for a while.</summary>
-        public bool IsFollowed { get; init; }
-    }
-
-    /// <param name="LatestName">See <see cref="Follow"/>.</param>
-    /// <param name="IsExcluded">The settings cannot tell, because <c>pick</c> also lacks the earlier name of a published column.</param>
-    private sealed record Column(string Name, int Number, string? LatestName, bool IsExcluded = false);
+    private void Store(SourceTable table, uint id, KnownColumn[] columns) => known.Store(table, id, columns, isPlain: !columns.Any(Hides));
 }

@@ -47,7 +47,7 @@ internal sealed class TableAdmission(ChangeCapture capture)
         foreach (var owner in owners) claims.Claim(owner);
         SourceTable[] tables = [.. candidates.Select(each => each.Table)];
         capture.Masks.Match(tables);
-        capture.HiddenColumns.Begin(tables, IsInherited);
+        capture.HiddenColumns.Begin(tables, capture.History.Of);
         List<TableCandidate> examined = [];
         foreach (var candidate in candidates)
         {

@@ -12,6 +12,9 @@ internal sealed class CharsetCatalog(MySqlDatabase database)
     private readonly Dictionary<int, Charset> _collations = new() { [0] = Charset.Utf8, [BinlogColumn.BinaryCollation] = Charset.Utf8 };
     private readonly Dictionary<string, Charset> _charsets = [];
 
+    public async ValueTask<string> TextOfAsync(QueryEvent query, CancellationToken ct) =>
+        (Ascii.IsValid(query.Text) ? Charset.Utf8 : await FindAsync(query.Collation, ct)).Decode(query.Text);
+
     public async ValueTask<Charset> FindAsync(int collation, CancellationToken ct)
     {
         if (_collations.TryGetValue(collation, out var known)) return known;

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
@@ -143,7 +142,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     private async ValueTask QueryAsync(QueryEvent query, uint end, CancellationToken ct)
     {
         if (!IsInTransaction) throw EventReader.Malformed($"the statement before {_file}:{end} has no GTID");
-        var sql = (Ascii.IsValid(query.Text) ? Charset.Utf8 : await capture.Charsets.FindAsync(query.Collation, ct)).Decode(query.Text);
+        var sql = await capture.Charsets.TextOfAsync(query, ct);
         if (sql == "BEGIN" || Begins("XA START "))
         {
             _transaction = _transaction with { HasCommit = true };

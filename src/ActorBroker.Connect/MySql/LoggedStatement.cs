@@ -38,6 +38,10 @@ internal sealed class LoggedStatement
 {
     private readonly SqlTokens _tokens;
 
+    /// <summary>The tables that it may rebuild with the same rows and columns.</summary>
+    private readonly List<TableName> _rebuilt = [];
+    private bool _onlyCreates;
+
     public LoggedStatement(string sql, long sqlMode, string database)
     {
         _tokens = SqlTokens.Of(sql, sqlMode, database);
@@ -47,6 +51,7 @@ internal sealed class LoggedStatement
         else if (_tokens.Take("DROP")) Drop();
         else if (_tokens.Take("RENAME")) Rename();
         else if (_tokens.Take("TRUNCATE")) Truncate();
+        else if (_tokens.TakeAny("OPTIMIZE", "REPAIR")) Rebuild();
         else if (!_tokens.IsAtEnd && !_tokens.TakeAny(WithoutRows)) Write();
     }
 
@@ -67,7 +72,12 @@ internal sealed class LoggedStatement
     public IEnumerable<string> Databases => _tokens.Qualifiers;
 
     private static string[] WithoutRows =>
-        ["GRANT", "REVOKE", "SET", "FLUSH", "ANALYZE", "OPTIMIZE", "REPAIR", "INSTALL", "UNINSTALL", "SAVEPOINT", "RELEASE"];
+        ["GRANT", "REVOKE", "SET", "FLUSH", "ANALYZE", "INSTALL", "UNINSTALL", "SAVEPOINT", "RELEASE"];
+
+    /// <summary>Whether it can renew the <c>CREATE_TIME</c> of an existing table, or remove that table.</summary>
+    public bool Touches(string table, MySqlSettings settings) => !_onlyCreates && TableName.AllOf(table).Select(settings.Fold).Any(name =>
+        DroppedDatabase is { } database ? settings.Fold(name with { Database = database }) == name
+        : Edits.Select(edit => edit.Table).Concat(_rebuilt).Select(settings.Fold).Contains(name));
 
     private static TableEffects AddClause(SqlTokens clause, List<ColumnEdit> columns)
     {
@@ -170,6 +180,8 @@ internal sealed class LoggedStatement
         {
             var mayExist = _tokens.Take("IF", "NOT", "EXISTS");
             Edits.Add(new(_tokens.Table(), mayExist ? TableEffects.None : TableEffects.Replaced));
+            if (replaces) Renames.Add((Edits[0].Table, null));
+            _onlyCreates = !replaces;
         }
         else if (replaces && _tokens.TakeAny("DATABASE", "SCHEMA"))
         {
@@ -179,6 +191,15 @@ internal sealed class LoggedStatement
         {
             Edits.Add(new(_tokens.Table(), TableEffects.ChangedIndexes));
         }
+        else if (_tokens.TakeAny("INDEX", "FULLTEXT", "SPATIAL", "VECTOR") && _tokens.TakeThrough("ON"))
+        {
+            _rebuilt.Add(_tokens.Table());
+        }
+    }
+
+    private void Rebuild()
+    {
+        if (_tokens.TakeAny("TABLE", "TABLES")) _rebuilt.AddRange(_tokens.Clauses().Select(clause => clause.Table()));
     }
 
     private void Drop()

@@ -85,6 +85,8 @@ internal sealed record MySqlCapture : ChangeCapture
 
     protected override bool IgnoresColumnCase => true;
 
+    protected override bool HasTableIds => false;
+
     public static TableDefinition? Parse(string? offset) =>
         offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
 
@@ -135,6 +137,4 @@ internal sealed record MySqlCapture : ChangeCapture
 
     public ChangeOrigin SnapshotAt(BinlogPlace place) =>
         new((ulong)place.Offset, 0, null, Clock.GetUtcNow().ToUnixTimeMilliseconds(), new BinlogOrigin(null, place.File));
-
-    protected override string? StampOf(SourceTable table) => Stamps.Of($"{table}");
 }

@@ -85,7 +85,7 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
             return;
         }
 
-        await capture.Stamps.CheckAsync(table, ct);
+        await capture.Stamps.CheckAsync([table], ct);
         plan.IsOutdated |= capture.RecordShape(table, table.Shape) | !isExpected | !capture.History.KeepsKeys(table);
 
         // The table was altered without an entry in the binlog, so a column with a known name may be another one.

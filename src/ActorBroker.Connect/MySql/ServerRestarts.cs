@@ -27,10 +27,11 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         var (early, uptime, late) = (await ReadAsync(Now), await ReadAsync("SHOW GLOBAL STATUS LIKE 'Uptime'"), await ReadAsync(Now));
         _last = new(capture.Server.Id, early - uptime, late - uptime, capture.Server.LogsApplied);
         var before = _progress[Offset] is { } text ? JsonSerializer.Deserialize<LastCheck>(text, JsonText.Options) : null;
-        if (before?.Server == _last.Server && (before.StartMax < _last.StartMin || _last.StartMax < before.StartMin))
-        {
-            await ExamineAsync(before, ct);
-        }
+        if (before?.Server == _last.Server && before.StartMax >= _last.StartMin && _last.StartMax >= before.StartMin) return;
+
+        // Each server has its own CREATE_TIME, which an upgrade renews, and in MariaDB even a change of the files' owner.
+        capture.KnownTables.TouchAll();
+        if (before?.Server == _last.Server) await ExamineAsync(before, ct);
 
         async Task<long> ReadAsync(string sql) => NumberOf((await capture.Database.QueryAsync(sql, ct))[0][^1]);
     }

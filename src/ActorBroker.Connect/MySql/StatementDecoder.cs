@@ -50,7 +50,6 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             && _settings.Fold(name) == _settings.Fold(name with { Database = database }));
         foreach (var edit in statement.Edits.Concat(dropped.Select(name => new TableEdit(name, TableEffects.Replaced))))
         {
-            if (edit.Columns.Count > 0) FollowHiddenColumns(edit);
             if (!_settings.IsSelected(edit.Table)) continue;
             plan.Forget(edit.Table);
             view?.Spoil(edit.Table);
@@ -58,19 +57,32 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             if (capture.DefinitionOf(edit.Table) is { } definition) Apply(edit, definition, origin);
         }
 
-        foreach (var (from, to) in statement.Renames)
-        {
-            capture.HiddenColumns.Rename((StoredNameOf(from), to is { } name ? StoredNameOf(name) : null));
-        }
+        if (!statement.WritesRows) Follow(statement, capture.KnownTables);
     }
 
     /// <summary>A table that is left out has no definition, and so no column numbers that would show a rename when it returns.</summary>
-    private void FollowHiddenColumns(TableEdit edit) => capture.HiddenColumns.Follow(StoredNameOf(edit.Table), name =>
-        edit.Columns.Find(each => name.Equals(each.From, StringComparison.OrdinalIgnoreCase)) is { } column ? column.To : name);
+    private void Follow(LoggedStatement statement, KnownTables known)
+    {
+        foreach (var name in known.Names.Where(name => statement.Touches(name, _settings)).ToList())
+        {
+            if (statement.DroppedDatabase is null) known.Touch(name);
+            else known.Rename(name, null);
+            plan.IsOutdated = true;
+        }
+
+        foreach (var edit in statement.Edits.Where(edit => edit.Columns.Count > 0))
+        {
+            var names = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+            foreach (var column in edit.Columns.Where(column => column.From is not null)) names.TryAdd(column.From!, column.To);
+            known.Follow(StoredNameOf(edit.Table), names);
+        }
+
+        foreach (var (from, to) in statement.Renames) known.Rename(StoredNameOf(from), to is { } name ? StoredNameOf(name) : null);
+    }
 
     /// <summary>The name as the catalog spells it. With <c>lower_case_table_names = 2</c>, a new name keeps its case.</summary>
     private string StoredNameOf(TableName table) => !_settings.IgnoresCase ? $"{table}"
-        : capture.HiddenColumns.Tables.Find(each => each.Equals($"{table}", StringComparison.OrdinalIgnoreCase))
+        : capture.KnownTables.Names.FirstOrDefault(each => each.Equals($"{table}", StringComparison.OrdinalIgnoreCase))
             ?? (capture.Server.Variables["lower_case_table_names"] == "2" ? $"{table}" : $"{table}".ToLowerInvariant());
 
     /// <summary>Through a trigger, a view or a function, a statement can change any table. The connector's account cannot see those, so

@@ -50,7 +50,9 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
 
         var usable = view.Tables.FindAll(table => IsUsable(table, window));
         var definitions = Define(usable, view);
-        foreach (var definition in definitions) await PrepareAsync(definition.ToSource(_settings), view, ct);
+        var defined = definitions.ConvertAll(definition => definition.ToSource(_settings));
+        await capture.Stamps.CheckAsync(defined, ct);
+        foreach (var table in defined) await PrepareAsync(table, view, ct);
         _isFirstStart = false;
         yield return _progress.TakeBatch();
         foreach (var (table, definition) in usable.Zip(definitions))
@@ -103,7 +105,6 @@ internal sealed class TableSnapshots(MySqlCapture capture, TablePlan plan)
     private async Task PrepareAsync(SourceTable table, SnapshotView view, CancellationToken ct)
     {
         var (at, partitions) = (_progress[table], await capture.Records.PartitionsAsync(table, ct));
-        await capture.Stamps.CheckAsync(table, ct);
 
         // An alteration can rewrite the field of a route, and a snapshot does not know the rows' earlier topics.
         var hasRows = at.Shape.Length > 0;

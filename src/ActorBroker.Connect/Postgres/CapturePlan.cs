@@ -9,7 +9,8 @@ namespace ActorBroker.Connect.Postgres;
 /// published.</remarks>
 internal sealed class CapturePlan(CaptureContext capture)
 {
-    private readonly SourceCheck _check = new(capture.Database, capture.Settings, capture.Publication, capture.Admission);
+    private readonly SourceCheck _check =
+        new(capture.Database, capture.Settings, capture.Publication, capture.Admission, capture.KnownTables);
     private readonly SourceSettings _settings = capture.Settings;
     private readonly WalProgress _progress = capture.Progress;
 

@@ -3,7 +3,8 @@ using ActorBroker.Connect.Capture;
 namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Checks the prerequisites of a capture before anything is set up, and again with every heartbeat.</summary>
-internal sealed class SourceCheck(Database database, SourceSettings settings, Publication publication, TableAdmission admission)
+internal sealed class SourceCheck(
+    Database database, SourceSettings settings, Publication publication, TableAdmission admission, KnownTables known)
 {
     /// <summary>The first version whose pgoutput forwards logical messages, which heartbeats need.</summary>
     private const int VersionMin = 14;
@@ -15,7 +16,13 @@ internal sealed class SourceCheck(Database database, SourceSettings settings, Pu
         var creator = await publication.CreatorAsync(ct);
         var problems = await CheckServerAsync(creator, ct);
         List<string> unmatched = [];
-        var (selected, missing) = await new TableSelection(database, settings).FindAllAsync(ct);
+        var selection = new TableSelection(database, settings);
+        var (selected, missing) = await selection.FindAllAsync(ct);
+        if (known.All is not [])
+        {
+            known.Locate(await selection.NamesAsync(known.All.Select(each => each.Table).Union(selected.Select(each => each.Id)), ct));
+        }
+
         foreach (var name in missing)
         {
             var pattern = new TablePattern(name);

@@ -48,5 +48,10 @@ internal sealed class TableSelection(Database database, SourceSettings settings)
         return ([.. tables.OrderBy(table => (!table.IsOutbox, table.IsMatched)).DistinctBy(table => table.Id)], missing);
     }
 
+    /// <summary>Finds the present names of tables, whether they are selected or not.</summary>
+    public async Task<Dictionary<uint, string>> NamesAsync(IEnumerable<uint> ids, CancellationToken ct) =>
+        (await database.QueryAsync($"{TablesSql} AND c.oid = ANY ($1::oid[])", ct, $"{{{string.Join(',', ids)}}}"))
+            .Select(TableOf).ToDictionary(table => table.Id, table => $"{table}");
+
     private static SourceTable TableOf(string?[] row) => new(Database.IdOf(row[0]), row[1]!, row[2]!, IsPartitioned: row[3] == "p");
 }

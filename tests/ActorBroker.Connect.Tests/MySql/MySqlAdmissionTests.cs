@@ -9,6 +9,8 @@ namespace ActorBroker.Connect.Tests.MySql;
 public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shared) : MySqlTests(servers, shared)
 {
     private const string Partitioning = "ALTER TABLE cards PARTITION BY HASH (id) PARTITIONS 2";
+    private const string TableSwap = "ALTER TABLE cards CHANGE pin body text; RENAME TABLE items TO step, cards TO items, step TO cards";
+    private const string ColumnSwap = $"ALTER TABLE cards {HiddenColumnScenarios.SwapInPlace}";
     private const string Outbox = "CREATE TABLE outbox (aggregateid int PRIMARY KEY, payload text);";
 
     [SkippableTheory]
@@ -54,6 +56,64 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
 
         await HiddenColumnScenarios.ExpectHiddenAsync(
             capture.Connect, capture.Name, capture.Name, capture.RunAsync, $"pause; {steps}; reset; resume", "mask=pin,note");
+    }
+
+    [SkippableTheory]
+    [InlineData(MySqlServers.MariaDb, TableSwap, true)]
+    [InlineData(MySqlServers.MariaDb, TableSwap, false), InlineData(MySqlServers.MySql, TableSwap, false)]
+    [InlineData(MySqlServers.MariaDb, ColumnSwap, false), InlineData(MySqlServers.MySql, ColumnSwap, false)]
+    public async Task A_hidden_column_that_unseen_statements_have_moved_is_not_published(string kind, string change, bool resets)
+    {
+        await using var capture = await StartAsync(
+            kind, $"{Items} {HiddenColumnScenarios.Cards} CREATE TABLE other (id int PRIMARY KEY)", "mask=pin");
+        await capture.AwaitStampAsync("other");
+        var table = change == TableSwap ? "items" : "cards";
+
+        await capture.RunAsync("UPDATE cards SET note = 'a'");
+        await capture.ChangesAsync("cards", 2);
+        if (change == TableSwap) await capture.User.RunAsync("pause");
+        await capture.RunAsync(
+            $"SET sql_log_bin = {resets}; {change}; SET sql_log_bin = 1; UPDATE cards SET id = 5; UPDATE items SET id = 5");
+        if (resets) await capture.User.ResetAsync("truncate-first=on");
+        if (change == TableSwap) await capture.User.RunAsync("resume");
+
+        var confirmation = HiddenColumnScenarios.ConfirmationIn(await capture.User.ExpectAsync($"{table} may have been altered"));
+        await capture.RunAsync("INSERT INTO other VALUES (1)");
+        await capture.ChangesAsync("other", resets ? 2 : 1);
+        await capture.User.RunAsync("restart", "--set", change == TableSwap ? "mask=pin,body" : "mask=pin,note", "--set", confirmation);
+        await capture.User.ExpectEqualAsync(1, 1, 1);
+        Assert.DoesNotMatch("secret", string.Concat(await capture.ChangesAsync(table, 3)));
+    }
+
+    [SkippableFact]
+    public async Task A_hidden_column_is_not_published_when_a_logged_statement_follows_an_unlogged_swap()
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, HiddenColumnScenarios.Cards, "mask=pin");
+        await capture.PauseAsync();
+
+        await capture.RunAsync($"SET sql_log_bin = 0; {HiddenColumnScenarios.Swap}; SET sql_log_bin = 1; ALTER TABLE cards ADD city text");
+        await capture.PutAsync();
+
+        await capture.User.ExpectAsync("masked values of pin to the column note");
+        await capture.StartAsync("mask=pin,note");
+        await capture.ExpectHealthyAsync(1);
+    }
+
+    [SkippableTheory, MemberData(nameof(Kinds))]
+    public async Task Logged_statements_that_renew_a_table_with_hidden_columns_need_no_remedy(string kind)
+    {
+        await using var capture = await StartAsync(kind, HiddenColumnScenarios.Cards, "mask=pin");
+        string[] changes = ["CREATE INDEX i ON cards (id)", "OPTIMIZE TABLE cards", "TRUNCATE cards", "ALTER TABLE cards ADD c int FIRST"];
+        foreach (var change in changes)
+        {
+            await capture.AwaitStampAsync("cards");
+            await capture.PauseAsync();
+
+            await capture.RunAsync($"DELETE FROM cards; {change}; INSERT INTO cards (id) VALUES (1)");
+            await capture.StartAsync();
+
+            await capture.ExpectHealthyAsync(1);
+        }
     }
 
     [SkippableTheory, MemberData(nameof(Kinds))]

@@ -92,10 +92,10 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
         Assert.DoesNotContain("may differ", string.Join("; ", (await Connect.Catalog.ReadPositionsAsync(Connector)).Values));
     }
 
-    /// <summary>Waits until the connector has stored when a table was last altered, if it has hidden columns.</summary>
+    /// <summary>Waits until the connector has stored when a table was last altered, if it hides columns.</summary>
     public async Task AwaitStampAsync(string table)
     {
-        var stamp = await RunAsync(
+        var stamp = "\"stamp\":\"altered " + await RunAsync(
             $"SELECT UNIX_TIMESTAMP(CREATE_TIME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = SCHEMA() AND TABLE_NAME = '{table}'");
         var connector = (await Connect.Catalog.ListAsync())[Name];
         await Eventually.GetAsync(

@@ -65,6 +65,23 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await HiddenColumnScenarios.ExpectHiddenAsync(shared.Harness, capture.Name, "public", capture.RunAsync, steps, remedy);
     }
 
+    [SkippableFact]
+    public async Task A_hidden_column_is_followed_outside_the_selection_after_its_table_was_replaced()
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, $"{Cards} CREATE SCHEMA attic");
+        var user = await StartAsync(capture, [1], "mask=pin");
+        await capture.RunAsync($"ALTER TABLE cards SET SCHEMA attic; {Cards}");
+        await capture.ValuesAsync("cards", 3);
+
+        await capture.RunAsync("ALTER TABLE attic.cards RENAME pin TO code");
+        await user.RunAsync("restart", "--set", "tables=public.*,attic.*");
+
+        await user.ExpectAsync("attic.cards has lost the masked column pin");
+        await user.RunAsync("restart", "--set", "mask=pin,code");
+        await user.ExpectEqualAsync(1, 1);
+        Assert.DoesNotMatch("secret", Assert.Single(await shared.Harness.ReadAsync($"{capture.Name}.attic.cards", 1)).Value!);
+    }
+
     [SkippableTheory]
     [InlineData("pni", "pin", "outbox=outbox", "outbox-topic={topic}")]
     [InlineData("payload_pni", "payload_pin", "flatten=on")]
