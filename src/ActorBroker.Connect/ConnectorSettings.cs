@@ -66,7 +66,10 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
 
     /// <summary>Redacts a secret from the connector's status and errors.</summary>
     /// <returns>The same text.</returns>
-    public string Conceal(string secret)
+    public string Conceal(string secret) => MarkSecret(secret);
+
+    /// <inheritdoc cref="Conceal"/>
+    internal string MarkSecret(string secret)
     {
         if (secret.Length > 0) _secrets.Add(secret);
         return secret;
@@ -80,7 +83,7 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     internal string Unresolved(string name) => given[name];
 
     internal string Resolve(string text) =>
-        SecretName().Replace(text, found => Conceal(ReadSecret(found.Groups[1].Value, found.Groups[2].Value)));
+        SecretName().Replace(text, found => MarkSecret(ReadSecret(found.Groups[1].Value, found.Groups[2].Value)));
 
     internal string WithoutSecrets(string text) =>
         _secrets.OrderByDescending(secret => secret.Length)

@@ -30,7 +30,6 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         {
             var settings = new Dictionary<string, string> { [TopicSetting] = topic, [TopicIdSetting] = $"{id}" };
 
-            // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
             await catalog.PutAsync(new(TableNames.ConnectorOf(topic, id), TableNames.Kind, settings) { Lineage = "first" }, ct);
         }
     }

@@ -78,7 +78,6 @@ public sealed class ConnectorCatalog
     {
         var revision = ClientSetup.Of(_client.System).NewId().ToString("N")[..8];
 
-        // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
         connector = connector with { Revision = revision, Lineage = connector.Lineage.Length > 0 ? connector.Lineage : revision };
         await Descriptions.WriteAsync(
             Checked(connector.Name), JsonSerializer.Serialize(connector, ConnectorJson.Default.ConnectorDescription), ct).ConfigureAwait(

@@ -12,7 +12,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public MovedRows Moves => field ??= new(new(Context.Settings), Records, Alarms);
 
-    public KnownTables KnownTables => field ??= new(Context.Lineage, Progress, HasTableIds);
+    public KnownTables KnownTables => field ??= new(Context.OffsetsId, Progress, HasTableIds);
 
     public HiddenColumns HiddenColumns => field ??= new(new(Context.Settings), Settings, Progress, KnownTables, Masks);
 

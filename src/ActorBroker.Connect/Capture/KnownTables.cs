@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Capture;
 /// <summary>Follows each table that has passed the <see cref="HiddenColumns"/>, also out of the selection and through a reset.</summary>
 /// <remarks>Once statements may have been missed, a table is lost unless its name still has the same stamp.</remarks>
 /// <param name="hasIds">Whether the database has lasting table IDs. Otherwise the source reports the statements of its log.</param>
-internal sealed class KnownTables(string lineage, SourceProgress progress, bool hasIds)
+internal sealed class KnownTables(string offsetsId, SourceProgress progress, bool hasIds)
 {
     /// <summary>Begins the part of a stamp that depends only on the table's column names. Stored stamps can lack it.</summary>
     public const char ColumnsMark = '|';
@@ -26,7 +26,7 @@ internal sealed class KnownTables(string lineage, SourceProgress progress, bool 
 
     public string StampOf(string name) => Stamps.GetValueOrDefault(name) ?? NoTable;
 
-    public bool IsLost(KnownTable table) => table.Stretch != lineage && !HasSameStamp(table);
+    public bool IsLost(KnownTable table) => table.Stretch != offsetsId && !HasSameStamp(table);
 
     public bool IsUnchanged(string name) => _all.Exists(each => each.Name == name && IsFollowed(each) && each.Expected == StampOf(name));
 
@@ -43,11 +43,11 @@ internal sealed class KnownTables(string lineage, SourceProgress progress, bool 
         var stamp = before is not null && HasSameStamp(before) ? before.Stamp : null;
         var expected = before?.Expected ?? Stamps.GetValueOrDefault(name) ?? "";
         _all.RemoveAll(each => each.Name == name && !IsLost(each) && (each == before || each.IsGone || !hasIds));
-        Add(new(id, lineage, columns, stamp) { Name = name, IsPlain = isPlain, Expected = expected });
+        Add(new(id, offsetsId, columns, stamp) { Name = name, IsPlain = isPlain, Expected = expected });
     }
 
     /// <summary>Records the columns that a name once had.</summary>
-    public void AddGone(string name, KnownColumn[] columns) => Add(new(0, lineage, columns) { Name = name, IsGone = true });
+    public void AddGone(string name, KnownColumn[] columns) => Add(new(0, offsetsId, columns) { Name = name, IsGone = true });
 
     /// <summary>Follows the tables by their IDs, which are also their stamps.</summary>
     /// <param name="names">Of all known tables that exist, whether they are selected or not.</param>
@@ -65,7 +65,7 @@ internal sealed class KnownTables(string lineage, SourceProgress progress, bool 
         Update(each => each.Name == from || each.Name == to, each => each with { Stamp = null, Expected = "" });
 
         // After a gap, the statement may be about another table.
-        Move(each => each.Name == from && each.Stretch == lineage ? to : each.Name);
+        Move(each => each.Name == from && each.Stretch == offsetsId ? to : each.Name);
     }
 
     /// <param name="edits">The columns that a statement names, each with its new name, or with null if it is dropped.</param>
@@ -87,7 +87,7 @@ internal sealed class KnownTables(string lineage, SourceProgress progress, bool 
     /// <summary>Records that the log may lack statements about some tables.</summary>
     /// <param name="gap">Tells this gap from others.</param>
     public void Miss(Func<string, bool> isAffected, string gap) =>
-        Update(each => each.Stretch == lineage && isAffected(each.Name), each => each with { Stretch = gap });
+        Update(each => each.Stretch == offsetsId && isAffected(each.Name), each => each with { Stretch = gap });
 
     /// <summary>Expects the present stamps from now on.</summary>
     /// <param name="unlogged">The <see cref="Changed"/> tables about which the unread part of the log has no statement either.</param>
@@ -101,13 +101,13 @@ internal sealed class KnownTables(string lineage, SourceProgress progress, bool 
     /// <param name="isRead">Whether the log is read up to where a table got its stamp.</param>
     public void Prove(Func<string, bool> isRead) => Update(
         each => !each.IsGone && !IsLost(each) && isRead(each.Name),
-        each => each with { Stretch = lineage, Stamp = hasIds ? null : Stamps.GetValueOrDefault(each.Name) });
+        each => each with { Stretch = offsetsId, Stamp = hasIds ? null : Stamps.GetValueOrDefault(each.Name) });
 
     /// <summary>Takes a lost table for the one that has its name now, or else for dropped.</summary>
     public void Accept(KnownTable lost) => Update(each => each == lost, each => each with
     {
         Table = 0,
-        Stretch = lineage,
+        Stretch = offsetsId,
         Columns = Array.ConvertAll(each.Columns, old => old with { IsInPlace = false }),
         Stamp = null,
         Expected = StampOf(each.Name),
@@ -119,7 +119,7 @@ internal sealed class KnownTables(string lineage, SourceProgress progress, bool 
     private static IEnumerable<KnownTable> Parse(string name, string text) => JsonSerializer
         .Deserialize<KnownTable[]>(text is ['[', ..] ? text : $"[{text}]", JsonText.Options)!.Select(each => each with { Name = name });
 
-    private bool IsFollowed(KnownTable table) => table.Stretch == lineage && !table.IsGone;
+    private bool IsFollowed(KnownTable table) => table.Stretch == offsetsId && !table.IsGone;
 
     private bool HasSameStamp(KnownTable table) =>
         $"{StampOf(table.Name)}{ColumnsMark}".StartsWith($"{table.Stamp ?? $"{table.Table}"}{ColumnsMark}", StringComparison.Ordinal);

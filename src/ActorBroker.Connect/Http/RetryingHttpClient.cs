@@ -35,8 +35,7 @@ internal sealed class RetryingHttpClient : IDisposable
                     + "password");
         _headers = new(_settings.Section("headers"), StringComparer.OrdinalIgnoreCase);
 
-        // Conceal redacts the secret from the connector's status and errors.
-        var password = _settings.Conceal(_settings.OptionalText("password") ?? "");
+        var password = _settings.MarkSecret(_settings.OptionalText("password") ?? "");
         if (_settings.OptionalText("user") is { } user)
         {
             _headers["Authorization"] = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}";
@@ -45,7 +44,7 @@ internal sealed class RetryingHttpClient : IDisposable
         foreach (var secret in _headers.Values.SelectMany(value => value.Split(' ')).Append(Address.Query)
             .Where(word => word.Length >= SecretLengthMin))
         {
-            _settings.Conceal(secret);
+            _settings.MarkSecret(secret);
         }
 
         _headers.TryAdd("User-Agent", "ActorBroker");

@@ -9,9 +9,8 @@ internal sealed class WebhookSigner(ConnectorSettings settings)
 {
     private const int KeyBytesMin = 24;
 
-    // Conceal redacts the secret from the connector's status and errors.
     private readonly byte[][] _keys =
-        [.. settings.List("secret").Select(secret => KeyOf(settings.Conceal(secret.Replace("whsec_", "", StringComparison.Ordinal))))];
+        [.. settings.List("secret").Select(secret => KeyOf(settings.MarkSecret(secret.Replace("whsec_", "", StringComparison.Ordinal))))];
 
     /// <returns>An empty string if no secret is configured.</returns>
     public string Sign(string id, long seconds, byte[] body) => string.Join(' ', _keys.Select(key =>

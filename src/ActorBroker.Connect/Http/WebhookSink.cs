@@ -69,7 +69,7 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
     {
         // The lineage is an ID that changes when the connector's offsets are reset, so records that are then sent again get new
         // message IDs.
-        var identity = Encoding.UTF8.GetBytes($"{context.Name} {context.Lineage} {record.TopicPartition} {record.Offset}");
+        var identity = Encoding.UTF8.GetBytes($"{context.Name} {context.OffsetsId} {record.TopicPartition} {record.Offset}");
         var id = $"msg_{Convert.ToHexStringLower(SHA256.HashData(identity), 0, 16)}";
         var (body, seconds) = (record.Value ?? [], context.Clock.GetUtcNow().ToUnixTimeSeconds());
         var request = new HttpRequestMessage(HttpMethod.Post, _http.Address)

@@ -33,7 +33,7 @@ internal sealed class LakeSink : SinkConnector
         _format = settings.Choice("format", "parquet", "jsonl");
         _period = settings.Choice("by", "day", "hour") == "day" ? "'dt='yyyy-MM-dd" : "'dt='yyyy-MM-dd'/hr='HH";
         if (_period.EndsWith('H')) _reserved.Add("hr");
-        _offsetsId = context.Lineage;
+        _offsetsId = context.OffsetsId;
         Batching = new SinkBatching(
             int.MaxValue,
             (int)settings.Bytes("batch-bytes", 32 * ByteSizes.MiB, 1, 256 * ByteSizes.MiB),

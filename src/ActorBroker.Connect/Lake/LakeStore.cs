@@ -26,7 +26,7 @@ internal sealed class LakeStore : IDisposable
         // Azure requires a connection string. If the worker's own identity were used, the author of a connector could have the worker's
         // token sent to an account of their choice.
         options = options.IsAzure
-            ? options with { ConnectionString = settings.Conceal(settings.Text("connection-string", "like {env:CONNECT_AZURE}")) }
+            ? options with { ConnectionString = settings.MarkSecret(settings.Text("connection-string", "like {env:CONNECT_AZURE}")) }
             : WithS3Settings(options);
         _store = options.FindProblem() is var (name, reason)
             ? throw settings.Wrong(name == "url" ? "to" : name, reason)
@@ -70,8 +70,8 @@ internal sealed class LakeStore : IDisposable
         return options.Endpoint is null && _settings.OptionalText("access-key") is null ? options : options with
         {
             AccessKey = _settings.Text("access-key", "the access key ID"),
-            SecretKey = _settings.Conceal(_settings.Text("secret-key", "the secret of the access key, like {env:CONNECT_S3_SECRET}")),
-            SessionToken = _settings.OptionalText("session-token") is { } token ? _settings.Conceal(token) : null,
+            SecretKey = _settings.MarkSecret(_settings.Text("secret-key", "the secret of the access key, like {env:CONNECT_S3_SECRET}")),
+            SessionToken = _settings.OptionalText("session-token") is { } token ? _settings.MarkSecret(token) : null,
         };
     }
 }

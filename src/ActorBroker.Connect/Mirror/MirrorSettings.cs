@@ -69,8 +69,7 @@ internal sealed class MirrorSettings(ConnectorContext context)
     {
         var given = AuthenticationTexts.ToDictionary(name => name, name => settings.OptionalText(name) ?? "");
 
-        // Conceal redacts the secret from the connector's status and errors.
-        foreach (var name in AuthenticationSecrets) given[name] = settings.Conceal(settings.OptionalText(name) ?? "");
+        foreach (var name in AuthenticationSecrets) given[name] = settings.MarkSecret(settings.OptionalText(name) ?? "");
         foreach (var name in AuthenticationFiles) given[name] = settings.OptionalText(name) is { } file ? settings.SecretPath(file) : "";
         if (settings.OptionalText("https.ca.location") == "probe") given.Remove("https.ca.location");    // the system's CAs, not a file
         settings.Choice($"{OAuth}.method", "oidc");    // librdkafka requires it, so copied settings have it

@@ -183,7 +183,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         // Columns are numbered as they appear, so after an offset reset the collection counts as another table.
         var table = new SourceTable(1, settings.Database, name);
         var id = _progress[table].Id is not 0 and var known ? known
-            : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.Lineage} {table}")) | 1;
+            : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.OffsetsId} {table}")) | 1;
         return new(settings, table with { Id = id }, capture.Records.TopicOf(table), _progress[CollectionLayout.Prefix + table]);
     }
 

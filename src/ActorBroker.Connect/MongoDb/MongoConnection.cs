@@ -33,7 +33,7 @@ internal sealed class MongoConnection : IDisposable
             throw new ConnectorException($"the setting {setting} is not a MongoDB connection string with a database, like '{Example}'");
         }
 
-        context.Settings.Conceal(_url.Password ?? "");
+        context.Settings.MarkSecret(_url.Password ?? "");
 
         // The other mechanisms would use the identity of the worker's machine.
         if (_url.AuthenticationMechanism is not (null or "SCRAM-SHA-1" or "SCRAM-SHA-256" or "MONGODB-X509" or "PLAIN"))

@@ -58,7 +58,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         var found = await _mongo.ListAsync(target, ct) is [var one] && one["type"] == "collection" ? one : null;
         if (found is not null && !_waiting.ContainsKey(target))
         {
-            _waiting[target] = new(CollectionOf(target), CollectionOf(Positions), $"{context.Name}.{context.Lineage} {target}")
+            _waiting[target] = new(CollectionOf(target), CollectionOf(Positions), $"{context.Name}.{context.OffsetsId} {target}")
             {
                 HasCollation = found["options"].AsBsonDocument.Contains("collation"),
             };
@@ -238,8 +238,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
     private IMongoCollection<BsonDocument> CollectionOf(string name) => _mongo.Database.GetCollection<BsonDocument>(name);
 
-    /// <summary>Lineage is the ID of the connector's stored offsets, which changes when they are reset.</summary>
-    private string KeyOf(TopicPartition partition) => $"{context.Name}.{context.Lineage} {partition}";
+    private string KeyOf(TopicPartition partition) => $"{context.Name}.{context.OffsetsId} {partition}";
 
     private Task CreateAsync(string collection, CancellationToken ct) => WithRoleAsync(async () =>
     {

@@ -109,7 +109,7 @@ internal sealed record MySqlCapture : ChangeCapture
         while (true)
         {
             Progress[TableCountOffset] = $"{MySqlDatabase.NumberOf(Progress[TableCountOffset] ?? "0") + 1}";
-            var id = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{Context.Lineage} {Progress[TableCountOffset]}"));
+            var id = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{Context.OffsetsId} {Progress[TableCountOffset]}"));
             if (id != 0 && _definitions.Values.All(other => other.Id != id)) return new(name.Database, name.Table, id, [], []);
         }
     }

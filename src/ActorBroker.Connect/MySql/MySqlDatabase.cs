@@ -40,8 +40,8 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
             throw new ConnectorException($"the setting {setting} is not a MySqlConnector connection string, like '{example}'");
         }
 
-        settings.Conceal(address.Password);
-        settings.Conceal(address.CertificatePassword);
+        settings.MarkSecret(address.Password);
+        settings.MarkSecret(address.CertificatePassword);
         foreach (var key in (string[])["Certificate File", "SSL Cert", "SSL Key", "SSL CA", "Server RSA Public Key File"])
         {
             if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);

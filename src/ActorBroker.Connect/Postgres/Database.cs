@@ -29,8 +29,7 @@ internal sealed class Database(string address) : IAsyncDisposable
             throw new ConnectorException($"the setting {setting} is not an Npgsql connection string, like '{Example}'");
         }
 
-        // Conceal redacts the secret from the connector's status and errors.
-        settings.Conceal(address.Password ?? "");
+        settings.MarkSecret(address.Password ?? "");
         foreach (var key in (string[])["Passfile", "SSL Certificate", "SSL Key", "Root Certificate"])
         {
             if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);

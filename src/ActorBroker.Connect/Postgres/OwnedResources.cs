@@ -23,7 +23,7 @@ internal sealed record OwnedResources(string DatabaseId, string Token, bool HasS
         var hasRead = offsets.ContainsKey(ChangePosition.Name);
         return offsets.GetValueOrDefault(SourceResources.Name) is { } stored
             ? JsonSerializer.Deserialize<OwnedResources>(stored, JsonText.Options)!
-            : new("", context.Lineage, HasSlot: hasRead, IsOfEarlierRelease: hasRead);
+            : new("", context.OffsetsId, HasSlot: hasRead, IsOfEarlierRelease: hasRead);
     }
 
     /// <summary>Returns this record for the database that the settings name now. It claims no slot if the database has changed or another

@@ -126,7 +126,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
     /// <summary>How far the slot was read before an offset reset, if the slot has not been replaced since; null if that is unknown. The
     /// lineage is the ID of a set of offsets, and changes with each reset.</summary>
     private async Task<ChangePosition?> BeforeResetAsync(OwnedResources ownership, CancellationToken ct) =>
-        ownership.Lineage is { } offsetsId && offsetsId != _context.Lineage && ReadOffsetsOf is { } read
+        ownership.Lineage is { } offsetsId && offsetsId != _context.OffsetsId && ReadOffsetsOf is { } read
             ? ChangePosition.Read(await read(offsetsId, ct))
             : null;
 
@@ -147,7 +147,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         if (isFirstStart && verified.HasSlot) await _slot.CheckDroppableAsync(await BeforeResetAsync(stored, ct), ct);
         if (isFirstStart) progress[ServerHistory.Name] = await ServerHistory.FollowAsync(_settings.Address, null, null, ct);
         await plan.ScheduleAsync(ct);
-        var ownership = verified with { HasSlot = _settings.ExistingSlot is null, Lineage = _context.Lineage };
+        var ownership = verified with { HasSlot = _settings.ExistingSlot is null, Lineage = _context.OffsetsId };
         if (ownership != stored) yield return ownership.ToBatch();
         progress.Batch.Positions[SourceResources.Name] = ownership.ToString();
 

@@ -39,7 +39,7 @@ internal sealed class RedisConnection : IAsyncDisposable
         {
             EndPoints = { { url.IdnHost, port } },
             User = credentials is [{ Length: > 0 } user, _] ? user : null,
-            Password = context.Settings.Conceal(credentials[^1]),
+            Password = context.Settings.MarkSecret(credentials[^1]),
             DefaultDatabase = database,
             Ssl = url.Scheme == "rediss",
             ClientName = $"actorbroker-{context.Name}",

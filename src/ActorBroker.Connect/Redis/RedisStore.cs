@@ -108,8 +108,7 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
 
     public ValueTask DisposeAsync() => _redis.DisposeAsync();
 
-    /// <summary>Lineage is the ID of the connector's stored offsets, which changes when they are reset.</summary>
-    private string FieldOf(TopicPartition partition) => $"{context.Lineage} {partition}";
+    private string FieldOf(TopicPartition partition) => $"{context.OffsetsId} {partition}";
 
     /// <param name="row">Null for a delete.</param>
     private void AddChange(List<RedisValue> arguments, StoreChange change, string id, JsonObject? row)

@@ -106,9 +106,8 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                 ?? throw new ConnectorException(
                     $"there is no kind {description.Kind}: this worker has {string.Join(", ", workerContext.Options.Kinds.Keys.Order())}");
 
-            // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
             await using var connector = create(
-                new ConnectorContext(description.Name, description.Lineage, settings, workerContext.Client, workerContext.Options.Clock));
+                new ConnectorContext(description.Name, description.OffsetsId, settings, workerContext.Client, workerContext.Options.Clock));
             if (connector is SourceConnector source) source.ReadOffsetsOf = ReadOffsetsAsync;
             if (connector is SelfRunningConnector selfRunning) selfRunning.Worker = workerContext;
             var common = new CommonSettings(settings, description.Name, connector is SinkConnector);

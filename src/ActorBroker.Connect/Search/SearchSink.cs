@@ -34,8 +34,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
     {
         (_admin, _peer) = (context.Client.Admin, new RetryingHttpClient(context, "to"));
 
-        // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
-        (_server, _offsetsId) = (new SearchServer(_peer), context.Lineage);
+        (_server, _offsetsId) = (new SearchServer(_peer), context.OffsetsId);
         _lastKeys = new(_server, context.Clock);
         Address = context.Settings.Unresolved("to");
         var renamed = context.Settings.Section("rename");

@@ -39,8 +39,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         // A column that cannot be widened later must begin as wide as possible.
         _sourceTypes = new(_rules, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
 
-        // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
-        _connectorId = $"{context.Name}.{context.Lineage}";
+        _connectorId = $"{context.Name}.{context.OffsetsId}";
     }
 
     public override bool KeepsCurrentRows => true;

@@ -17,7 +17,7 @@ internal sealed partial class ServerAddress
 
         // A password may contain characters that have a meaning in a URL.
         Url = given.StartsWith('{') ? text : Secret().Replace(given, found => found.Index < given.LastIndexOf('@')
-            ? settings.Conceal(Uri.EscapeDataString(settings.Resolve(found.Value)))
+            ? settings.MarkSecret(Uri.EscapeDataString(settings.Resolve(found.Value)))
             : settings.Resolve(found.Value));
         (_authorities, _certificate, _key) = (PathOf("authorities"), PathOf("certificate"), PathOf("certificate-key"));
         if (_key is not null && _certificate is null) throw settings.Wrong("certificate-key", "needs the setting certificate");
