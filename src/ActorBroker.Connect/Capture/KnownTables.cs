@@ -10,7 +10,7 @@ internal sealed class KnownTables(string offsetsId, SourceProgress progress, boo
 {
     /// <summary>Begins the part of a stamp that depends only on the table's column names. Stored stamps can lack it.</summary>
     public const char ColumnsMark = '|';
-    private const string Prefix = $"{SourceResources.LastingPrefix}columns ", NoTable = "none";
+    private const string Prefix = $"{SourceResources.LastingPrefix}columns ", NoTable = "none", ChangeMark = " to ";
     private readonly List<KnownTable> _all = [.. progress.NamesAfter(Prefix).SelectMany(name => Parse(name, progress[Prefix + name]!))];
 
     public IReadOnlyList<KnownTable> All => _all;
@@ -93,9 +93,18 @@ internal sealed class KnownTables(string offsetsId, SourceProgress progress, boo
     /// <param name="unlogged">The <see cref="Changed"/> tables about which the unread part of the log has no statement either.</param>
     public void Observe(List<string> unlogged)
     {
-        Update(each => IsFollowed(each) && unlogged.Contains(each.Name), each => each with { Stretch = $"unlogged {each.Expected}" });
+        Update(
+            each => IsFollowed(each) && unlogged.Contains(each.Name),
+            each => each with { Stretch = $"unlogged {each.Expected}{ChangeMark}{StampOf(each.Name)}" });
         Update(each => !each.IsGone, each => each with { Expected = StampOf(each.Name) });
     }
+
+    /// <summary>Follows a table again if the change that it was lost by has turned out to be harmless.</summary>
+    /// <param name="isHarmless">Takes the stamps before and after that change.</param>
+    public void Explain(string name, Func<string, string, bool> isHarmless) => Update(each => each.Name == name, each =>
+        each.Stretch.Split(ChangeMark) is [var before, var after] && after == StampOf(name) && isHarmless(before, after)
+            ? each with { Stretch = offsetsId, Expected = after }
+            : each);
 
     /// <summary>Stores the present stamps as evidence for a later gap.</summary>
     /// <param name="isRead">Whether the log is read up to where a table got its stamp.</param>

@@ -51,7 +51,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
             case EventType.TableMap:
                 return _tables.MapAsync(next, ct);
             case EventType.Query or EventType.CompressedQuery:
-                return QueryAsync(QueryEvent.Parse(next), next.End, ct);
+                return QueryAsync(QueryEvent.Parse(next), next.Seconds, next.End, ct);
             case EventType.Gtid or EventType.TaggedGtid or EventType.MariaDbGtid:
                 Begin(next);
                 break;
@@ -139,7 +139,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         IsInTransaction = false;
     }
 
-    private async ValueTask QueryAsync(QueryEvent query, uint end, CancellationToken ct)
+    private async ValueTask QueryAsync(QueryEvent query, uint beganAt, uint end, CancellationToken ct)
     {
         if (!IsInTransaction) throw EventReader.Malformed($"the statement before {_file}:{end} has no GTID");
         var sql = await capture.Charsets.TextOfAsync(query, ct);
@@ -154,7 +154,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         else if (sql != "COMMIT" && !Begins("SAVEPOINT ") && !Begins("ROLLBACK") && !_transaction.IsUnfinishedAlter)
         {
             _hasStatements = true;
-            if (!IsPreparing) _statements.Apply(new(sql, query.SqlMode, query.Database), _origin);
+            if (!IsPreparing) _statements.Apply(new(sql, query.SqlMode, query.Database), beganAt, _origin);
             if (!_transaction.HasCommit) _tables.ForgetMaps(onlyIfMany: false);
         }
 

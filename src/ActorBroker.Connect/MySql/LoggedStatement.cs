@@ -62,6 +62,8 @@ internal sealed class LoggedStatement
 
     public string? DroppedDatabase { get; private set; }
 
+    public bool OnlyRebuilds => _rebuilt is not [] && Edits is [];
+
     /// <summary>Whether it may have changed rows, which the binlog then lacks.</summary>
     public bool WritesRows { get; private set; }
 

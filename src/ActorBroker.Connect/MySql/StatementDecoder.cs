@@ -43,7 +43,8 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
         }
     }
 
-    public void Apply(LoggedStatement statement, in ChangeOrigin origin)
+    /// <param name="beganAt">The statement's start, in Unix seconds.</param>
+    public void Apply(LoggedStatement statement, uint beganAt, in ChangeOrigin origin)
     {
         if (statement.WritesRows) MissWrite(statement, ((BinlogOrigin)origin.Details!).Gtid);
         var dropped = capture.Defined.Where(name => statement.DroppedDatabase is { } database
@@ -57,16 +58,17 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             if (capture.DefinitionOf(edit.Table) is { } definition) Apply(edit, definition, origin);
         }
 
-        if (!statement.WritesRows) Follow(statement, capture.KnownTables);
+        if (!statement.WritesRows) Follow(statement, beganAt, capture.KnownTables);
     }
 
     /// <summary>A table that is left out has no definition, and so no column numbers that would show a rename when it returns.</summary>
-    private void Follow(LoggedStatement statement, KnownTables known)
+    private void Follow(LoggedStatement statement, uint beganAt, KnownTables known)
     {
         foreach (var name in known.Names.Where(name => statement.Touches(name, _settings)).ToList())
         {
             if (statement.DroppedDatabase is null) known.Touch(name);
             else known.Rename(name, null);
+            if (statement.OnlyRebuilds) capture.Stamps.ExplainByRebuild(name, beganAt);
             plan.IsOutdated = true;
         }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
 using MySqlConnector;
@@ -39,6 +40,13 @@ internal sealed class TableStamps(MySqlCapture capture)
 
         bool IsLogged(string table) => TableName.AllOf(table).Any(name => filters.ProblemWith(name) is null);
     }
+
+    /// <summary>A rebuild of several tables is logged after the last, so it can explain a stamp that was seen before.</summary>
+    /// <param name="beganAt">The statement's start, in Unix seconds.</param>
+    public void ExplainByRebuild(string table, uint beganAt) => _known.Explain(table, (before, after) =>
+        after.Split(' ', KnownTables.ColumnsMark) is [_, var time, var columns]
+        && before.EndsWith($"{KnownTables.ColumnsMark}{columns}", StringComparison.Ordinal)
+        && decimal.Parse(time, CultureInfo.InvariantCulture) >= beganAt);
 
     /// <inheritdoc cref="HiddenColumns.Check"/>
     public async Task CheckAsync(List<SourceTable> tables, CancellationToken ct)

@@ -100,6 +100,44 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
     }
 
     [SkippableTheory, MemberData(nameof(Kinds))]
+    public async Task A_rebuild_that_is_logged_late_releases_its_table_when_it_ends(string kind)
+    {
+        await using var capture = await StartAsync(kind, $"{Items} {HiddenColumnScenarios.Cards}", "mask=pin");
+        await capture.AwaitStampAsync("cards");
+        var other = $"{capture.Database.Name}_other";
+        await capture.RunAsync($"CREATE DATABASE {other}; CREATE TABLE {other}.busy (id int PRIMARY KEY)");
+        await using var blocker = capture.Database.Open();
+        await blocker.QueryAsync($"BEGIN; SELECT * FROM {other}.busy", default);
+        var rebuild = capture.RunAsync($"OPTIMIZE TABLE cards, {other}.busy");
+        await Eventually.GetAsync(
+            () => capture.RunAsync("SELECT count(*) FROM information_schema.PROCESSLIST WHERE DB = SCHEMA() AND STATE LIKE '%data lock'"),
+            waiting => waiting != "0");
+        await capture.RunAsync("UPDATE cards SET note = 'a'");
+        await capture.User.ExpectAsync("cards may have been altered");
+
+        await blocker.QueryAsync("COMMIT", default);
+        await rebuild;
+
+        await capture.User.ExpectEqualAsync(1, 1);
+    }
+
+    [SkippableFact]
+    public async Task A_later_rebuild_does_not_explain_an_unlogged_swap()
+    {
+        await using var capture = await StartAsync(MySqlServers.MariaDb, $"{Items} {HiddenColumnScenarios.Cards}", "mask=pin");
+        await capture.AwaitStampAsync("cards");
+        await capture.RunAsync($"SET sql_log_bin = 0; {ColumnSwap}; SET sql_log_bin = 1; UPDATE cards SET id = 5");
+        var alarm = await capture.User.ExpectAsync("cards may have been altered");
+
+        await capture.RunAsync("DO SLEEP(1); OPTIMIZE TABLE cards; INSERT INTO items VALUES (2, 'b')");
+
+        await capture.ChangesAsync("items", 2);
+        await capture.User.RunAsync("restart");
+        await Eventually.GetAsync(() => capture.User.ExpectAsync("cards may have been altered"), renewed => renewed != alarm);
+        Assert.DoesNotMatch("secret", string.Concat(await capture.ChangesAsync("cards", 1)));
+    }
+
+    [SkippableTheory, MemberData(nameof(Kinds))]
     public async Task Logged_statements_that_renew_a_table_with_hidden_columns_need_no_remedy(string kind)
     {
         await using var capture = await StartAsync(kind, HiddenColumnScenarios.Cards, "mask=pin");
