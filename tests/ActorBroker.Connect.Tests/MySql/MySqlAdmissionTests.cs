@@ -41,6 +41,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
     public async Task A_hidden_column_is_not_published_under_another_name(string rule, string steps, string remedy)
     {
         await using var capture = await StartAsync(MySqlServers.MariaDb, Items + HiddenColumnScenarios.Cards, rule);
+        await capture.AwaitStampAsync("items");    // in its first second, a table cannot be recognized after a reset
 
         await HiddenColumnScenarios.ExpectHiddenAsync(capture.Connect, capture.Name, capture.Name, capture.RunAsync, steps, remedy);
     }
