@@ -50,7 +50,7 @@ public sealed class PostgresLossTests(PostgresServer server, SharedHarness share
     }
 
     [SkippableTheory]
-    [InlineData("was dropped", "DROP TABLE t_old")]
+    [InlineData("was dropped or renamed", "DROP TABLE t_old")]
     [InlineData("a partition of", "DROP TABLE part")]
     [InlineData("the keys of", """ALTER TABLE "A b" ALTER id TYPE text""")]
     public async Task An_accepted_loss_does_not_return(string alarm, string sql)
