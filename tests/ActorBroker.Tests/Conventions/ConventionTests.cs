@@ -64,6 +64,8 @@ public sealed class ConventionTests
         SourceFile[] product = [.. Projects.Where(project => project.Path.Split('/') is ["src", not "Samples", _])];
 
         None(product.SelectMany(layers.Find));
+        None(Projects.Where(project => project.IsIn("src/")).ExceptBy(product.Select(project => project.Path), project => project.Path)
+            .SelectMany(ProjectFiles.ForbiddenSampleReferences));
         Assert.Equal(product.Select(project => ProjectLayers.NameOf(project.Path)).Order(), layers.Projects.Order());
     }
 

@@ -141,6 +141,11 @@ public sealed class ConventionsCanFailTests
         Assert.Single(layers.Find(file).Concat(ProjectFiles.ForbiddenPackages(file)).Concat(ProjectFiles.ForeignSources(file)));
     }
 
+    [Fact]
+    public void An_unlisted_reference_of_a_sample_is_found() => Assert.Single(ProjectFiles.ForbiddenSampleReferences(new SourceFile(
+        "src/Samples/Retries/ActorBroker.Samples.Retries.csproj",
+        "<Project><ProjectReference Include=\"ActorBroker.Client.csproj;ActorBroker.csproj\" /></Project>")));
+
     [Theory]
     [InlineData("| `Objects` |", "| `Stores` |", "has no row")]
     [InlineData("Objects --> Log", "Objects --> Log & Raft", "no reference")]

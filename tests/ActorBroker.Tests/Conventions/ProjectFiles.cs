@@ -16,6 +16,24 @@ public static class ProjectFiles
         ["ActorBroker"] = ["Akka.Cluster", "Akka.Persistence", "Microsoft.IdentityModel.JsonWebTokens"],
     };
 
+    /// <summary>The projects that each sample or template may reference. The architecture page has those of the product.</summary>
+    private static readonly Dictionary<string, string[]> SampleReferences = new()
+    {
+        ["Samples"] = ["Streams", "Connect"],
+        ["Samples.Bank"] = ["Node", "Persistence"],
+        ["Samples.Bookshop"] = ["Node", "Streams"],
+        ["Samples.Orders"] = ["Client.Schemas"],
+        ["Samples.Retries"] = ["Client"],
+        ["Samples.Shop"] = ["Hosting"],
+        ["My-App.Tests"] = ["My-App"],
+    };
+
+    public static IEnumerable<Finding> ForbiddenSampleReferences(SourceFile sample) =>
+        from item in Items(sample, "ProjectReference")
+        let used = ProjectLayers.NameOf(item.Value)
+        where !SampleReferences.GetValueOrDefault(ProjectLayers.NameOf(sample.Path), []).Contains(used)
+        select new Finding(sample.Path, item.Line, $"it references {used}, which {nameof(SampleReferences)} does not list for it.");
+
     public static IEnumerable<Finding> ForbiddenPackages(SourceFile project)
     {
         var name = Path.GetFileNameWithoutExtension(project.Path);
