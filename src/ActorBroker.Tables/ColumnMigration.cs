@@ -69,7 +69,7 @@ internal sealed class ColumnMigration(TableFolder folder, FileSet files)
             {
                 var text = SplitAlarm(column.Source, column.Name);
                 if (isUpsert) alarms.Retired = $"{text}. Write them again, as a snapshot at the source does";
-                else alarms.Notify(text);
+                else alarms.Notify("split", text);
             }
         }
 

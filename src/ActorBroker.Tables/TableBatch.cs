@@ -144,13 +144,13 @@ internal sealed class TableBatch
         // top-level columns.
         if (split is not null && !(isUpsert && Rows.Root.Children.Contains(split)) && State.IsRetired(split.Id))
         {
-            alarms.Notify(ColumnMigration.SplitAlarm(split.Source, split.Name));
+            alarms.Notify("split", ColumnMigration.SplitAlarm(split.Source, split.Name));
         }
 
         if (Errors.Store(Rows, rows) is { } cells)
         {
             if (isUpsert) alarms.Cells = cells;
-            else alarms.Notify(cells);
+            else alarms.Notify("cells", cells);
         }
 
         if (rows.Count > 0) State.Partitioning.Problem = Partitioner.Problem;
@@ -301,7 +301,7 @@ internal sealed class TableBatch
                 foreach (var column in Rows.ValueColumns.Where(each => each != _rawValue).ToArray()) _columns.Drop(column);
                 break;
             case KeyChangeAction.ApplyWithAlarm:
-                State.Alarms.Notify($"change events with a key are appended. To keep them, set {TableNames.Mode}=append; "
+                State.Alarms.Notify("keyed", $"change events with a key are appended. To keep them, set {TableNames.Mode}=append; "
                     + $"for a row for each key, set {TableNames.Mode}=upsert and rebuild the table");
                 break;
         }

@@ -20,7 +20,8 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     /// cluster's metadata.</summary>
     private const int IntervalsPerRelease = 5;
 
-    /// <summary>Has the time of the last notice that repeats a known loss. The status leaves it out, so that it can be accepted.</summary>
+    /// <summary>Has the time of the last notice that repeats a known loss. The status then leaves such notices out, so that
+    /// the losses can be accepted. A restore drops this entry with the losses, and the status shows the notices instead.</summary>
     private const string LossNoticeEntry = "loss notice";
     private static readonly TimeSpan MetadataCheckInterval = TimeSpan.FromMinutes(5);
     private readonly StoredTables _stored = new(tableContext.Store, context.Name);
@@ -63,7 +64,8 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         if (_mayNeedMerge) await tableContext.RunLimitedAsync(() => table.MergeAsync(ct), ct);
         if (_mayNeedMerge || (isDue && table.HasExpiredSnapshots(options.SnapshotRetention))) await CommitAsync(table, options, null, ct);
         await _background.StepAsync(table.Folder, table.Version!, options.CleanupDelay);
-        var alarm = AlarmOf(table, options, ends) ?? _background.Alarm ?? await AlarmWithRemedyAsync(table, options.Topic, ct);
+        var alarm = TableAlarms.Join(
+            AlarmOf(table, options, ends), _background.Alarm, await AlarmWithRemedyAsync(table, options.Topic, ct));
         await log.CommitAsync([], [], new Dictionary<string, string?> { [AlarmEntry] = alarm }, 0, ct);
         return table.Version != version ? TimeSpan.Zero : options.CommitInterval < Poll ? options.CommitInterval : Poll;
     }
@@ -75,14 +77,17 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     }
 
     /// <summary>The status shows a loss until it is accepted. Queries read only the table, which has it as a notice for a day.</summary>
-    private void Raise(TableState state, string cause, string because) =>
-        state.Alarms.Notify(_losses[cause] = $"{because} (the table may differ from its topic)");
+    private void Raise(TableState state, string cause, string because)
+    {
+        state.Alarms.Notify(cause, _losses[cause] = $"{because} (the table may differ from its topic)", isLoss: true);
+        state.Alarms.Stamp(NowMs);    // the next batch copies only the stored state
+    }
 
     /// <summary>Adds the commands for the topic's source, which the table does not know.</summary>
     private async Task<string?> AlarmWithRemedyAsync(TableWriter table, string topic, CancellationToken ct)
     {
         var (keys, alarms) = (table.State.Keys, table.State.Alarms);
-        var alarm = table.AlarmOf(withNotice: log.Positions.GetValueOrDefault(LossNoticeEntry) != $"{alarms.NoticedAtMs}");
+        var alarm = table.AlarmOf(withLosses: !log.Positions.ContainsKey(LossNoticeEntry));
         if ((keys.Alarm ?? alarms.Cells ?? alarms.Retired) is null) return alarm;
         if (await sources.FindAsync([topic], ct) is not [var first, ..] tables) return alarm;
         return $"{alarm}. To read the source again, run " + (keys.NeedsTruncate
@@ -167,11 +172,11 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         {
             Raise(batch.State, "missed", $"records were missed: see {context.Name}{InternalNames.DeadLettersSuffix}. {Rebuild}");
         }
-        else if (batch is { State.Latest: null, Rejections: [var first, ..] } && !batch.State.Alarms.HasNotice(NowMs))
+        else if (batch is { State.Latest: null, Rejections: [var first, ..] })
         {
-            // Plain records have no source to differ from, so this is no known loss, and it hides no other notice.
-            batch.State.Alarms.Notify($"the table lacks unreadable records, which are in {context.Name}{InternalNames.DeadLettersSuffix}. "
-                + $"At {first.Origin}, {first.Reason}");
+            // Plain records have no source to differ from, so this is no known loss.
+            batch.State.Alarms.Notify("unreadable", "the table lacks unreadable records, which are in "
+                + $"{context.Name}{InternalNames.DeadLettersSuffix}. At {first.Origin}, {first.Reason}");
         }
 
         await table.WriteAsync(batch, ct);
@@ -215,7 +220,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
                 : table.Metadata.Layout.Partitioning,
         };
         foreach (var (cause, text) in _losses) entries[KnownLosses.NameOf(cause, options.Topic)] = text;
-        if (_losses.ContainsValue(table.State.Alarms.Notice!)) entries[LossNoticeEntry] = $"{table.State.Alarms.NoticedAtMs}";
+        if (_losses.Count > 0) entries[LossNoticeEntry] = $"{table.State.Alarms.NoticedAtMs}";
         _losses.Clear();
         await log.CommitAsync([], batch?.Rejections ?? [], entries, batch?.Accepted ?? 0, ct);
         _mayNeedMerge = true;

@@ -35,7 +35,7 @@ internal sealed class TableWriter : IDisposable
     public TableState State { get; private set; }
 
     /// <summary>How the table is known to differ from its source; null if it does not.</summary>
-    public string? Alarm => AlarmOf(withNotice: true);
+    public string? Alarm => AlarmOf(withLosses: true);
 
     /// <summary>The next offset of each partition. Partitions beyond its length are at 0.</summary>
     public long[] Offsets { get; private set; }
@@ -74,10 +74,9 @@ internal sealed class TableWriter : IDisposable
         return table;
     }
 
-    /// <summary>The <see cref="Alarm"/>, with or without its <see cref="TableAlarms.Notice"/>.</summary>
-    public string? AlarmOf(bool withNotice) => string.Join(
-        ". Also, ", State.Alarms.At(NowMs, withNotice).Prepend(State.Keys.Alarm).Append(State.Partitioning.Problem).OfType<string>())
-        is [_, ..] all ? all.ReplaceLineEndings(" ") : null;    // quoted values must not forge log lines
+    /// <summary>The <see cref="Alarm"/>, with or without the notices that repeat known losses.</summary>
+    public string? AlarmOf(bool withLosses) =>
+        TableAlarms.Join([State.Keys.Alarm, .. State.Alarms.At(NowMs, withLosses), State.Partitioning.Problem]);
 
     /// <summary>Applies those settings that can still change once a table has rows.</summary>
     public void Apply(TableOptions options)

@@ -111,6 +111,29 @@ public sealed class TableConnectorTests
         await harness.StatusAsync(await harness.TableOfAsync("logs"), status => status.Lag?.Alarm == table.Alarm);
     }
 
+    [Theory]
+    [InlineData("[1]", "{\"n\":\"many\"}"), InlineData("{\"n\":\"many\"}", "[1]")]
+    public async Task No_alarm_of_an_append_table_hides_another(string first, string second)
+    {
+        await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(new MemoryObjectStore())));
+        var topic = await harness.CreateTableTopicAsync("logs", 1);
+        await TableConnector.EnsureAsync(harness.Catalog, [(topic.Name, topic.Id)], default);
+        await using var producer = harness.Client.CreateProducer<string, string>();
+
+        foreach (var (offset, value) in new[] { """{"n":1}""", first, second }.Index())
+        {
+            await producer.SendAsync(new("logs", "1", value));
+            await harness.AwaitEntryAsync("logs", "offsets", $"{offset + 1}");
+        }
+
+        await harness.Client.Admin.AlterConfigsAsync("logs", new Dictionary<string, string> { ["table.mode"] = "upsert" });
+
+        string[] causes = ["lacks unreadable records", "cells could not be stored", "keeps mode append"];
+        await harness.StatusAsync(
+            await harness.TableOfAsync("logs"),
+            status => status.Lag?.Alarm is { } alarm && causes.All(cause => alarm.Contains(cause, StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Status_is_disabled_while_the_table_is()
     {
