@@ -147,18 +147,6 @@ tests:
               summary: Prometheus finds no node of any ActorBroker cluster
               description: "No pod runs, or service discovery is broken. If the cluster was removed on purpose, silence this for a day."
 
-  # An upgrade that nobody finalizes.
-  - interval: 30m
-    input_series:
-      - series: 'actorbroker_upgrade_pending{job="actorbroker", instance="one"}'
-        values: "1x340"
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertname="BrokerUpgradeNotFinalized", alertstate="firing"})
-        eval_time: 169h
-        exp_samples:
-          - labels: '{alertname="BrokerUpgradeNotFinalized"}'
-            value: 1
-
   # A node sets data aside.
   - interval: 1m
     input_series:

@@ -24,7 +24,7 @@ public sealed class PrometheusTests
 
         var config = await ChildProcess.RunAsync("promtool", ["check", "config", Path.Combine(Rules, "prometheus.yml")], TimeLimit);
         Assert.True(config.ExitCode == 0, config.Output);
-        var alerts = await ChildProcess.RunAsync("promtool", ["test", "rules", Path.Combine(Rules, "alerts.test.yml")], TimeLimit);
+        var alerts = await ChildProcess.RunAsync("promtool", ["test", "rules", .. Directory.GetFiles(Rules, "*.test.yml")], TimeLimit);
         Assert.True(alerts.ExitCode == 0, alerts.Output);
     }
 
