@@ -166,7 +166,8 @@ internal sealed class Election
     /// pre-votes. So of two such pre-candidates only the higher-ranked one continues.</summary>
     private void OnPreVoteRequest(VoteRequest request)
     {
-        var isGranted = request.ForEpoch > _state.Epoch && !HasLeaderContact && IsUpToDate(request);
+        // Stickiness protects the leader, so it is no reason to refuse that leader once it has stepped down.
+        var isGranted = request.ForEpoch > _state.Epoch && (!HasLeaderContact || request.From == _state.Leader) && IsUpToDate(request);
         if (_failover is null || _state.Role != RaftRole.PreCandidate || request.Epoch != _state.Epoch
             || !_state.Memberships.Current.IsVoter(request.From))
         {

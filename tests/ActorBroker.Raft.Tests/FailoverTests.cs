@@ -86,6 +86,18 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public void A_leader_that_has_stepped_down_need_not_wait_for_its_followers_to_time_out()
+    {
+        var request = new VoteRequest(One, Two, 1, 2, EpochHistory.None, 0, IsPreVote: true, IsTransfer: false);
+        var core = Follower(Two);
+
+        Assert.True(Sent<VoteResponse>(Step(core, request)).IsGranted);
+        Assert.False(Sent<VoteResponse>(Step(core, request with { From = Three })).IsGranted);
+        Assert.False(Vote(core, Three, epoch: 2).IsGranted);
+        Assert.True(Vote(core, One, epoch: 2).IsGranted);
+    }
+
+    [Fact]
     public void Ranks_apply_only_until_the_election_timeout()
     {
         var rival = new VoteRequest(Three, Two, 1, 2, EpochHistory.None, 0, IsPreVote: true, IsTransfer: false);
