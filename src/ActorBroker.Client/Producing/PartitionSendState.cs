@@ -25,6 +25,9 @@ internal sealed class PartitionSendState(PartitionBuffer buffer, PartitionQueue 
 
     public TimeSpan Pause { get; set; }
 
+    /// <summary>When its last batch was sent.</summary>
+    public TimeSpan SentAt { get; set; }
+
     /// <summary>The number of the metadata snapshot in which its leader was found.</summary>
     public long ViewNumber { get; set; } = -1;
 

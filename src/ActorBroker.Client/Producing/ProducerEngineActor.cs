@@ -149,7 +149,8 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
                 batch.Seal(_settings.Compression, _transactions is not null);
             }
 
-            var sent = link.Send(sendState, batch, Now);
+            sendState.SentAt = Now;
+            var sent = link.Send(sendState, batch, sendState.SentAt);
             link.Actor.Tell(new StoreBatch(sent.Number, sendState.Partition, (sbyte)_settings.Acks, batch.Sealed), Self);
         }
     }
@@ -431,14 +432,16 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         if (refreshed.Error is not null || leader == NodeId.None || leader == sendState.Link?.Node)
         {
             _shared.Cluster.Deprioritize(leader);
-            BackOff(sendState);    // the leader is unchanged, so back off
+
+            // There is no new leader to try. Refreshes back off too, so the time since the last attempt counts.
+            BackOff(sendState, waited: refreshed.Error is null ? Now - sendState.SentAt : TimeSpan.Zero);
             return;
         }
 
         SendReady(sendState);
     }
 
-    private void BackOff(PartitionSendState sendState)
+    private void BackOff(PartitionSendState sendState, TimeSpan waited = default)
     {
         if (sendState.IsBlocked)
         {
@@ -446,8 +449,10 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         }
 
         sendState.IsBlocked = true;
-        sendState.Pause = _shared.Cluster.Settings.MetadataBackoff.After(sendState.Pause);
-        Timers.StartSingleTimer((sendState, nameof(BackoffElapsed)), new BackoffElapsed(sendState), sendState.Pause);
+        var backoff = _shared.Cluster.Settings.MetadataBackoff;
+        sendState.Pause = backoff.After(sendState.Pause);
+        var left = sendState.Pause - waited > backoff.Min ? sendState.Pause - waited : backoff.Min;
+        Timers.StartSingleTimer((sendState, nameof(BackoffElapsed)), new BackoffElapsed(sendState), left);
     }
 
     private void OnBackoffElapsed(BackoffElapsed tick)

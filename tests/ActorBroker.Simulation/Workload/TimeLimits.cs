@@ -19,6 +19,9 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
 
     /// <summary>Less than the election timeout, so only a leadership transfer meets it.</summary>
     private static readonly TimeSpan ShutdownPauseMax = TimeSpan.FromMilliseconds(700);
+
+    /// <summary>The client's longest backoff, and a few round trips.</summary>
+    private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(1.1);
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
 
@@ -58,6 +61,7 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
         await FailOverAsync("a power cut", node => node.CutPower(Testing.CrashKind.LoseUnflushed), SilentFailoverMax);
         await ShutDownAsync(producer, isMetadataLeader: true);
         await ShutDownAsync(producer, isMetadataLeader: false);
+        await RestartSoleReplicaAsync(client, producer);
 
         async Task FailOverAsync(string fault, Action<Node> end, TimeSpan limit)
         {
@@ -101,6 +105,24 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
         });
         Record(ShutdownPauseMax, "slowest write during it", longest);
         await WithinAsync(StartUpMax, "restart after a shutdown", () => StartAsync(leaving));
+    }
+
+    /// <summary>A partition has no leader until the producer's backoff is at its maximum, and then the same leader as before.</summary>
+    private async Task RestartSoleReplicaAsync(BrokerClient client, Producer<string, string> producer)
+    {
+        var record = new ProducerRecord<string, string>("single", null, "order");
+        await client.Admin.CreateTopicAsync(new NewTopic(record.Topic, 1, 1));
+        await producer.SendAsync(record);
+        var partition = (await client.Admin.DescribeTopicsAsync([record.Topic]))[0].Partitions[0];
+        var leader = _running.Keys.Single(node => node.Id == partition.Leader);
+
+        await leader.StopAsync();
+        var sending = producer.SendAsync(record);
+        await _world.Pause(TimeSpan.FromSeconds(10));
+        await StartAsync(leader);
+
+        await UntilAsync(metadata => metadata.Current.LeaderOf(metadata.Current.Topic(record.Topic)!.Partitions[0]) == leader.Id);
+        await WithinAsync(RetryMax, "a waiting write after its leader's return", async () => await sending);
     }
 
     private bool IsRunning(NodeId id) => _running.Keys.Any(node => node.Id == id);
