@@ -13,6 +13,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
     private readonly Dictionary<uint, SourceTable> _tables = tables.ToDictionary(table => table.Id);
     private readonly Dictionary<uint, RelationTable> _relations = [];
     private readonly ToastLookup _toast = new(capture.Database);
+    private readonly CommitVisibility _visibility = new(capture.Database);
     private readonly byte[] _buffer = new byte[8 * ByteSizes.KiB];
     private ChangeOrigin _origin;
 
@@ -24,6 +25,8 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
 
     /// <summary>See <see cref="AdvanceTo"/>.</summary>
     public ulong Reached { get; private set; }
+
+    private uint Transaction => _origin.Transaction!.Value;
 
     private bool IsNew => !_origin.Position.IsBefore(_progress.Next!.Value);
 
@@ -141,14 +144,15 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
     {
         var id = relation.RelationId;
         if (_relations.TryGetValue(id, out var described) && !HasUnsupportedComposite(described.Table, row)) return described;
+        if (!_tables.TryGetValue(id, out var known)) return null;
+        await _visibility.WaitAsync(Transaction, ct);
         if (described is not null)
         {
             var table = await new TypeCatalog(capture.Database, capture.Settings).ResolveAsync(described.Table, ct);
             return _relations[id] = described with { Table = table };
         }
 
-        if (!_tables.TryGetValue(id, out var known)) return null;
-        described = await RelationTable.ReadAsync(capture, known, relation, _origin.Transaction!.Value, ct);
+        described = await RelationTable.ReadAsync(capture, known, relation, Transaction, ct);
         capture.HiddenColumns.Check(described.Table);
         return _relations[id] = described;
     }
@@ -197,6 +201,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
         if (change.After?.Contains(Change.Unchanged) == true
             && (change.Operation == "c" || capture.Settings.Compacts || capture.Moves.CanMove(change.Table)))
         {
+            await _visibility.WaitAsync(Transaction, ct);
             await _toast.CompleteAsync(change, ct);
         }
 

@@ -6,19 +6,10 @@ namespace ActorBroker.Connect.Postgres;
 /// <summary>Queries TOAST values that the WAL lacks. If they have changed since, that change follows in the stream.</summary>
 internal sealed class ToastLookup(Database database)
 {
-    private uint? _visible;
-
     public async Task CompleteAsync(Change change, CancellationToken ct)
     {
         var (table, row) = (change.Table, change.After!);
         if (table.KeyOf(row) is not { } key) return;
-
-        // A commit is in the WAL a moment before other sessions see it.
-        const string Wait = "SELECT pg_sleep(0.01) FROM pg_locks WHERE transactionid = $1 AND granted AND mode = 'ExclusiveLock'";
-        while (_visible != change.Origin.Transaction)
-        {
-            if (await database.QueryAsync(Wait, ct, $"{change.Origin.Transaction}") is []) _visible = change.Origin.Transaction;
-        }
 
         var where = $"({table.KeySql}) = {table.KeyLiteral(key)} AND ({table.Filter ?? "true"})";
         foreach (var place in Enumerable.Range(0, row.Length).Where(place => row[place] == Change.Unchanged))

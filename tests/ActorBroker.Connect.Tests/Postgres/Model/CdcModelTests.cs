@@ -10,7 +10,12 @@ public sealed class CdcModelTests(PostgresServer server, TablesHarness shared) :
     {
         var database = await server.CreateAsync();
         await CdcModel.RunAsync(
-            shared, seed => new TableModel(database.Open(), seed.Name, seed.Random, seed.Log) { Settings = [$"from={database.Address}"] },
+            shared,
+            seed => new TableModel(database.Open(), seed.Name, seed.Random, seed.Log)
+            {
+                Settings = [$"from={database.Address}"],
+                CommitSlowly = session => database.CommitSlowlyAsync(session, delayMs: 200),
+            },
             () => database.RunAsync("SELECT pg_terminate_backend(pid) FROM pg_stat_replication"));
     }
 }

@@ -21,6 +21,9 @@ internal sealed class TableModel(Database database, string schema, Random random
 
     public required string[] Settings { get; init; }
 
+    /// <summary>Commits the transactions that drop a column, which moves the later ones.</summary>
+    public required Func<Database, Task> CommitSlowly { get; init; }
+
     private string Number => $"{++_numbers}";
 
     private string AnyRow => $"ctid = (SELECT ctid FROM t ORDER BY md5(t::text || {Number}) LIMIT 1)";
@@ -78,7 +81,8 @@ internal sealed class TableModel(Database database, string schema, Random random
     public async Task CommitAsync()
     {
         if (_transaction.Count == 0) return;
-        await database.QueryAsync("COMMIT", default);
+        var dropsColumn = _transaction.Exists(sql => sql.StartsWith("ALTER TABLE t DROP \"", StringComparison.Ordinal));
+        await (dropsColumn ? CommitSlowly(database) : database.QueryAsync("COMMIT", default));
         _transaction.Clear();
         log.Add("COMMIT");
     }
