@@ -17,7 +17,8 @@ namespace ActorBroker.Replication;
 /// acknowledged, from corruption of durable data.
 /// </summary>
 /// <remarks>Each compaction begins a generation. An event's checksum is the CRC-32C of what follows it, mixed with the generation and the
-/// position, so an event that a misdirected write has put elsewhere is invalid. "ABSTATE2" has no generation and a plain CRC.</remarks>
+/// position, so an event that a misdirected write has put elsewhere is invalid. The mix is linear: damage to the last 16 bytes of
+/// such an event can cancel it, and then only the other copy shows the damage. "ABSTATE2" has no generation and a plain CRC.</remarks>
 internal sealed class HardStatesFile
 {
     public const int HeaderBytes = 28;
@@ -106,15 +107,21 @@ internal sealed class HardStatesFile
         var (baseEnd, generation) = header ?? new Header(LegacyHeaderBytes, 0);
         var length = Math.Max(first.Length, second.Length);
         var at = Math.Min(generation == 0 ? LegacyHeaderBytes : HeaderBytes, length);
-        var (lastWrite, end) = (0L, at);
+        var (durableEnd, end) = (baseEnd, at);
         while (at < length)
         {
             var seal = ChecksumSalt(generation, at);
-            if (TryRead(first, at, seal, out var read, out var write, out var size)
-                || TryRead(second, at, seal, out read, out write, out size))
+            var isInFirst = TryRead(first, at, seal, out var read, out var write, out var size);
+            if (isInFirst && HasOtherEvent(second, at, seal, first.Slice(at, size)))
+            {
+                // One checksum fits by chance, and nothing tells which. No torn write explains that.
+                gaps.Add(at);
+                durableEnd = Math.Max(durableEnd, ++at);
+            }
+            else if (isInFirst || TryRead(second, at, seal, out read, out write, out size))
             {
                 events.Add(read);
-                lastWrite = Math.Max(lastWrite, write);
+                durableEnd = Math.Max(durableEnd, write);
                 end = at += size;
             }
             else if (at++ == end)
@@ -129,10 +136,13 @@ internal sealed class HardStatesFile
         }
 
         // What is missing of the last write was never acknowledged.
-        gaps.RemoveAll(gap => gap >= baseEnd && gap >= lastWrite);
+        gaps.RemoveAll(gap => gap >= durableEnd);
         var damagedAt = gaps.Count > 0 ? gaps[0] : header is null ? 0 : -1;
         return new HardStatesFile(events, damagedAt, gaps.LastOrDefault(gap => gap >= baseEnd), end);
     }
+
+    private static bool HasOtherEvent(ReadOnlySpan<byte> copy, int at, uint seal, ReadOnlySpan<byte> frame) =>
+        at < copy.Length && !copy[at..].StartsWith(frame) && TryRead(copy, at, seal, out _, out _, out _);
 
     private static uint ChecksumSalt(long generation, long position) =>
         generation == 0 ? 0 : BitOperations.Crc32C(BitOperations.Crc32C(uint.MaxValue, (ulong)generation), (ulong)position);

@@ -81,7 +81,7 @@ internal sealed class StateFilesTarget : FuzzTarget
         disk.CreateFolder(storage.MetadataFolder);
         disk.Replace(HardStates.PathIn(storage), input);
         var read = HardStatesFile.Read(input).Events;
-        if (read.Exists(
+        if (read.Concat(HardStatesFile.Read(input, EventsFile()).Events).Any(
             each => !Array.Exists(
                 Events, written => written.Id == each.Id && written.SequenceNr == each.SequenceNr
                     && written.Payload.AsSpan().SequenceEqual(each.Payload))))

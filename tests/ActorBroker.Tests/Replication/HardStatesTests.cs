@@ -211,6 +211,27 @@ public sealed class HardStatesTests
         AssertRepaired(_disk);
     }
 
+    /// <summary>A checksum can fit by chance, so neither copy is preferred. Not even the last write can be torn in this way.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData(".copy")]
+    public void Copies_with_different_valid_entries_lose_the_state(string copy)
+    {
+        var states = Open(_disk, partitions: 1);
+        states.Write([Event(0, 1)]);
+        states.Write([Event(0, 2)]);
+        var position = (int)states.Find(IdOf(0))[0].Position;
+        states.Dispose();
+        using var other = new MemoryStream();
+        HardStatesFile.Append(other, [Event(0, 1)], position, position, HardStatesFile.Read(_disk.ReadAll(Path)).Generation);
+        _disk.Corrupt(Path + copy, position, other.ToArray());
+
+        using var reopened = Open(_disk, partitions: 1);
+
+        Assert.Equal(position, reopened.Damage?.DamagedAt);
+        Assert.Equal([0], Lost(reopened, 1));
+    }
+
     [Fact]
     public void Scrub_rewrites_both_copies_from_memory()
     {
