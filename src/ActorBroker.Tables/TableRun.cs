@@ -100,10 +100,10 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     private string? AlarmOf(TableWriter table, TableOptions options, long[] ends)
     {
         var layout = table.Metadata.Layout;
-        return !layout.Satisfies(options.Layout)
-            ? $"the table keeps mode {layout.ModeName}, partitioning {layout.Partitioning} and format {layout.Format}: {Rebuild}"
-            : ends.Length > TableNames.PartitionsMax ? $"retention deletes nothing in partitions from {TableNames.PartitionsMax} on"
-            : null;
+        return TableAlarms.Join(
+            layout.Satisfies(options.Layout) ? null
+                : $"the table keeps mode {layout.ModeName}, partitioning {layout.Partitioning} and format {layout.Format}: {Rebuild}",
+            ends.Length > TableNames.PartitionsMax ? $"retention deletes nothing in partitions from {TableNames.PartitionsMax} on" : null);
     }
 
     /// <summary>Raises an alarm if the table's offsets are beyond the end of the log. The alarm is committed with the table, because new
