@@ -15,7 +15,7 @@ namespace ActorBroker.Partitions.Passivation;
 /// <code>
 /// summary     facts, if any | tail, if known | incarnation | hard state | Raft log | log | cleaned to | tombstones max
 ///             | the remote root, if there is one
-/// facts       -2, which is no incarnation | length | the bytes as they are (format 7)s max | the remote root, if there is one
+/// facts       -2, which is no incarnation | length | the bytes as they are (format 7)
 /// tail        -1, which is no incarnation | uncompacted bytes | since ms
 /// hard state  epoch | count (0 or 1), vote | commit | count, memberships | power cuts | loss epoch | controls
 /// controls    start offset | dropped | count, (offset | epoch)
