@@ -45,6 +45,22 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    public async Task Node_that_forwards_to_the_controller_rejects_a_limit_that_is_not_finite()
+    {
+        await using var controller = await BrokerNode.StartAsync();
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 2, Seeds = [controller.AkkaAddress] });
+        await using var client = await KafkaClient.ConnectAsync(node);
+
+        foreach (var limit in (double[])[double.NaN, double.PositiveInfinity, double.NegativeInfinity])
+        {
+            var error = await AlterAsync(client, (QuotaEntity.ClientId, "etl"), (QuotaKey.ProducerByteRate, limit));
+            Assert.EndsWith("is not a number above 0", error, StringComparison.Ordinal);
+        }
+
+        Assert.Null(await AlterAsync(client, (QuotaEntity.ClientId, "etl"), (QuotaKey.ProducerByteRate, 1000)));
+    }
+
+    [Fact]
     public async Task Invalid_and_validate_only_requests_change_nothing()
     {
         await using var node = await BrokerNode.StartAsync();

@@ -60,12 +60,14 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
                 _ => null,
             };
 
+        /// <summary>The controller checks the limits too, but one that is not finite could not be sent to it.</summary>
         private static string? FindProblem(AlterClientQuotasRequest.EntryData entry) =>
             entry.Entity.Select(entity => new QuotaEntity(entity.EntityType, entity.EntityName).FindProblem())
                 .FirstOrDefault(problem => problem is not null)
-            ?? (EntityOf(entry) is null ? "a quota is for a user, a client-id, both together, or an ip"
+            ?? (EntityOf(entry) is not { } client ? "a quota is for a user, a client-id, both together, or an ip"
             : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice }
             ? $"{twice} appears in the request more than once"
-            : null);
+            : entry.Ops.Where(change => !change.Remove).Select(change => QuotaKey.ProblemOf(client, change.Key, change.Value))
+                .FirstOrDefault(problem => problem is not null));
     }
 }
