@@ -94,7 +94,8 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 }
 
 /// <remarks>A property that is added later needs a default value, because older files lack it.</remarks>
-[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSourceGenerationOptions(
+    RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true, Converters = [typeof(FiniteDoubleConverter)])]
 [JsonSerializable(typeof(ClusterCreated))]
 [JsonSerializable(typeof(ClusterUpgraded))]
 [JsonSerializable(typeof(TopicCreated))]

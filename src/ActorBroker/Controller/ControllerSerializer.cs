@@ -144,6 +144,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         Converters =
         {
             new PartitionConverter(),
+            new FiniteDoubleConverter(),
             new KindConverter<IControllerCommand>(Commands),
             new KindConverter<IReply>(Replies),
         },

@@ -58,7 +58,8 @@ internal sealed record RestorePlan(
 /// <summary>A compacted topic of the connectors, with the keys and values of each partition.</summary>
 internal sealed record ConnectorTopic(string Name, Dictionary<string, string>[] Partitions);
 
-[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSourceGenerationOptions(
+    RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true, Converters = [typeof(FiniteDoubleConverter)])]
 [JsonSerializable(typeof(ClusterSnapshot))]
 [JsonSerializable(typeof(RestoreSource))]
 [JsonSerializable(typeof(RestorePlan))]

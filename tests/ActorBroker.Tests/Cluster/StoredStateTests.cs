@@ -39,6 +39,10 @@ public sealed class StoredStateTests
         Assert.Throws<System.Text.Json.JsonException>(() => StateSerializer.Read(manifest, Encoding.UTF8.GetBytes(json)));
 
     [Fact]
+    public void Number_that_could_not_be_stored_again_is_rejected() => Assert.Throws<System.Text.Json.JsonException>(() =>
+        StateSerializer.Read("quota-configured-1", """{"Entity":{"Type":"user","Name":"a"},"Limits":{"producer_byte_rate":1e999}}"""u8));
+
+    [Fact]
     public void Fields_added_in_later_versions_are_optional() =>
         Assert.Equal(new TermStarted(3, 1), StateSerializer.Read("term-started-1", """{"Term":3,"VotedFor":1}"""u8));
 

@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using System.Text;
+using System.Text.RegularExpressions;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Log;
@@ -12,7 +13,7 @@ namespace ActorBroker.Tests.Controller;
 public sealed class ControllerSerializerTests
 {
     private static readonly string[] Tokens =
-        ["null", "[]", "{}", "-1", "99999999999999999999", "\"\"", "1.5", "true", "[null]", "[[],[]]", "NaN"];
+        ["null", "[]", "{}", "-1", "99999999999999999999", "\"\"", "1.5", "true", "[null]", "[[],[]]", "NaN", "1e999", "-1e999"];
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
 
     [Fact]
@@ -128,6 +129,27 @@ public sealed class ControllerSerializerTests
         Assert.InRange(refused, 5_000, 19_999);
     }
 
+    /// <summary>Random damage seldom hits exactly one value, so this tries each token in the place of each number.</summary>
+    [Fact]
+    public void Message_with_a_replaced_number_is_rejected_or_can_be_sent_on()
+    {
+        var messages =
+            from sample in ControllerSamples.All()
+            where sample is not RaftEnvelope
+            let bytes = _serializer.ToBinary(sample)
+            let json = Encoding.UTF8.GetString(bytes, 4, BitConverter.ToInt32(bytes))
+            from number in Regex.Matches(json, @"(?<=[:,\[])-?[\d.]+(?=[,}\]])")
+            from token in Tokens
+            select (Manifest: _serializer.Manifest(sample), Json: json.Remove(number.Index, number.Length).Insert(number.Index, token));
+
+        Assert.NotEmpty(messages);
+        Assert.All(messages, each =>
+        {
+            var failure = Xunit.Record.Exception(() => _serializer.ToBinary(_serializer.FromBinary(Frame(each.Json), each.Manifest)));
+            Assert.True(failure is null or SerializationException, failure?.Message);
+        });
+    }
+
     /// <summary>A parsed message is usable: no required member is null.</summary>
     [Theory]
     [InlineData("raft", """{"ClusterId":"00000000-0000-0000-0000-000000000000","Message":null}""")]
@@ -155,12 +177,11 @@ public sealed class ControllerSerializerTests
     [InlineData("move-ready", """{"Move":null}""")]
     [InlineData("raft", "null")]
     [InlineData("System.String", "{}")]
-    public void Missing_required_field_is_rejected(string manifest, string json)
-    {
-        byte[] message = [.. BitConverter.GetBytes(Encoding.UTF8.GetByteCount(json)), .. Encoding.UTF8.GetBytes(json)];
+    public void Missing_required_field_is_rejected(string manifest, string json) =>
+        Assert.Throws<SerializationException>(() => _serializer.FromBinary(Frame(json), manifest));
 
-        Assert.Throws<SerializationException>(() => _serializer.FromBinary(message, manifest));
-    }
+    private static byte[] Frame(string json) =>
+        [.. BitConverter.GetBytes(Encoding.UTF8.GetByteCount(json)), .. Encoding.UTF8.GetBytes(json)];
 
     private static byte[] Damage(byte[] bytes, Random random)
     {
