@@ -73,6 +73,14 @@ public sealed class AgentGuideTests : IDisposable
         await SendAsync(input, Enumerable.Range(0, 50).Select(number => $"PUTVAL web-1/outage/gauge-{number} N:1\n"));
         await StartNodeAsync();
         await ExpectAsync("select count(*) from metrics where contains(decode(_value), 'outage')", "50");
+
+        await using (var harness = new ConnectHarness(Bootstrap))
+        {
+            await using var producer = harness.Client.CreateProducer<byte[], byte[]>();
+            foreach (var value in (byte[][])[[.. "not json"u8], [0xFF]]) await producer.SendAsync(new("metrics", null, value));
+        }
+
+        await ExpectGuideOutputAsync("collectd");
     }
 
     public void Dispose()
