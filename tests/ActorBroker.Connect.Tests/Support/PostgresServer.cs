@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Tests.Support;
 
 /// <summary>A PostgreSQL server for one test class, started on first use. ACTORBROKER_POSTGRES names the folder of its programs, if they
 /// are not Debian's.</summary>
-public sealed class PostgresServer : IDatabaseServer, IAsyncLifetime
+public class PostgresServer : IDatabaseServer, IAsyncLifetime
 {
     private const string Debian = "/usr/lib/postgresql";
     private static readonly string? Programs = Environment.GetEnvironmentVariable("ACTORBROKER_POSTGRES")
@@ -23,6 +23,9 @@ public sealed class PostgresServer : IDatabaseServer, IAsyncLifetime
     internal static string Psql => $"{Programs}/psql";
 
     internal int Port { get; } = FreePorts.Take();
+
+    /// <summary>Further lines of <c>postgresql.conf</c>.</summary>
+    protected virtual string Settings => "";
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -41,7 +44,7 @@ public sealed class PostgresServer : IDatabaseServer, IAsyncLifetime
             await File.AppendAllTextAsync(
                 $"{_data}/postgresql.conf",
                 "wal_level = logical\nfsync = off\nunix_socket_directories = ''\nmax_replication_slots = 30\n"
-                    + "max_wal_senders = 30\nsynchronous_standby_names = absent\nsynchronous_commit = local\n");
+                    + $"max_wal_senders = 30\n{Settings}");
             await StartAsync();
         }
 
@@ -102,18 +105,6 @@ internal sealed record TestDatabase(string Address)
     {
         await using var database = Open();
         return string.Join('\n', (await database.QueryAsync(sql, default)).Select(row => string.Join('|', row)));
-    }
-
-    /// <summary>Commits a session's transaction as with a slow synchronous standby: it is in the WAL before others see it.</summary>
-    public async Task CommitSlowlyAsync(Database session, int delayMs)
-    {
-        var pid = (await session.QueryAsync("SELECT pg_backend_pid()", default))[0][0];
-        var commit = session.QueryAsync("SET LOCAL synchronous_commit = on; COMMIT", default);
-        var release = $"""
-            SELECT pg_sleep({delayMs} / 1000.0), pg_cancel_backend(pid) FROM pg_stat_activity WHERE pid = {pid} AND wait_event = 'SyncRep'
-            """;
-        await Eventually.GetAsync(() => RunAsync(release), found => found != "", ConnectHarness.TimeLimit, release, "a waiting commit");
-        await commit;
     }
 
     public Task AwaitResultAsync(string expected, string sql) =>
