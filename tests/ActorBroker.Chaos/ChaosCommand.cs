@@ -1,3 +1,4 @@
+using ActorBroker.MultiNode.Conducting;
 using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 using NodeCluster = ActorBroker.MultiNode.Cluster;
@@ -25,12 +26,13 @@ internal static class ChaosCommand
         Console.WriteLine($"chaos {plan}");
         var output = new Report();
         using var leftovers = new ProcessCleanup();
+        using var files = new GuardedFolder();
         using var disk = TryMount();
         using var slowWrites = await SlowWrites.BuildAsync();
         try
         {
             await NodeCluster.RunAsync(
-                ChaosPlan.Nodes, output, cluster => new ChaosRun(cluster, disk, slowWrites, plan, output).RunAsync(end), Config,
+                ChaosPlan.Nodes, output, cluster => new ChaosRun(cluster, disk, slowWrites, plan, output).RunAsync(files, end), Config,
                 hasSteppedClocks: true);
             output.WriteLine($"{plan}: all checks passed.");
             return 0;
@@ -40,7 +42,7 @@ internal static class ChaosCommand
             return 130;
         }
         catch (Exception broken)
-            when (broken is Xunit.Sdk.XunitException or MultiNode.Conducting.MultiNodeException or AggregateException or TimeoutException
+            when (broken is Xunit.Sdk.XunitException or MultiNodeException or AggregateException or TimeoutException
                 or Client.BrokerException)
         {
             await Console.Error.WriteLineAsync($"BROKEN: {broken}\nagain: chaos {plan}");

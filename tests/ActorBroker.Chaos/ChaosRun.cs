@@ -35,9 +35,9 @@ internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, SlowWrites 
 
     private readonly MemoryTrend _memory = new();
 
-    public async Task RunAsync(CancellationToken end)
+    /// <param name="files">The connectors' folder. It must outlast the nodes, which still write to it after a failure.</param>
+    public async Task RunAsync(GuardedFolder files, CancellationToken end)
     {
-        using var files = new GuardedFolder();
         using var securedCluster = new SecuredCluster(cluster);
         Prepare(files);
         await cluster.StartAsync();
