@@ -9,6 +9,7 @@ namespace ActorBroker.Chaos.Faults;
 internal static partial class Corruption
 {
     private const int Flips = 8;
+    private const int ScrubsMax = 3;
     private static readonly TimeSpan ScrubTimeout = TimeSpan.FromMinutes(3);
 
     public static void FlipBits(ClusterNode node, Random random)
@@ -33,13 +34,18 @@ internal static partial class Corruption
         }
     }
 
-    /// <summary>Fails if any damage remains.</summary>
+    /// <summary>Fails if any damage remains. A clean scrub during which a leader has changed is repeated, as the tool asks.</summary>
     public static async Task ScrubAsync(ClusterNode through)
     {
         var tool = Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll");
-        var (exitCode, output) = await ChildProcess.RunAsync(
-            "dotnet", [tool, "cluster", "scrub", "--wait", "-b", $"127.0.0.1:{through.KafkaPort}"], ScrubTimeout);
-        Assert.True(exitCode == 0, output);
+        for (var scrubs = 1; ; scrubs++)
+        {
+            var (exitCode, output) = await ChildProcess.RunAsync(
+                "dotnet", [tool, "cluster", "scrub", "--wait", "-b", $"127.0.0.1:{through.KafkaPort}"], ScrubTimeout);
+            if (exitCode == 0) return;
+            Assert.True(scrubs < ScrubsMax && output.Contains("Scrub these topics again", StringComparison.Ordinal), output);
+            Console.WriteLine("A leader changed during the scrub, which is repeated.");
+        }
     }
 
     private static IEnumerable<string> SegmentsIn(string folder)
