@@ -1,5 +1,3 @@
-using ActorBroker.Connect.Tests.Capture;
-
 namespace ActorBroker.Connect.Tests.Postgres;
 
 [Trait(Tier.Name, Tier.Integration)]
