@@ -26,7 +26,7 @@ internal static partial class NodeLogs
 
     /// <summary>Routine node output, and the harness's notes about the processes.</summary>
     [GeneratedRegex(
-        "^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^downed: restarting$|^the node was isolated from its cluster; "
+        "^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^the node was isolated from its cluster; "
             + "restarting to rejoin$")]
     private static partial Regex HarmlessLine();
 
@@ -54,7 +54,7 @@ internal static partial class NodeLogs
         | refused:\ kafka-java-[0-9-]+\ OutOfOrderSequenceNumber
         | its\ TLS\ handshake\ took\ longer    # a node was cut off or frozen during the handshake
         # connectors are clients too, and lose their connections
-        | Consumer's\ session\ with\ node\ .*\ ended:\ (the\ connection\ ended|a\ fetch\ was\ not\ answered|[0-9.:]+\ )
+        | Consumer's\ session\ with\ node\ .*\ ended:\ (the\ connection\ ended|a\ fetch\ got\ no\ response|[0-9.:]+\ )
         # their requests time out while most nodes are down, and they may be fenced meanwhile
         | WARN\ +(client|actorbroker-client|connect)\ .*(within\ [0-9:]+|for\ [0-9]+\ s\ now|[Ff]enced|NotAvailable)
         | Could\ not\ start\ tables;\ retrying:.*LeaderNotAvailable$    # the actor that creates the connectors of tables is a client too
@@ -62,7 +62,7 @@ internal static partial class NodeLogs
         | :\ stopped\ after\ a\ failure,    # the previous line names the failure
         # a node was killed after it stored a new replica's state, and before it created the directory
         | \ (confluent-kafka|kafka-python|kafka-java)-[0-9]+-[0-9]+:\ its\ log\ is\ missing
-        | :\ cut\ [0-9]+\ bytes\ after\ offset
+        | :\ cut\ [0-9]+\ bytes\ from\ offset
         | Scheduled\ sending\ of\ heartbeat\ was\ delayed
         """,
         RegexOptions.IgnorePatternWhitespace)]
