@@ -11,8 +11,7 @@ internal static partial class NodeLogs
 
     public static void Check(IEnumerable<string> folders, ITestOutputHelper output)
     {
-        var unexpected = folders.SelectMany(folder => Directory.EnumerateFiles(folder, "*.log")).SelectMany(File.ReadLines)
-            .Where(line => !HarmlessLine().IsMatch(line) && !ExpectedLine().IsMatch(line))
+        var unexpected = folders.SelectMany(folder => Directory.EnumerateFiles(folder, "*.log")).SelectMany(UnexplainedLines)
             .GroupBy(line => Digits().Replace(Time().Replace(line, ""), "#"))
             .OrderByDescending(lines => lines.Count())
             .ToArray();
@@ -23,6 +22,21 @@ internal static partial class NodeLogs
 
         Assert.True(unexpected.Length == 0, $"{unexpected.Length} kinds of lines in the logs of the nodes need an explanation");
     }
+
+    /// <summary>A coordinator cannot load its partition during a repair. Without damage on its node, that is unexplained.</summary>
+    private static IEnumerable<string> UnexplainedLines(string nodeLog)
+    {
+        string[] lines = [.. File.ReadLines(nodeLog).Where(line => !HarmlessLine().IsMatch(line))];
+        var damaged = lines.Select(line => DamagedPartition().Match(line)).Where(match => match.Success)
+            .Select(match => match.Value).ToHashSet();
+        return lines.Where(line => !ExpectedLine().IsMatch(line) && !damaged.Contains(UnloadedPartition().Match(line).Value));
+    }
+
+    [GeneratedRegex("(?<= )[^ ]+(?=: offsets .* are damaged, and are not served)")]
+    private static partial Regex DamagedPartition();
+
+    [GeneratedRegex("(?<= )[^ ]+(?=: the stored state cannot be read: Overloaded$)")]
+    private static partial Regex UnloadedPartition();
 
     /// <summary>Routine node output, and the harness's notes about the processes.</summary>
     [GeneratedRegex(
