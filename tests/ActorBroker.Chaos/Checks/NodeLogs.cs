@@ -40,7 +40,7 @@ internal static partial class NodeLogs
 
     /// <summary>Routine node output, and the harness's notes about the processes.</summary>
     [GeneratedRegex(
-        "^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^the node was isolated from its cluster; "
+        "^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^downed: restarting$|^the node was isolated from its cluster; "
             + "restarting to rejoin$")]
     private static partial Regex HarmlessLine();
 
