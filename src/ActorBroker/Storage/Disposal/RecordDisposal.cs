@@ -59,8 +59,13 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         var id = reason == Removal.Unusable || !files.FolderExists(folder) ? null : topicId ?? FolderTopic.Read(files, folder);
         if (id is not null) new WrittenEnds(files, dataFolder).Delete(id.Value, PartitionOf(folder));
         var fate = id is null ? null : _decisions?.FateOf(id.Value);
+        var trashed = fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
+            && Trash.LogOf(entry, PartitionOf(folder)) is var target && !files.FolderExists(target) ? target : null;
         var doubt = (reason, fate) switch
         {
+            // A rollback can bring a deleted topic back, and its deletion can then return after clients have written to it.
+            (_, TopicFate.Deleted or TopicFate.Trashed) when IsSuspended && trashed is null && space.Shortage is null =>
+                "its topic was deleted while deletions were suspended",
             (_, TopicFate.Deleted or TopicFate.Trashed) => null,
             (Removal.Unknown, _) or (_, TopicFate.Unknown) => "the metadata knows neither of this partition nor of its deletion",
             (_, TopicFate.Exists) when IsSuspended => "metadata that has gone back in time has taken the replica from this node",
@@ -74,10 +79,10 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         {
             Move(folder, Begin(SetAsideKind.Tail, folder, $"{Path.GetFileName(folder)}, because it is older than the last compaction"));
         }
-        else if (fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
-            && Trash.LogOf(entry, PartitionOf(folder)) is var target && !files.FolderExists(target))
+        else if (trashed is not null)
         {
-            WithRoom(() => Trash.Prepare(target, isUnflushed), () => Move(folder, target), instead: () => LogFolders.Delete(files, folder));
+            WithRoom(
+                () => Trash.Prepare(trashed, isUnflushed), () => Move(folder, trashed), instead: () => LogFolders.Delete(files, folder));
         }
         else
         {

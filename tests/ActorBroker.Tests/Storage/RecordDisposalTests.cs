@@ -1,0 +1,46 @@
+using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
+using ActorBroker.Testing;
+using Akka.Event;
+
+namespace ActorBroker.Tests.Storage;
+
+public sealed class RecordDisposalTests
+{
+    private const int CopyBytes = 10_000;
+
+    [Theory]
+    [InlineData(false, false, 0, 0)]
+    [InlineData(false, true, 1, 0)]
+    [InlineData(true, false, 2, 2)]
+    [InlineData(true, true, 2, 1)]
+    public void A_suspended_node_sets_aside_each_deleted_log_that_the_trash_does_not_take(
+        bool isSuspended, bool hasTrash, int copies, int alarms)
+    {
+        var disk = new MemoryDisk();
+        var storage = new NodeStorage(disk, "data", TimeProvider.System);
+        var (disposal, folder) = (storage.Disposal, storage.FolderOf(new("orders", 0)));
+        disposal.Connect(new DeletedTopics(hasTrash), TimeSpan.Zero, NoLogger.Instance);
+        if (isSuspended) disposal.Suspend("a test has gone back in time");
+
+        for (var deletions = 0; deletions < 2; deletions++)
+        {
+            disk.CreateFolder(folder);
+            disk.Replace(Path.Combine(folder, TrashFolder.NameOf(0, TrashFolder.SegmentSuffix)), new byte[CopyBytes]);
+            disposal.RemoveFolder(folder, Removal.Unassigned, Guid.AllBitsSet);
+        }
+
+        Assert.False(disk.FolderExists(folder));
+        Assert.Equal(copies, disk.BytesUsed / CopyBytes);
+        Assert.Equal(alarms, disposal.SetAside.Entries.Count(entry => entry.Kind == SetAsideKind.Records));
+    }
+
+    private sealed class DeletedTopics(bool hasTrash) : IDeletionDecisions
+    {
+        public TopicFate FateOf(Guid topicId) => hasTrash ? TopicFate.Trashed : TopicFate.Deleted;
+
+        public string? TrashIdOf(Guid topicId) => hasTrash ? $"{topicId:N}-1" : null;
+
+        public IReadOnlyDictionary<string, string>? TrashedConfigsOf(Guid topicId) => null;
+    }
+}
