@@ -1,3 +1,4 @@
+using ActorBroker.Log;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
@@ -33,6 +34,27 @@ public sealed class RecordDisposalTests
         Assert.False(disk.FolderExists(folder));
         Assert.Equal(copies, disk.BytesUsed / CopyBytes);
         Assert.Equal(alarms, disposal.SetAside.Entries.Count(entry => entry.Kind == SetAsideKind.Records));
+    }
+
+    [Fact]
+    public void A_suspended_node_with_a_full_disk_keeps_a_deleted_log_until_it_has_noticed_the_shortage()
+    {
+        var disk = new MemoryDisk();
+        var storage = new NodeStorage(disk, "data", TimeProvider.System);
+        var (disposal, folder) = (storage.Disposal, storage.FolderOf(new("orders", 0)));
+        var segment = Path.Combine(folder, TrashFolder.NameOf(0, TrashFolder.SegmentSuffix));
+        disposal.Connect(new DeletedTopics(hasTrash: false), TimeSpan.Zero, NoLogger.Instance);
+        disposal.Suspend("a test has gone back in time");
+        disk.CreateFolder(folder);
+        disk.Replace(segment, new byte[CopyBytes]);
+        disk.BytesMax = disk.BytesUsed;
+
+        Assert.Throws<LogIOException>(() => disposal.RemoveFolder(folder, Removal.Unassigned, Guid.AllBitsSet));
+        Assert.True(disk.FileExists(segment));
+
+        storage.Space.Shortage = "the disk is full";
+        disposal.RemoveFolder(folder, Removal.Unassigned, Guid.AllBitsSet);
+        Assert.Equal(disk.BytesMax - CopyBytes, disk.BytesUsed);
     }
 
     private sealed class DeletedTopics(bool hasTrash) : IDeletionDecisions
