@@ -21,6 +21,8 @@ internal sealed class ErasureSteps(ScriptContext run)
 
     private BrokerAdmin Admin => run.Cluster.Admin;
 
+    private Guid[] TrashedTopics => [.. run.Cluster.Image.Trash.Keys];
+
     public void AddTo(Verbs verbs) => verbs.AddForTopics("erase TOPIC [key=KEY] [keep=RECORDS] [wait=off]", (topic, step) =>
         run.SkipIf(topic.Cluster != run.Cluster || !topic.MayHave("key.index", "true"), step, "it needs an own topic with a key index")
             ? Task.CompletedTask
@@ -38,6 +40,7 @@ internal sealed class ErasureSteps(ScriptContext run)
             }
         }
 
+        var trashedBefore = TrashedTopics;
         foreach (var erased in _erased.FindAll(each => each.Topic == topic))
         {
             // A topic that is restored from the trash has to repeat the erasure by itself.
@@ -45,8 +48,15 @@ internal sealed class ErasureSteps(ScriptContext run)
             var isAwaited = erased.IsAwaited && erased.TopicId == id;
             if (isAwaited && !await WaitAsync(erased)) continue;
 
-            await run.UntilAsync(run.World.Now + (isAwaited ? default : Deadline), () => FindCopy(erased, id, isAwaited) is null);
-            if (FindCopy(erased, id, isAwaited) is { } copy) run.Report(SymptomKind.Wrong, topic.Name, $"{copy} after its erasure");
+            // The wait does not cover a deleted topic that the operator has purged meanwhile. Its files follow in the background.
+            var copy = isAwaited ? FindCopy(erased, id, withTrash: true, trashedBefore) : null;
+            if (copy is null)
+            {
+                await run.UntilAsync(run.World.Now + Deadline, () => FindCopy(erased, id, isAwaited, TrashedTopics) is null);
+                copy = FindCopy(erased, id, isAwaited, TrashedTopics);
+            }
+
+            if (copy is not null) run.Report(SymptomKind.Wrong, topic.Name, $"{copy} after its erasure");
         }
     }
 
@@ -126,11 +136,12 @@ internal sealed class ErasureSteps(ScriptContext run)
     }
 
     /// <summary>Searches the raw bytes, which finds delayed records too, and the decoded batches.</summary>
-    /// <param name="withTrash">The trash is rewritten only for a caller who waits. It keeps deleted topics as they are.</param>
-    private string? FindCopy(Erased erased, Guid? id, bool withTrash)
+    /// <param name="withTrash">The trash is rewritten only for a caller who waits.</param>
+    /// <param name="trashed">The topics in the trash, which keeps the deleted ones as they are.</param>
+    private string? FindCopy(Erased erased, Guid? id, bool withTrash, Guid[] trashed)
     {
         var ids = erased.Records.Select(record => record.Content.Id).ToHashSet();
-        var former = run.Cluster.Image.Trash.Keys.Where(it => it != id).ToList();
+        var former = trashed.Where(it => it != id).ToList();
         return (
             from file in run.Cluster.Nodes.SelectMany(node => node.Disk.Contents(), (node, it) => (Path: $"{node.Id}:{it.Key}", it.Value))
                 .Concat(run.Cluster.Bucket.Content.Objects.Select(it => (Path: it.Key, it.Value)))
