@@ -589,8 +589,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _log.Error(
-            "The controller stopped, {0}. This node refuses metadata changes. It still replicates its partitions, and "
-            + "transfers their leadership where it can. {1}",
+            "The controller stopped, {0}. Metadata changes need another node as the metadata leader. This node still replicates its "
+            + "partitions, and transfers their leadership where it can. {1}",
             reason,
             awaitsSpace ? "Free disk space: the controller then recovers without a restart" : "It is restarted with backoff");
         _rejectionReason ??= reason;

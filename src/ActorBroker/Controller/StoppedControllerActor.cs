@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Controller.Leaders;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Membership;
@@ -11,8 +12,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Replaces a failed controller. It refuses commands, follows the metadata without storing it, and lowers the
-/// node's rank, so that other nodes lead its partitions.</summary>
+/// <summary>Replaces a failed controller. It follows the metadata without storing it, forwards commands to the metadata leader, and
+/// lowers the node's rank, so that other nodes lead its partitions.</summary>
 internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -23,23 +24,28 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     private readonly PeerLinks _links;
     private readonly PartitionAssignmentPublisher _hosting;
     private readonly MetadataObserver _observer;
+    private readonly CommandRouter _router;
     private (IActorRef Link, long LastContactAt)? _metadataLeader;
+    private int _leaderEpoch;
 
     public StoppedControllerActor(ControllerSettings settings, LocalNode node, string reason)
     {
         (_settings, _node) = (settings, node);
         _links = new PeerLinks(Context.System, Self, node.Transport, new ClusterPeers(Address.Parse(settings.Node.AkkaAddress)));
         _hosting = new PartitionAssignmentPublisher(node.Partitions, Self);
-        _observer = new MetadataObserver(node.Published, SendToLeader, () => node.Storage.Clock.GetElapsedTime(0), OnApplied);
+        _observer = new MetadataObserver(node.Published, SendToLeader, () => Now, OnApplied);
+        _router = new CommandRouter(settings.NewId(), Self, FindLeader, (client, reply) => _hosting.Deliver(Image, client, reply));
 
-        Receive<IControllerCommand>(command => Refuse(command.Id));
-        Receive<RetriedCommand>(retried => Refuse(retried.Command.Id));
+        Receive<IControllerCommand>(command => Route(command, timeout: null));
+        Receive<RetriedCommand>(retried => Route(retried.Command, retried.Timeout));
+        Receive<CommandResponded>(_router.Responded);
         Receive<ElectPreferred>(elect => Refuse(elect.Id));
         Receive<PeersChanged>(_links.Update);
         Receive<ControllerDetached>(_ => _links.Reattach());
         Receive<RegisterNode>(_ => Sender.Tell(new RegistrationRedirected(HasMetadata: true)));
         Receive<RaftEnvelope>(OnRaft);
         Receive<CheckLeaderships>(_ => OnCheck());
+        Receive<ControllerTick>(_ => _router.OnTick(Now));
         Receive<MetadataFetched>(_observer.OnFetched);
         Receive<SnapshotPart>(_observer.OnSnapshotPart);
         Receive<TopicDropped>(dropped => _hosting.Dropped(dropped.TopicId));
@@ -52,11 +58,19 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         ReceiveAny(_ => { });    // everything else needs the metadata log, and its sender retries or times out
 
         void Refuse(RequestId id) => Sender.Tell(new ControllerRefused(id, ControllerError.StorageFailed, reason));
+
+        void Route(IControllerCommand command, TimeSpan? timeout)
+        {
+            if (FindLeader() is null) Refuse(command.Id);
+            else _router.Send(command, Sender, Now, timeout);
+        }
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private ClusterImage Image => _node.Published.Current;
+
+    private TimeSpan Now => _node.Storage.Clock.GetElapsedTime(0);
 
     /// <summary>Null while no metadata leader is known. The other nodes' images do not change then either.</summary>
     private IActorRef? MetadataLeader =>
@@ -74,10 +88,19 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     {
         _hosting.KeepAll(_node.Storage.Disposal.IsSuspended, Image);
         _hosting.Resume();
+        _router.OnImagePublished(Image.Version);
         _links.Attach(Image);
+        Timers.StartPeriodicTimer(nameof(ControllerTick), new ControllerTick(), ControllerSettings.Tick);
         Timers.StartPeriodicTimer(nameof(CheckLeaderships), new CheckLeaderships(), CheckInterval);
         Timers.StartPeriodicTimer(nameof(EndSessions), new EndSessions(), initialDelay: 2 * CheckInterval, WakeInterval);
     }
+
+    protected override void PostStop() => _router.Abandon();
+
+    /// <summary>Only a leader that this node can observe, because a reply waits until the node's image shows its effect.</summary>
+    private LeaderLink? FindLeader() => MetadataLeader is not null && CanObserve && _links.Find(_node.Published.Leader.Value) is { } link
+        ? new LeaderLink(link.Actor, link.DeduplicatesCommands)
+        : null;
 
     private void OnRaft(RaftEnvelope envelope)
     {
@@ -86,6 +109,12 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
             _metadataLeader = (Sender, _node.Storage.Clock.GetTimestamp());
             _node.Published.Leader = new NodeId(envelope.Message.From.Node);
             _node.Storage.Ranks.OnStoppedController();    // only while a metadata leader can publish the new leaders
+            if (envelope.Message.Epoch != _leaderEpoch)
+            {
+                _leaderEpoch = envelope.Message.Epoch;
+                _router.LeaderChanged(Now);
+            }
+
             if (CanObserve)
             {
                 _observer.Poll();
@@ -99,6 +128,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     {
         _links.Attach(Image);
         _hosting.OnApplied(before, Image, events);
+        _router.OnImagePublished(Image.Version);
         _node.Broker.Tell(new ImagePublished(Image));
     }
 

@@ -33,6 +33,9 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
 
             await load.RunFaultAsync("topics are created until node 1 has no room for metadata", () => CreateTopicsAsync(cluster));
             Assert.DoesNotContain(await ReplicatedLoad.PartitionsAsync(cluster[1]), partition => partition.Leader == new NodeId(1));
+            await cluster.AwaitAllAsync(
+                async node => node.Id != 1 || await node.TryCreateTopicAsync($"forwarded-{Guid.NewGuid():N}", replicas: 2) is null,
+                "node 1 forwards commands without its controller");
 
             await load.RunFaultAsync("node 1 has room again", async () =>
             {
@@ -41,7 +44,11 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
             });
             await cluster.AwaitAllAsync(
                 async node => node.Id != 1 || await node.TryCreateTopicAsync($"after-{Guid.NewGuid():N}", replicas: 3) is null,
-                "the controller of node 1 works again");
+                "node 1 creates a topic");
+            await cluster.AwaitAllAsync(
+                _ => Task.FromResult(Directory.EnumerateFiles(Path.Combine(disk.Path, "data", "metadata"), "*.log")
+                    .Any(path => File.ReadAllBytes(path).AsSpan().IndexOf("after-"u8) >= 0)),
+                "the controller of node 1 stores metadata again");
             await cluster.AwaitSameImagesAsync();
             await load.VerifyAsync();
         });
