@@ -18,7 +18,8 @@ namespace ActorBroker.Replication;
 /// </summary>
 /// <remarks>Each compaction begins a generation. An event's checksum is the CRC-32C of what follows it, mixed with the generation and the
 /// position, so an event that a misdirected write has put elsewhere is invalid. The mix is linear: damage to the last 16 bytes of
-/// such an event can cancel it, and then only the other copy shows the damage. "ABSTATE2" has no generation and a plain CRC.</remarks>
+/// such an event can cancel it. So an event after a gap needs further evidence of its position. If it has taken exactly the place of
+/// another event, only the other copy shows the damage. "ABSTATE2" has no generation and a plain CRC.</remarks>
 internal sealed class HardStatesFile
 {
     public const int HeaderBytes = 28;
@@ -117,17 +118,24 @@ internal sealed class HardStatesFile
                 // One checksum fits by chance, and nothing tells which. No torn write explains that.
                 gaps.Add(at);
                 durableEnd = Math.Max(durableEnd, ++at);
+                continue;
             }
-            else if (isInFirst || TryRead(second, at, seal, out read, out write, out size))
+
+            if (isInFirst || TryRead(second, at, seal, out read, out write, out size))
             {
-                events.Add(read);
                 durableEnd = Math.Max(durableEnd, write);
-                end = at += size;
+                var isAtKnownBoundary = at == end || at == write || at + size == baseEnd;
+                if (generation == 0 || isAtKnownBoundary || IsPositionConfirmed(first, second, at, size, generation))
+                {
+                    events.Add(read);
+                    end = at += size;
+                    continue;
+                }
             }
-            else if (at++ == end)
-            {
-                gaps.Add(end);
-            }
+
+            // A gap that crosses the base end counts in both parts, because only appended events supersede others.
+            if (at == end || at == baseEnd) gaps.Add(at);
+            at++;
         }
 
         if (at == end && at < baseEnd)
@@ -140,6 +148,14 @@ internal sealed class HardStatesFile
         var damagedAt = gaps.Count > 0 ? gaps[0] : header is null ? 0 : -1;
         return new HardStatesFile(events, damagedAt, gaps.LastOrDefault(gap => gap >= baseEnd), end);
     }
+
+    /// <summary>Whether both copies have the event, or another event follows it.</summary>
+    private static bool IsPositionConfirmed(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, int at, int size, long generation) =>
+        (HasEvent(first, at, generation) && HasEvent(second, at, generation))
+        || HasEvent(first, at + size, generation) || HasEvent(second, at + size, generation);
+
+    private static bool HasEvent(ReadOnlySpan<byte> copy, int at, long generation) =>
+        TryRead(copy, at, ChecksumSalt(generation, at), out _, out _, out _);
 
     private static bool HasOtherEvent(ReadOnlySpan<byte> copy, int at, uint seal, ReadOnlySpan<byte> frame) =>
         at < copy.Length && !copy[at..].StartsWith(frame) && TryRead(copy, at, seal, out _, out _, out _);

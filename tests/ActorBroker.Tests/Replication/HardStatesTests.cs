@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Disk;
@@ -233,6 +234,48 @@ public sealed class HardStatesTests
     }
 
     [Fact]
+    public void Shifted_entry_is_rejected_even_if_its_damage_cancels_the_shift_in_its_checksum()
+    {
+        var (whole, placed) = HardStatesFile.Write([Event(0, 1), Event(1, 1, bytes: 8)]);
+        var position = (int)placed[1].Position;
+        for (var shift = 1; shift < 1000; shift++)
+        {
+            byte[] damaged = [.. whole[..position], .. new byte[shift], .. whole[position..]];
+            BinaryPrimitives.WriteInt64LittleEndian(damaged.AsSpan(^8), position ^ (position + shift));
+
+            var read = HardStatesFile.Read(damaged);
+
+            Assert.Equal([IdOf(0)], read.Events.Select(each => each.Id));
+            Assert.Equal(position, read.DamagedAt);
+        }
+    }
+
+    /// <summary>Damages each subset of the entries before the last write, which nothing could tell from a torn one.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_combination_of_damaged_entries_brings_an_earlier_state_back(bool isCopyMissing)
+    {
+        WriteHistory();
+        var events = HardStatesFile.Read(_disk.ReadAll(Path)).Events[..^1];
+        string[] latest = ["1", "4", "2"];
+        for (var subset = 0; subset < 1 << events.Count; subset++)
+        {
+            var disk = _disk.Copy();
+            foreach (var each in events.Where((_, index) => (subset & (1 << index)) != 0))
+            {
+                disk.Corrupt(Path, (int)each.Position + 20, [0xFF]);
+                disk.Corrupt(Path + ".copy", (int)each.Position + 20, [0xFF]);
+            }
+
+            if (isCopyMissing) disk.DeleteFile(Path + ".copy");
+            using var states = Open(disk, partitions: 3);
+            Assert.DoesNotContain(1, Lost(states, 3));
+            Assert.All(Enumerable.Range(0, 3).Except(Lost(states, 3)), kept => Assert.Equal(latest[kept], Texts(states, 3)[kept]));
+        }
+    }
+
+    [Fact]
     public void Scrub_rewrites_both_copies_from_memory()
     {
         using var states = Open(_disk, partitions: 1);
@@ -351,7 +394,7 @@ public sealed class HardStatesTests
     private void WriteHistory()
     {
         using var states = Open(_disk, partitions: 3);
-        states.Write([Event(0, 1), Event(1, 1), Event(2, 1)]);
+        states.Write([Event(2, 1), Event(1, 1), Event(0, 1)]);
         states.Close();
         states.Write([Event(1, 2)]);
         states.Write([Event(1, 3), Event(2, 2)]);
@@ -365,7 +408,7 @@ public sealed class HardStatesTests
         Assert.Empty(Lost(states, 3));
         states.Repair();
         Assert.Equal(disk.ReadAll(Path), disk.ReadAll(Path + ".copy"));
-        Assert.Equal([1, 4, 2], HardStatesFile.Read(disk.ReadAll(Path)).Events.Select(each => each.SequenceNr));
+        Assert.Equal([2, 4, 1], HardStatesFile.Read(disk.ReadAll(Path)).Events.Select(each => each.SequenceNr));
     }
 
     private static int[] Lost(HardStates states, int partitions) =>
