@@ -61,6 +61,8 @@ public sealed class RecordDisposalTests
     {
         public TopicFate FateOf(Guid topicId) => hasTrash ? TopicFate.Trashed : TopicFate.Deleted;
 
+        public bool IsRebuilding(Guid topicId, int partition) => false;
+
         public string? TrashIdOf(Guid topicId) => hasTrash ? $"{topicId:N}-1" : null;
 
         public IReadOnlyDictionary<string, string>? TrashedConfigsOf(Guid topicId) => null;

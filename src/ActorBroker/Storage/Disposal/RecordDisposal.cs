@@ -38,6 +38,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Changes when erased records have left a partition. Caches of records in memory are emptied then.</summary>
     public int ErasurePasses => Volatile.Read(ref _erasurePasses);
 
+    private bool KeepsTails => TailRetention > TimeSpan.Zero && space.Shortage is null;
+
     public void OnErasurePassEnded() => Interlocked.Increment(ref _erasurePasses);
 
     /// <summary>Call it before the node's actors start.</summary>
@@ -59,30 +61,40 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         var id = reason == Removal.Unusable || !files.FolderExists(folder) ? null : topicId ?? FolderTopic.Read(files, folder);
         if (id is not null) new WrittenEnds(files, dataFolder).Delete(id.Value, PartitionOf(folder));
         var fate = id is null ? null : _decisions?.FateOf(id.Value);
-        var trashed = fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
+        var trashPath = fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
             && Trash.LogOf(entry, PartitionOf(folder)) is var target && !files.FolderExists(target) ? target : null;
         var doubt = (reason, fate) switch
         {
             // A rollback can bring a deleted topic back, and its deletion can then return after clients have written to it.
-            (_, TopicFate.Deleted or TopicFate.Trashed) when IsSuspended && trashed is null && space.Shortage is null =>
+            (_, TopicFate.Deleted or TopicFate.Trashed) when IsSuspended && trashPath is null && space.Shortage is null =>
                 "its topic was deleted while deletions were suspended",
             (_, TopicFate.Deleted or TopicFate.Trashed) => null,
             (Removal.Unknown, _) or (_, TopicFate.Unknown) => "the metadata knows neither of this partition nor of its deletion",
             (_, TopicFate.Exists) when IsSuspended => "metadata that has gone back in time has taken the replica from this node",
             _ => null,
         };
+        var precaution = reason switch
+        {
+            Removal.Outdated => "it is older than the last compaction",
+
+            // The ISR that allowed the rebuild may be stale, and this log may then be the last copy.
+            Removal.Unassigned when fate == TopicFate.Exists && _decisions!.IsRebuilding(id!.Value, PartitionOf(folder))
+                && SegmentFiles.SizeOf(files, folder) > 0 => "its replica is rebuilt",
+            _ => null,
+        };
         if (doubt is not null)
         {
             Move(folder, Begin(SetAsideKind.Records, folder, $"{Path.GetFileName(folder)} of topic ID {id}, because {doubt}"));
         }
-        else if (reason == Removal.Outdated && TailRetention > TimeSpan.Zero && space.Shortage is null)
+        else if (precaution is not null && KeepsTails)
         {
-            Move(folder, Begin(SetAsideKind.Tail, folder, $"{Path.GetFileName(folder)}, because it is older than the last compaction"));
+            Move(folder, Begin(SetAsideKind.Tail, folder, $"{Path.GetFileName(folder)}, because {precaution}"));
         }
-        else if (trashed is not null)
+        else if (trashPath is not null)
         {
             WithRoom(
-                () => Trash.Prepare(trashed, isUnflushed), () => Move(folder, trashed), instead: () => LogFolders.Delete(files, folder));
+                () => Trash.Prepare(trashPath, isUnflushed), () => Move(folder, trashPath),
+                instead: () => LogFolders.Delete(files, folder));
         }
         else
         {
@@ -126,7 +138,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Lets what recovery has cut off a log expire like any other tail. Without a trash, it stays beside the log.</summary>
     public void KeepCutFiles(PartitionLog log)
     {
-        if (log.Recovery.SetAside.Count == 0 || TailRetention == TimeSpan.Zero || space.Shortage is not null) return;
+        if (log.Recovery.SetAside.Count == 0 || !KeepsTails) return;
         var what = $"the bytes of {Path.GetFileName(log.Folder)} that followed damage at offset {log.Recovery.End}";
         var target = Path.GetDirectoryName(Begin(SetAsideKind.Tail, log.Folder, what))!;
         foreach (var name in files.ListFiles(log.Folder).Where(name => name.EndsWith(CutSuffix, StringComparison.Ordinal)))
@@ -201,7 +213,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     private void KeepTail(PartitionLog log, Offset from, Removal reason)
     {
         var isAlarm = reason == Removal.CommittedTail || (reason == Removal.RecoveredTail && IsSuspended);
-        var isPrecaution = reason == Removal.RecoveredTail && TailRetention > TimeSpan.Zero && space.Shortage is null;
+        var isPrecaution = reason == Removal.RecoveredTail && KeepsTails;
         if (from < log.Offsets.End && (isAlarm || isPrecaution))
         {
             var what = $"offsets {from} to {log.Offsets.End.Value - 1} of {Path.GetFileName(log.Folder)}, because the leader lacks them";

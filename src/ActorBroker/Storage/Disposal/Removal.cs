@@ -48,6 +48,9 @@ internal interface IDeletionDecisions
 {
     TopicFate FateOf(Guid topicId);
 
+    /// <summary>Whether one of the partition's replicas is being replaced by an empty one on the same node.</summary>
+    bool IsRebuilding(Guid topicId, int partition);
+
     /// <summary>The ID of the topic's entry in the trash; null if it has none.</summary>
     string? TrashIdOf(Guid topicId);
 

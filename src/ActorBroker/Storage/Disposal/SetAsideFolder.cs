@@ -11,8 +11,8 @@ internal enum SetAsideKind
     /// <summary>Records that no recorded decision has deleted. They stay, with an alarm, until an operator purges them.</summary>
     Records,
 
-    /// <summary>The end of a log that a failover has dropped, which was most likely never acknowledged, or an outdated copy of a log. It
-    /// expires without an alarm.</summary>
+    /// <summary>The end of a log that a failover has dropped, which was most likely never acknowledged, or an outdated or replaced
+    /// log. It expires without an alarm.</summary>
     Tail,
 
     /// <summary>No data, but the finding that something has gone back in time. It suspends deletions until an operator purges it.</summary>

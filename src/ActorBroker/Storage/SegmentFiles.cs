@@ -1,6 +1,6 @@
 using ActorBroker.Log.Files;
 
-namespace ActorBroker.Partitions.Disk;
+namespace ActorBroker.Storage;
 
 /// <summary>The segment files of a log that is not open.</summary>
 internal static class SegmentFiles
