@@ -283,8 +283,10 @@ public sealed class WaitingRecords : IDisposable
         {
             while (budget > 0 && _indexedTo < _log.Offsets.HighWatermark && walk.MoveNext())
             {
-                budget -= walk.Current.SizeInBytes;
                 if (walk.Current.IsControl && !TryApply(walk.ReadFullBatch(), walk.Position, ref budget)) return false;
+
+                // Only progress spends the budget, because a spent budget makes the caller come back at once.
+                budget -= walk.Current.SizeInBytes;
                 _indexedTo = walk.Current.NextOffset;
             }
 

@@ -80,6 +80,21 @@ public sealed class WaitingRecordsTests : IDisposable
         Assert.Equal(["a"], ReleaseDue());
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(600_000)]
+    public void Delayed_records_of_any_size_wait_for_the_rest_of_their_batch_without_a_busy_loop(int keyBytes)
+    {
+        _log.Settings = _fixture.Settings with { SegmentBytes = 4 * 1024 * 1024 };
+
+        Write(DelayedBatch(isFollowed: true, Due(new string('k', keyBytes))));
+
+        Assert.True(_log.Waiting!.CatchUp());
+        Assert.Equal(0, _log.Waiting.Count);
+        Write(LogFixture.Produced(7, 0, 0));
+        Assert.Equal(1, _log.Waiting.Count);
+    }
+
     [Fact]
     public void A_release_marker_does_not_cover_records_delayed_while_it_was_in_flight()
     {
