@@ -109,7 +109,17 @@ internal sealed class Runner(Options options)
     {
         using var trace = new Trace(null);
         var run = new ScriptRun(script, trace);
-        run.Run(options.Timeout);
+        try
+        {
+            run.Run(options.Timeout);
+        }
+        catch (Exception failure) when (failure is TimeoutException or InvalidOperationException)
+        {
+            // No seed leads straight to a shortened script.
+            Console.WriteLine($"  FAILED. This script stops the simulation:\n{script}\n");
+            throw;
+        }
+
         return run;
     }
 
