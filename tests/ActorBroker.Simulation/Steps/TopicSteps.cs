@@ -162,8 +162,16 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
         {
             await run.UntilAsync(run.World.Now + Readers.Timeout, () => run.Cluster.Image.Topic(topic.Name) is not null);
             await run.PauseAsync(3);    // until the source has released its delayed records
-            var promotion = new Promotion(source, target, options) { QuietPeriod = TimeSpan.FromSeconds(0.3), Status = status };
-            if ((await promotion.RunAsync(options.Selects, default)).Max(each => each.Failure) is { } failure)
+            var failure = await TryPromoteAsync(isForced: false);
+
+            // Compaction has ended at different points in the two clusters. The model still checks what the forced promotion leaves.
+            if (topic.WasCompacted && topic.Has("cleanup.policy", "delete")
+                && failure?.Contains("differs from the source's", StringComparison.Ordinal) == true)
+            {
+                failure = await TryPromoteAsync(isForced: true);
+            }
+
+            if (failure is not null)
             {
                 throw new BrokerException(SessionError.None, $"{failure}; its status is {string.Join(' ', status)}");
             }
@@ -172,6 +180,13 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
         };
         _ = CopyAsync();
         return Task.CompletedTask;
+
+        async Task<string?> TryPromoteAsync(bool isForced)
+        {
+            var quietPeriod = TimeSpan.FromSeconds(0.3);
+            var promotion = new Promotion(source, target, options) { QuietPeriod = quietPeriod, Status = status, IsForced = isForced };
+            return (await promotion.RunAsync(options.Selects, default)).Max(each => each.Failure);
+        }
 
         async Task CopyAsync()
         {
