@@ -259,7 +259,9 @@ internal sealed class FollowerReplication(RaftState state, Election election)
     private string? FindCommitConflict(AppendRequest request)
     {
         var (log, from) = (state.Log, request.FromOffset);
-        if (from > log.Start && from <= log.Commit && !MatchesPreviousEpoch(from, request.PrevEpoch))
+
+        // The epoch before either log's start may be a guess, because no batch is left to rebuild it from.
+        if (from > Math.Max(log.Start, request.LogStart) && from <= log.Commit && !MatchesPreviousEpoch(from, request.PrevEpoch))
         {
             return $"leader {request.From} has epoch {request.PrevEpoch} before offset {from}, committed here is epoch "
                 + $"{log.Epochs.EpochBefore(from)}";

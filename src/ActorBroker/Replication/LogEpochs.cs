@@ -22,7 +22,7 @@ internal static class LogEpochs
 
         if (epochs.Count == 0 && first > 0)
         {
-            epochs.Add(new EpochStart(0, first - 1));    // an empty copy of a single replica, never compared with another log
+            epochs.Add(new EpochStart(0, first - 1));    // an empty log that has lost its epochs, or never had any
         }
 
         return epochs.ToImmutable();
