@@ -64,6 +64,7 @@ internal sealed class LogTruncator(
         flushes.FlushFolder();
         _offsets.ResetAt(at);
         writer.OnTruncated();
+        if (_epochs.Count > 0) _writtenEnd?.Write(_offsets, _epochs.Last);
     }
 
     private void OnTruncated()

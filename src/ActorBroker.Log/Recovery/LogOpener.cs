@@ -456,6 +456,7 @@ internal sealed class LogOpener
         }
 
         while (segments.Count > 1 && segments.First.End <= start) segments.RemoveFirst();
+        if (end > Offset.Zero && segments.First.BaseOffset == end) RestoreEpochOfEmptyLog(end);
         _epochs.AdvanceStart(segments.First.BaseOffset);    // the start may be inside a batch, and the epoch before that batch must stay
         var aborted = new AbortedTransactions(_files, _folder, segments);
         if (!isClean) aborted.Repair();
@@ -493,6 +494,20 @@ internal sealed class LogOpener
             WrittenEnd = _settings.TracksWrittenEnd ? _writtenEnd : null,
             Facts = _facts,
         };
+    }
+
+    /// <summary>No batch is left to show that the epoch file is missing or old, but the note has the last epoch too. With a lower one,
+    /// a replica would vote for candidates that lack committed records.</summary>
+    private void RestoreEpochOfEmptyLog(Offset end)
+    {
+        if (_note is { Written: var written } && written.EndOffset == end && written.Epoch > _epochs.Last)
+        {
+            _epochs.Clear();
+            _epochs.Assign(written.Epoch, end + -1);
+            _epochs.Save();
+        }
+
+        _isLastEpochGuessed |= _epochs.Count == 0 && _options is { EpochMax: < int.MaxValue };
     }
 
     private RecoveryReport Report(Offset end, bool isClean)

@@ -54,6 +54,34 @@ public sealed class DeletedEpochTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_last_epoch_of_an_empty_log_survives_an_older_epoch_file(bool isReset)
+    {
+        var fixture = new LogFixture();
+        var options = new RecoveryOptions(EpochMax: 5) { WrittenEndPath = Folder + ".end" };
+        using (var log = Open())
+        {
+            log.Append(Hundred(0), Epoch(1));
+            log.Append(Hundred(1), Epoch(5));
+            log.Offsets.Committed(At(2));
+            fixture.Clock.Advance(TimeSpan.FromDays(1));
+            if (isReset) log.StartOver(At(100), Epoch(5));
+            else log.ApplyRetention(TimeSpan.FromHours(1), bytes: null, At(2));
+        }
+
+        var older = new EpochHistory(fixture.Disk, Folder) { WritesChecksum = true };
+        older.Assign(Epoch(1), At(0));
+        older.Save();
+
+        using var reopened = Open();
+        Assert.Equal((Epoch(5), false), (reopened.LastEpoch, reopened.Recovery.MayLackTail));
+
+        PartitionLog Open() =>
+            PartitionLog.Open(fixture.Disk, Folder, fixture.Settings with { TracksWrittenEnd = true }, fixture.Clock, options);
+    }
+
     [Fact]
     public void A_crash_that_leaves_no_segment_keeps_the_last_epoch()
     {

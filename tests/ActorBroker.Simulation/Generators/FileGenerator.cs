@@ -31,15 +31,22 @@ internal static partial class FileGenerator
         "erase tiered",
     ];
 
+    /// <summary>Retention empties the logs while node 3 is down, so only node 1's side files can show that node 3 must not lead.</summary>
+    private static readonly string[] EmptiedLog =
+    [
+        "cluster 3; topic a leader=2 segment.bytes=600 segment.ms=1000; write a shape=many; write a; stop 1; snapshot 1; start 1; wait 3",
+        "stop 2; wait 4; write a; start 2; wait 3; elect; write a; wait 2",
+        "stop 3; write a; write a; wait 2; alter a retention.ms=1000; wait 12",
+    ];
+
     public static IEnumerable<Script> Generate(int seed)
     {
         var number = 0;
         foreach (var (nodes, end) in new[] { (3, "kill"), (3, "stop"), (1, "kill"), (1, "stop") })
         {
             string[] before = [$"cluster {nodes} {Settings}", .. Use, $"{end} *"];
-            var directories = PathsAfter(Script.Of("survey", seed, before))
-                .SelectMany(each => Edits.Where(edit => each.Bytes > 0 || edit is "delete" or "age"), (each, edit) => (each.Path, edit))
-                .GroupBy(each => IndependentPartitionOf(each.Path, nodes), each => $"{each.edit} 1 {each.Path}").ToList();
+            var directories = EditsAfter(before, seed)
+                .GroupBy(each => IndependentPartitionOf(each.Path, nodes), each => each.Step).ToList();
             var together = directories.Where(each => each.Key.Length > 0).SelectMany(steps => steps.Index())
                 .GroupBy(step => step.Index, step => step.Item, (_, steps) => string.Join("; ", steps));
             foreach (var edits in together.Concat(directories.Single(each => each.Key.Length == 0)))
@@ -47,7 +54,20 @@ internal static partial class FileGenerator
                 yield return Script.Of($"files {number++} ({nodes} nodes, {end})", seed, [.. before, edits]);
             }
         }
+
+        foreach (var end in new[] { "stop", "cut-power" })
+        {
+            string[] before = [.. EmptiedLog, $"stop 2; {end} 1"];
+            foreach (var (_, step) in EditsAfter(before, seed).Where(each => IndependentPartitionOf(each.Path, nodes: 3) == "a-0"))
+            {
+                yield return Script.Of($"files {number++} (emptied log, {end})", seed, [.. before, step, "start 1,3; wait 12; write a"]);
+            }
+        }
     }
+
+    private static IEnumerable<(string Path, string Step)> EditsAfter(string[] steps, int seed) =>
+        PathsAfter(Script.Of("survey", seed, steps)).SelectMany(
+            each => Edits.Where(edit => each.Bytes > 0 || edit is "delete" or "age"), (each, edit) => (each.Path, $"{edit} 1 {each.Path}"));
 
     /// <summary>Each file, each group of numbered files, and each directory.</summary>
     private static IEnumerable<(string Path, int Bytes)> PathsAfter(Script use)
