@@ -23,6 +23,17 @@ internal static class StoredCopies
         return [.. run.Topics.Where(topic => topic.Sent.Any(record => taken.Contains(record.Content.Id)))];
     }
 
+    /// <summary>Notes the topic's records whose last copy is in a set-aside tail. Purging it is the operator's decision.</summary>
+    public static void BeforePurgeOfTails(ScriptContext run, TopicModel topic)
+    {
+        var elsewhere = Find(run, skipped: "/trash/set-aside/tail-").Select(each => each.Content.Id);
+        var purged = Find(run).Select(each => each.Content.Id).Except(elsewhere).ToHashSet();
+        foreach (var record in topic.Sent.Where(record => purged.Contains(record.Content.Id)))
+        {
+            record.IsTakenByFault = true;
+        }
+    }
+
     public static IEnumerable<Symptom> Violations(ScriptContext run)
     {
         var stored = Find(run);
@@ -34,9 +45,11 @@ internal static class StoredCopies
             select new Symptom(SymptomKind.Destruction, topic.Name, $"{gone.Count()} records have no copy left, first {gone.First()}");
     }
 
-    private static List<ReadRecord> Find(ScriptContext run) => run.Topics.Count + run.Trashed.Count == 0 ? [] :
+    /// <param name="skipped">A part of the paths that are not searched.</param>
+    private static List<ReadRecord> Find(ScriptContext run, string? skipped = null) => run.Topics.Count + run.Trashed.Count == 0 ? [] :
     [
         .. run.Cluster.Nodes.SelectMany(node => node.Disk.Contents()).Where(file => file.Key.Contains(".log", StringComparison.Ordinal))
+            .Where(file => skipped is null || !file.Key.Contains(skipped, StringComparison.Ordinal))
             .Concat(run.Cluster.Bucket.Content.Objects.Where(each => each.Key.Contains("/segments/", StringComparison.Ordinal)))
             .SelectMany(file => ReadRecord.In(file.Value)),
     ];

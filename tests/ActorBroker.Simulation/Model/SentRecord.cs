@@ -41,7 +41,7 @@ internal sealed class SentRecord(RecordContent content, Shape shape, long sentTi
 
     public bool MayBeGone => MayBeDeleted || MayBeErased;
 
-    /// <summary>An injected fault has destroyed its last copy.</summary>
+    /// <summary>An injected fault, or an operator's purge, has destroyed its last copy.</summary>
     public bool IsTakenByFault { get; set; }
 
     public override string ToString() => $"{content} at offset {Offset?.ToString(provider: null) ?? "unknown"}";

@@ -131,6 +131,7 @@ internal sealed class ErasureSteps(ScriptContext run)
         else if (pending.Contains("purge", StringComparison.Ordinal))
         {
             var items = (await Admin.ListTrashAsync(topic.Name, default)).Items;
+            StoredCopies.BeforePurgeOfTails(run, topic);
             foreach (var item in items.Where(each => each.Entry.ExpiresAtMs > 0)) await Admin.PurgeTrashAsync(item, default);
         }
     }
