@@ -11,11 +11,12 @@ namespace ActorBroker.Connect.MongoDb;
 /// <summary>Captures the documents of a database's collections, and their changes.</summary>
 internal sealed class MongoSource : SourceConnector, IVerifiable
 {
-    private const string DatabaseOffset = "database", RequestPrefix = "request ";
+    private const string DatabaseOffset = "database", ProcessOffset = "server-process", RequestPrefix = "request ";
 
     /// <summary>MongoDB 6.0, whose change streams first have old documents and collection UUIDs.</summary>
     private const int WireVersionMin = 17, SampleSize = 1000;
     private static readonly TimeSpan MajorityTimeout = TimeSpan.FromMinutes(2), MajorityPollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MeasurementTimeout = TimeSpan.FromSeconds(10);
     private readonly ConnectorContext _context;
     private readonly MongoConnection _mongo;
     private readonly MongoSettings _settings;
@@ -45,10 +46,11 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         var listed = await ListAsync(ct);
         var listedAt = await AwaitMajorityAsync(primary, ct);
         await using var stream = OpenStream();
-        if (stored is not null) await stream.CheckHistoryAsync(position, ct);
+        if (stored is not null) await stream.CheckHistoryAsync(position, timeout: null, ct);
         else position = position with { LastEvent = await stream.FindLastEventAsync(now, _context.Clock, ct) };
         var collections = new CapturedCollections(capture, _settings);
         var replaced = await PlanAsync(capture, collections, listed, position, ct);
+        RaiseIfPossiblyRestored(capture, collections, position, primary);
         ScheduleRequests(capture, collections, isFirstStart: stored is null);
         await collections.CheckPartitionsAsync(ct);
         var images = new ImageDemand(_mongo, _settings, capture.Progress);
@@ -68,7 +70,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         if (StreamPosition.Read(positions) is not { } position) return null;
         var now = (await _mongo.HelloAsync(ct))["localTime"].AsBsonDateTime.MillisecondsSinceEpoch / 1000;
         await using var stream = OpenStream();
-        var next = await stream.PeekAsync(position.ForLag(), ct) ?? position.Through;
+        var next = await stream.PeekAsync(position.ForLag(), MeasurementTimeout, ct) ?? position.Through;
         return new(next == 0 ? 0 : Math.Max(0, now - (long)(next >> 32)), "seconds", SourceAlarms.Read(positions));
     }
 
@@ -85,7 +87,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         if (StreamPosition.Read(offsets) is not { } position) return;
         await AwaitMajorityAsync(await CheckServerAsync(ct), ct);
         await using var stream = OpenStream();
-        await stream.CheckHistoryAsync(position, ct);
+        await stream.CheckHistoryAsync(position, MeasurementTimeout, ct);
     }
 
     internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
@@ -94,6 +96,20 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     {
         _mongo.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Without a last event, the server's history cannot be checked. But only a new process can have restored files.</summary>
+    private static void RaiseIfPossiblyRestored(
+        ChangeCapture capture, CapturedCollections collections, StreamPosition position, BsonDocument primary)
+    {
+        var process = position.LastEvent == 0 ? $"{primary["topologyVersion"]["processId"]}" : null;
+        if (process is not null && capture.Progress[ProcessOffset] is { } previous && previous != process)
+        {
+            capture.Alarms.RaiseForAll(collections.All.Select(each => each.Table), "restore",
+                "MongoDB restarted or failed over before their first change, and may have been restored");
+        }
+
+        capture.Progress[ProcessOffset] = process;
     }
 
     private ChangeCapture Open(IReadOnlyDictionary<string, string> offsets) =>

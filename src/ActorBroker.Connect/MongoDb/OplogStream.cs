@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.MongoDb;
 internal sealed class OplogStream(MongoConnection mongo, MongoSettings settings) : IAsyncDisposable
 {
     private const string Before = "fullDocumentBeforeChange", After = "fullDocument";
-    private const int HistoryLost = 286, TokenNotFound = 280, TimeLimitExceeded = 50, PageEvents = 5000;
+    private const int HistoryLost = 286, TokenNotFound = 280, TimeLimitExceeded = 50, PageEvents = 5000, SearchEvents = 100;
     private const string Namespace = "$cmd.aggregate";
 
     /// <summary>An event above 16 MiB ends the stream for good. So this drops the description of an update, then the old document if both
@@ -24,8 +24,7 @@ internal sealed class OplogStream(MongoConnection mongo, MongoSettings settings)
             true, "${{Before}}"] } }
         """));
 
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10), CloseTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan SearchTimeMax = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2), SearchTimeMax = TimeSpan.FromSeconds(3);
     private IClientSessionHandle? _session;
     private long _cursor;
     private bool _hasImages;
@@ -49,42 +48,33 @@ internal sealed class OplogStream(MongoConnection mongo, MongoSettings settings)
 
     /// <summary>The time of the first wanted event after a position; 0 if there is none, and null if the search takes too long.</summary>
     /// <exception cref="LostChangesException">The oplog no longer reaches back to the position.</exception>
-    public async Task<ulong?> PeekAsync(StreamPosition position, CancellationToken ct, TimeSpan? timeout = null)
-    {
-        var command = Open(position, 1, new("clusterTime", 1));
-        command["maxTimeMS"] = (long)(timeout ?? ProbeTimeout).TotalMilliseconds;
-        try
-        {
-            using var session = await mongo.Client.StartSessionAsync(new() { CausalConsistency = false }, ct);
-            var page = await SendAsync(session, command, ct);
-            await mongo.CloseCursorAsync(session, Namespace, page.Cursor, ct);
-            return page.Documents is [var first] ? new ChangeEvent(first).Time : 0;
-        }
-        catch (MongoExecutionTimeoutException late) when (late.Code == TimeLimitExceeded)
-        {
-            return null;
-        }
-    }
+    public async Task<ulong?> PeekAsync(StreamPosition position, TimeSpan? timeout, CancellationToken ct) =>
+        (await ReadTimesAsync(position, 1, timeout, ct))?.FirstOrDefault();
 
-    /// <summary>Finds the last wanted event up to a time, without which a restore right after the first snapshot would not be noticed.
-    /// A change stream only reads forwards, so this steps back further and further, and then bisects.</summary>
-    /// <returns>0 if there is none, or an earlier event if the search takes too long.</returns>
+    /// <summary>Finds the last wanted event up to a time, which lets <see cref="CheckHistoryAsync"/> notice a restore right after the first
+    /// snapshot. A change stream only reads forwards, so this steps back further and further, and then bisects.</summary>
+    /// <returns>0 if the oplog has none, or if the search takes too long.</returns>
     public async Task<ulong> FindLastEventAsync(ulong until, TimeProvider clock, CancellationToken ct)
     {
-        var (last, startedAt) = (0UL, clock.GetTimestamp());
-        for (ulong low = 1, high = until, step = 0; low <= high && clock.GetElapsedTime(startedAt) < SearchTimeMax;)
+        const ulong Second = 1UL << 32;
+        var (last, isConfirming, startedAt) = (0UL, false, clock.GetTimestamp());
+        for (ulong low = 1, high = until, step = Second; low <= high; step = Math.Min(step, ulong.MaxValue / 4) * 4)
         {
-            var from = high - Math.Min(step, (high - low) / 2);
-            step = Math.Min(step + 1, ulong.MaxValue / 8) * 8;
+            if (clock.GetElapsedTime(startedAt) >= SearchTimeMax) return 0;
+            var from = isConfirming ? low : high - Math.Min(step, (high - low) / 2);
             try
             {
-                if (await PeekAsync(new(from), ct, SearchTimeMax) is not { } found) break;
-                if (found == 0 || found > until) high = from - 1;
+                if (await ReadTimesAsync(new(from), SearchEvents, SearchTimeMax, ct) is not { } times) return 0;
+                var found = times.LastOrDefault(time => time <= until);
+                if (found == 0) high = from - 1;
                 else (last, low) = (found, found + 1);
+
+                // A short page ends at the last event, or at a drop of the database. One more probe tells which.
+                isConfirming = found != 0 && times.Length < SearchEvents;
             }
             catch (LostChangesException)
             {
-                low = from + 1;
+                (low, isConfirming) = (from + 1, false);
             }
         }
 
@@ -93,12 +83,13 @@ internal sealed class OplogStream(MongoConnection mongo, MongoSettings settings)
 
     /// <summary>Refuses a server that lacks the last event that was read. A resume token between events is accepted by any
     /// server.</summary>
-    public async Task CheckHistoryAsync(StreamPosition position, CancellationToken ct)
+    /// <param name="timeout">The check passes after this time, so it must be null if the stream is read next.</param>
+    public async Task CheckHistoryAsync(StreamPosition position, TimeSpan? timeout, CancellationToken ct)
     {
         ulong? found;
         try
         {
-            found = position.LastEvent == 0 ? null : await PeekAsync(new(position.LastEvent, position.LastEvent), ct);
+            found = position.LastEvent == 0 ? null : await PeekAsync(new(position.LastEvent, position.LastEvent), timeout, ct);
         }
         catch (LostChangesException aged) when (aged.InnerException is MongoCommandException { Code: HistoryLost })
         {
@@ -121,6 +112,24 @@ internal sealed class OplogStream(MongoConnection mongo, MongoSettings settings)
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         _session.Dispose();
         (_session, _cursor, _ahead) = (null, 0, null);
+    }
+
+    /// <summary>The times of the first wanted events after a position, or null after the timeout.</summary>
+    private async Task<ulong[]?> ReadTimesAsync(StreamPosition position, int count, TimeSpan? timeout, CancellationToken ct)
+    {
+        var command = Open(position, count, new("clusterTime", 1));
+        if (timeout is { } limit) command["maxTimeMS"] = (long)limit.TotalMilliseconds;
+        try
+        {
+            using var session = await mongo.Client.StartSessionAsync(new() { CausalConsistency = false }, ct);
+            var page = await SendAsync(session, command, ct);
+            await mongo.CloseCursorAsync(session, Namespace, page.Cursor, ct);
+            return [.. page.Documents.Select(each => new ChangeEvent(each).Time)];
+        }
+        catch (MongoExecutionTimeoutException late) when (late.Code == TimeLimitExceeded && timeout is not null)
+        {
+            return null;
+        }
     }
 
     private BsonDocument More(TimeSpan wait) => new()

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Connectors;
+using ActorBroker.Clients.Acceptance.Programs;
 using MongoDB.Driver;
 
 namespace ActorBroker.Connect.Tests.MongoDb;
@@ -32,6 +33,46 @@ public sealed class MongoServerTests(SharedHarness shared) : IClassFixture<Share
         (await Cli.Tests.Support.CliRun.OfAsync([.. remedy, "--bootstrap", _harness.Node.Bootstrap])).Ok();
         Assert.True(await _harness.VerifyAsync("lost", default) is [{ Equal: 1, Different: 0 }]);
         await _harness.PauseAsync((await _harness.Catalog.ListAsync())["lost"]);
+    }
+
+    [SkippableTheory]
+    [InlineData("never", "lacks a change that was read")]
+    [InlineData("resume", "lacks a change that was read")]
+    [InlineData("creation", "may have been restored")]
+    public async Task A_restore_before_the_first_change_is_reported_even_if_the_oplog_is_slow_to_search(string slowAt, string report)
+    {
+        await using var server = new MongoServer("--setParameter=enableTestCommands=1");
+        var (database, name, backup) = (await server.CreateAsync(), $"restored-{slowAt}", $"{server.Folder}/backup");
+        await database.InsertAsync("t", "{ _id: 1 }");
+        await server.ShutDownAsync();
+        await ChildProcess.RunAsync("cp", ["-a", server.DataFolder, backup], ConnectHarness.TimeLimit);
+        await server.StartAsync();
+        await database.InsertAsync("t", "{ _id: 2 }");
+        await database.InsertAsync("other", "{ _id: 1 }");
+        await TimeOutSearchesAsync(slowAt == "creation");
+        await _harness.CreateAsync(name, "mongodb", $"from={server.UrlOf("db1")}", "tables=t");
+        await using var user = new RemedyDriver(_harness, name);
+        await _harness.ReadAsync($"{name}.db1.t", 2);
+        await TimeOutSearchesAsync(false);
+        await user.RunAsync("restart");
+        await user.ExpectEqualAsync(2);
+        await user.RunAsync("pause");
+
+        await server.KillAsync();
+        Directory.Delete(server.DataFolder, recursive: true);
+        Directory.Move(backup, server.DataFolder);
+        await server.LaunchAsync($"--setParameter=failpoint.maxTimeAlwaysTimeOut={{ {ModeOf(slowAt == "resume")} }}");
+        await Eventually.TrueAsync(server.IsPrimaryAsync, ConnectHarness.TimeLimit);
+        await user.TryAsync("resume");
+
+        await user.ExpectAsync(report);
+        await TimeOutSearchesAsync(false);
+        await user.FollowAsync(report);
+        await user.ExpectEqualAsync(1);
+
+        Task TimeOutSearchesAsync(bool isOn) => server.AdminAsync($"{{ configureFailPoint: 'maxTimeAlwaysTimeOut', {ModeOf(isOn)} }}");
+
+        static string ModeOf(bool isOn) => isOn ? "mode: 'alwaysOn'" : "mode: 'off'";
     }
 
     [SkippableFact]

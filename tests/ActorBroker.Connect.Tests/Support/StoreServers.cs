@@ -137,14 +137,14 @@ internal sealed class MongoServer(params string[] options) : IDatabaseServer, IA
     }
 
     /// <summary>Starts the process, and leaves the configuration of the replica set to the caller.</summary>
-    public async Task LaunchAsync()
+    public async Task LaunchAsync(params string[] extraOptions)
     {
         await Program.RequireAsync();
         _process = ChildProcess.Start(Path,
         [
             "--bind_ip=127.0.0.1", $"--port={Port}", "--nounixsocket", $"--dbpath={Directory.CreateDirectory(DataFolder)}",
             $"--logpath={Folder}/log", "--logappend", "--wiredTigerCacheSizeGB=0.5", "--setParameter=diagnosticDataCollectionEnabled=false",
-            .. IsReplicaSet ? ["--replSet=test"] : (string[])[], .. options,
+            .. IsReplicaSet ? ["--replSet=test"] : (string[])[], .. options, .. extraOptions,
         ]);
     }
 
