@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 /// high would make every leader's batch appear stale.</summary>
 internal static class EpochCheck
 {
-    /// <summary>Checks the batches on both sides of each epoch boundary, and the last batch. That suffices because epochs only
+    /// <summary>Checks the batches on both sides of each epoch boundary, and at both ends. That suffices because epochs only
     /// increase.</summary>
     /// <param name="start">The log start offset. Batches below it may still exist although the history no longer has their epochs.</param>
     /// <exception cref="LogCorruptException">A batch could not be found.</exception>
@@ -12,7 +12,7 @@ internal static class EpochCheck
     {
         var (first, end) = (segments[0].BaseOffset, segments[^1].End);
         if (first == end) return true;
-        if (epochs.Count == 0) return false;
+        if (epochs.Count == 0 || ContradictsFirstBatches(epochs, segments)) return false;
         for (var i = 0; i < epochs.Count; i++)
         {
             var (epoch, from) = epochs[i];
@@ -38,6 +38,23 @@ internal static class EpochCheck
     public static bool IsOutdated(EpochHistory epochs, IReadOnlyList<Segment> segments) =>
         segments[^1].End > segments[0].BaseOffset && BatchAt(segments, segments[^1].End + -1) is var (baseOffset, epoch)
         && epoch > epochs.Last && baseOffset > segments[0].BaseOffset && BatchAt(segments, baseOffset + -1)?.Epoch > epochs.Last;
+
+    /// <summary>As in <see cref="IsOutdated"/>, it takes two batches. Damage to them is left for a read to report.</summary>
+    private static bool ContradictsFirstBatches(EpochHistory epochs, IReadOnlyList<Segment> segments)
+    {
+        var contradictions = 0;
+        foreach (var segment in segments)
+        {
+            using var walk = segment.Walk(0, segment.BaseOffset, BatchView.HeaderBytes);
+            while (walk.MoveNext())
+            {
+                if (epochs.Allows(walk.Current.BaseOffset, walk.Current.Epoch)) return false;
+                if (++contradictions == 2) return true;
+            }
+        }
+
+        return false;
+    }
 
     private static bool Differs(IReadOnlyList<Segment> segments, Offset offset, LeaderEpoch epoch) =>
         BatchAt(segments, offset) is { } batch && batch.Epoch != epoch;

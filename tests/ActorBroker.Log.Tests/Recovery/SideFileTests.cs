@@ -120,8 +120,23 @@ public sealed class SideFileTests
         Assert.Equal(whole, _fixture.Disk.Contents()[PathOf(EpochHistory.FileName)]);
     }
 
+    [Fact]
+    public void A_damaged_epoch_in_the_first_batch_does_not_change_the_epoch_file()
+    {
+        const int LastEpochByte = 15;
+        _fixture.Written(25).Close();
+        _fixture.Damage(LogPath(0), LastEpochByte);
+
+        using var log = _fixture.Open();
+
+        Assert.Equal((Epoch(1), Epoch(1)), (log.EpochAt(At(0)), log.LastEpoch));
+        Assert.Throws<LogCorruptException>(() => ValuesFrom(log, At(0)));
+    }
+
     [Theory]
     [InlineData("0\n1\n7 0\n")]
+    [InlineData("0\n1\n3 0\n")]
+    [InlineData("0\n2\n1 0\n3 0\n")]
     [InlineData("0\n3\n1 0\n3 12\n7 12\n")]
     [InlineData("0\n2\n1 0\n3 11\n")]
     [InlineData("0\n2\n1 0\n2 12\n")]
