@@ -32,7 +32,7 @@ public sealed class AgentGuideTests : IDisposable
     {
         var config = await PrepareAsync("rsyslog", $"""
             global(workDirectory="{_folder.Path}" localHostname="web-1" processInternalMessages="on")
-            module(load="imuxsock" SysSock.Name="{InputSocket}")
+            module(load="imuxsock" SysSock.Name="{InputSocket}" SysSock.IgnoreTimestamp="off" SysSock.UseSpecialParser="off")
             """);
         var modules = Path.GetDirectoryName(Directory.GetFiles($"{Installed}/lib", "omkafka.so", SearchOption.AllDirectories).Single())!;
         await using var rsyslog = ChildProcess.Start($"{Installed}/sbin/rsyslogd", ["-n", "-iNONE", "-f", config, "-M", modules]);
@@ -41,6 +41,8 @@ public sealed class AgentGuideTests : IDisposable
         await SendAsync(input, "<11>billing: card \"4242\" declined", "<14>legacy: caf\u00e9 in a\\b\nc");
         await ExpectGuideOutputAsync("rsyslog");
         await ExpectAsync("select trim(message) from logs where program = 'legacy'", @"caf? in a\b#012c");
+        await SendAsync(input, $"<14>{TimeProvider.System.GetUtcNow().AddHours(2):s}Z clock: wrong", "<14>clock: right");
+        await ExpectAsync("select count(*), count_if(time > now()) from logs where program = 'clock'", "2 1");
 
         KillNode();
         await SendAsync(input, Enumerable.Range(0, 3000).Select(number => $"<14>outage: {number}"));
@@ -77,7 +79,8 @@ public sealed class AgentGuideTests : IDisposable
         await using (var harness = new ConnectHarness(Bootstrap))
         {
             await using var producer = harness.Client.CreateProducer<byte[], byte[]>();
-            foreach (var value in (byte[][])[[.. "not json"u8], [0xFF]]) await producer.SendAsync(new("metrics", null, value));
+            byte[][] values = [[.. "not json"u8], [.. """[{"values":["x"],"plugin":"load"}]"""u8], [0xFF]];
+            foreach (var value in values) await producer.SendAsync(new("metrics", null, value));
         }
 
         await ExpectGuideOutputAsync("collectd");
