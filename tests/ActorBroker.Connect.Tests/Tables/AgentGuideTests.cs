@@ -79,7 +79,13 @@ public sealed class AgentGuideTests : IDisposable
         await using (var harness = new ConnectHarness(Bootstrap))
         {
             await using var producer = harness.Client.CreateProducer<byte[], byte[]>();
-            byte[][] values = [[.. "not json"u8], [.. """[{"values":["x"],"plugin":"load"}]"""u8], [0xFF]];
+            byte[][] values =
+            [
+                [.. "not json"u8], [0xFF], [.. """[{"values":["x"],"plugin":"load"}]"""u8],
+                [.. """[{"values":[1],"dsnames":{"a":1},"plugin":"load"}]"""u8],
+                [.. """[{"values":[1],"dsnames":["shortterm"],"time":"noon","plugin":"load"}]"""u8],
+                [.. """[{"values":[1],"dsnames":["shortterm"],"time":1e300,"plugin":"load"}]"""u8],
+            ];
             foreach (var value in values) await producer.SendAsync(new("metrics", null, value));
         }
 
