@@ -58,6 +58,7 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsComplete(4), "four nodes");
         await cluster.AwaitMembersAsync(1, 2, 3, 4);
+        await cluster.AwaitVotersAsync(1, 2, 3, 4);
         var controller = cluster[await cluster.MetadataLeaderAsync()];
         var (killed, between, other) = (controller.Id % 4 + 1, (controller.Id + 1) % 4 + 1, (controller.Id + 2) % 4 + 1);
         cluster.SetFault(killed, other, LinkFault.Blackhole);
