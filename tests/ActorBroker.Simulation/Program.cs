@@ -74,6 +74,7 @@ internal static class Program
         ["stale-names"] = (seed, nodes, trace) => new StaleNames(seed, nodes, trace),
         ["fast-failover"] = (seed, nodes, trace) => new FastFailover(seed, Math.Max(nodes, 3), trace),
         ["broken-links"] = (seed, nodes, trace) => new BrokenLinks(seed, Math.Max(nodes, 5), trace),
+        ["chained-nodes"] = (seed, _, trace) => new ChainedNodes(seed, trace),
         ["long-timeouts"] = (seed, nodes, trace) => new LongTimeouts(seed, nodes, trace),
         ["admin-failover"] = (seed, nodes, trace) => new AdminFailover(seed, nodes, trace),
     };

@@ -37,6 +37,7 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [InlineData("clock-jumps --nodes 1", 1)]
     [InlineData("tiered-clock-jumps --seed 2", 1)]
     [InlineData("broken-links", 1)]
+    [InlineData("chained-nodes", 10)]
     [InlineData("fast-failover --nodes 5", 1)]
     [InlineData("long-timeouts", 1)]
     [InlineData("reused-addresses", 2)]
