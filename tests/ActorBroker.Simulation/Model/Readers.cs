@@ -12,6 +12,9 @@ internal sealed class Readers(ScriptContext run)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a check waits for delayed records. A stepped clock or a failover makes them late.</summary>
+    private static readonly TimeSpan DeliveryMax = Timeout / 2;
+
     private int _shareGroups;
 
     public TableReader Tables { get; } = new(run);
@@ -65,16 +68,18 @@ internal sealed class Readers(ScriptContext run)
     private static ReadRecord RecordOf(ConsumeResult<byte[], byte[]> record) =>
         new(record.Offset.Value, record.TimestampMs, new(record.Key, record.Value, [.. record.Headers]));
 
+    private static bool IsUndelivered(SentRecord record) => record is { MayBeDelayed: true, Offset: null };
+
     private async Task<List<ReadRecord>> FetchWithDelayedAsync(TopicModel topic)
     {
-        for (var deadline = run.World.Now + (Timeout / 2); ; await run.PauseAsync(2))
+        for (var deadline = run.World.Now + DeliveryMax; ; await run.PauseAsync(2))
         {
             var end = (await topic.Cluster.Admin.OffsetsAsync([topic.Partition], OffsetSpec.ConfirmedLatest))[topic.Partition].Offset;
             await using var consumer = topic.Cluster.Client.CreateConsumer<byte[], byte[]>(
                 new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Earliest });
             consumer.Assign(new TopicPartitionStart(topic.Partition, Start.Earliest) { End = end });
             var read = await consumer.Select(RecordOf).ToListAsync();
-            if (run.World.Now > deadline || !topic.MissingFrom(read).Any(each => each is { MayBeDelayed: true, Offset: null })) return read;
+            if (run.World.Now > deadline || !topic.MissingFrom(read).Any(IsUndelivered)) return read;
         }
     }
 
@@ -106,12 +111,23 @@ internal sealed class Readers(ScriptContext run)
 
     private async Task<List<ReadRecord>> ReadKeysAsync(TopicModel topic, List<ReadRecord> fetched)
     {
-        var store = new KeyStore(topic.Cluster.Admin, topic.Name);
+        var (store, deadline) = (new KeyStore(topic.Cluster.Admin, topic.Name), run.World.Now + DeliveryMax);
         List<ReadRecord> all = [];
         foreach (var sent in topic.Sent.Where(each => each.Content.Key is not null).GroupBy(each => each.Content.KeyText).ToList())
         {
             var key = sent.First().Content.Key;
-            var (latest, history) = (await store.GetLatestAsync(key), await store.HistoryAsync(key).ToListAsync());
+            var least = sent.Count(each => each is { Outcome: Outcome.Committed, IsTakenByFault: false }
+                and not { MayBeErased: true, MayBeDelayed: true, Offset: null or -1 });
+            var latest = await store.GetLatestAsync(key);
+
+            // In a compacted topic, the fetch cannot tell a record that is still delayed from a superseded one, and has not waited.
+            while (topic.HasAllVersions && latest.Version < least && run.World.Now < deadline && sent.Any(IsUndelivered))
+            {
+                await run.PauseAsync(0.5);
+                latest = await store.GetLatestAsync(key);
+            }
+
+            var history = await store.HistoryAsync(key).ToListAsync();
             all.AddRange(history.Select(each => new ReadRecord(each.Offset, each.Timestamp.ToUnixTimeMilliseconds(),
                 new(key, each.Value?.ToArray(), [.. each.Headers.Select(one => new RecordHeader(one.Name, one.Value?.ToArray()))]))));
 
@@ -123,8 +139,6 @@ internal sealed class Readers(ScriptContext run)
                 run.Report(SymptomKind.Wrong, topic.Name, $"the latest record of key {sent.Key} is not that at offset {last?.Offset}");
             }
 
-            var least = sent.Count(each => each is { Outcome: Outcome.Committed, IsTakenByFault: false }
-                and not { MayBeErased: true, MayBeDelayed: true, Offset: null or -1 });
             var most = sent.Any(each => each.MayRepeat) ? int.MaxValue : sent.Count(each => each.Outcome != Outcome.Refused);
             if (topic.HasAllVersions && (latest.Version < least || latest.Version > most))
             {
