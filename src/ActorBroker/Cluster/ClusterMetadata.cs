@@ -72,6 +72,8 @@ internal sealed class PublishedImage : IDeletionDecisions
 
     public TopicFate FateOf(Guid topicId) => Current.FateOf(topicId);
 
+    public string? NameOf(Guid topicId) => Current.Topic(topicId)?.Name ?? Current.Trash.GetValueOrDefault(topicId)?.Name;
+
     public bool IsRebuilding(Guid topicId, int partition) => Current.Topic(topicId)?.Partition(partition)?.Move?.Kind == MoveKind.Rebuild;
 
     public string? TrashIdOf(Guid topicId) => Current.Trash.GetValueOrDefault(topicId)?.Id;

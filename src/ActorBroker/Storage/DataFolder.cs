@@ -10,6 +10,9 @@ namespace ActorBroker.Storage;
 /// <remarks>It uses the real disk even if the node's data is on a simulated disk, because the lock must keep other processes out.</remarks>
 internal sealed class DataFolder : IDisposable
 {
+    /// <summary>The file that tells how far the node has applied the metadata.</summary>
+    public const string MarkName = "metadata.mark";
+
     private const string LockName = "node.lock";
 
     private readonly FileStream _lock;

@@ -21,7 +21,7 @@ public sealed class RecordDisposalTests
         var disk = new MemoryDisk();
         var storage = new NodeStorage(disk, "data", TimeProvider.System);
         var (disposal, folder) = (storage.Disposal, storage.FolderOf(new("orders", 0)));
-        disposal.Connect(new DeletedTopics(hasTrash), TimeSpan.Zero, NoLogger.Instance);
+        disposal.Connect(new FixedDecisions(hasTrash ? TopicFate.Trashed : TopicFate.Deleted), TimeSpan.Zero, NoLogger.Instance);
         if (isSuspended) disposal.Suspend("a test has gone back in time");
 
         for (var deletions = 0; deletions < 2; deletions++)
@@ -43,7 +43,7 @@ public sealed class RecordDisposalTests
         var storage = new NodeStorage(disk, "data", TimeProvider.System);
         var (disposal, folder) = (storage.Disposal, storage.FolderOf(new("orders", 0)));
         var segment = Path.Combine(folder, TrashFolder.NameOf(0, TrashFolder.SegmentSuffix));
-        disposal.Connect(new DeletedTopics(hasTrash: false), TimeSpan.Zero, NoLogger.Instance);
+        disposal.Connect(new FixedDecisions(TopicFate.Deleted), TimeSpan.Zero, NoLogger.Instance);
         disposal.Suspend("a test has gone back in time");
         disk.CreateFolder(folder);
         disk.Replace(segment, new byte[CopyBytes]);
@@ -55,16 +55,5 @@ public sealed class RecordDisposalTests
         storage.Space.Shortage = "the disk is full";
         disposal.RemoveFolder(folder, Removal.Unassigned, Guid.AllBitsSet);
         Assert.Equal(disk.BytesMax - CopyBytes, disk.BytesUsed);
-    }
-
-    private sealed class DeletedTopics(bool hasTrash) : IDeletionDecisions
-    {
-        public TopicFate FateOf(Guid topicId) => hasTrash ? TopicFate.Trashed : TopicFate.Deleted;
-
-        public bool IsRebuilding(Guid topicId, int partition) => false;
-
-        public string? TrashIdOf(Guid topicId) => hasTrash ? $"{topicId:N}-1" : null;
-
-        public IReadOnlyDictionary<string, string>? TrashedConfigsOf(Guid topicId) => null;
     }
 }

@@ -1,4 +1,3 @@
-using ActorBroker.Cluster;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
@@ -44,12 +43,47 @@ public sealed class TrashCollectorTests
         _disk.Replace(Path.Combine(disposal.SetAside.PathOf(disposal.SetAside.Entries[^1]), "reason.txt"), [0xff]);
         disposal.SetAside.Load();
 
-        Collector.Collect(new PublishedImage(), (_, _) => 0);
+        Collector.Collect(new FixedDecisions(TopicFate.Deleted), (_, _) => 0);
         Assert.Equal(3, _disk.BytesUsed / CopyBytes);
 
         disposal.Purge(disposal.SetAside.Entries.Single(entry => entry.Kind == SetAsideKind.Rollback));
-        Collector.Collect(new PublishedImage(), (_, _) => 0);
+        Collector.Collect(new FixedDecisions(TopicFate.Deleted), (_, _) => 0);
         Assert.Equal(1, _disk.BytesUsed / CopyBytes);
+    }
+
+    /// <summary>The metadata lists neither the deleted log nor the removed segments. A trashed topic has another entry.</summary>
+    [Theory]
+    [InlineData("Deleted", false, 0)]
+    [InlineData("Exists", false, 1)]
+    [InlineData("Trashed", false, 1)]
+    [InlineData("Unknown", false, 2)]
+    [InlineData("Exists", true, 2)]
+    [InlineData("Trashed", true, 2)]
+    [InlineData("Unknown", true, 2)]
+    public void A_directory_without_an_entry_is_set_aside_unless_it_was_purged(string fate, bool isSuspended, int kept)
+    {
+        var disposal = _storage.Disposal;
+        disposal.Purge(disposal.SetAside.Entries.Single());
+        if (isSuspended) disposal.Suspend("a test has gone back in time");
+
+        Collector.Collect(new FixedDecisions(Enum.Parse<TopicFate>(fate)), (_, _) => 0);
+
+        Assert.Empty(disposal.Trash.List());
+        Assert.Equal(kept, _disk.BytesUsed / CopyBytes);
+        Assert.Equal(kept, disposal.SetAside.Entries.Count(entry => entry.Kind == SetAsideKind.Records));
+    }
+
+    [Fact]
+    public void The_mark_of_the_metadata_is_durable_before_the_trash_takes_segments()
+    {
+        var (trash, path) = (_storage.Disposal.Trash, Path.Combine(_storage.DataFolder, DataFolder.MarkName));
+        _disk.Replace(path, [1]);
+        using (var mark = _disk.Open(path)) mark.Write([2], 0);
+
+        trash.Create(trash.RemovedOf($"{Guid.Empty:N}-11", 0));
+        _disk.Crash(CrashKind.LoseUnflushed, new Random(1));
+
+        Assert.Equal([2], _disk.ReadAll(path));
     }
 
     private string Fill(string folder)

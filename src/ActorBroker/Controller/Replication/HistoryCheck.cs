@@ -8,11 +8,10 @@ namespace ActorBroker.Controller.Replication;
 
 /// <summary>Notices that the cluster's metadata is older than this node's partitions: because it was restored from a copy, or because stale
 /// nodes have outvoted this one.</summary>
-/// <remarks>The mark is flushed only at the start, and earlier releases do not update it. An older mark is only less evidence.</remarks>
+/// <remarks>The mark is flushed only at the start and before the trash takes segments, and earlier releases do not update it. An older
+/// mark is only less evidence.</remarks>
 internal sealed class HistoryCheck(ControllerContext context)
 {
-    public const string FileName = "metadata.mark";
-
     /// <summary>The file at the start: the mark, and a checksum of the boot ID.</summary>
     private readonly byte[] _stored = context.Node.Storage.Files.ReadAll(PathIn(context)) ?? [];
 
@@ -59,9 +58,9 @@ internal sealed class HistoryCheck(ControllerContext context)
         }
         catch (LogIOException cause)
         {
-            context.Log.Debug("{0} keeps its older content: {1}", FileName, cause.Message);
+            context.Log.Debug("{0} keeps its older content: {1}", DataFolder.MarkName, cause.Message);
         }
     }
 
-    private static string PathIn(ControllerContext context) => Path.Combine(context.Node.Storage.DataFolder, FileName);
+    private static string PathIn(ControllerContext context) => Path.Combine(context.Node.Storage.DataFolder, DataFolder.MarkName);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
+using ActorBroker.Messages;
 using ActorBroker.Objects;
 using ActorBroker.Topics;
 using Akka.Event;
@@ -100,6 +101,14 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         {
             LogFolders.Delete(files, folder);
         }
+    }
+
+    /// <summary>Takes a directory out of the trash, with an alarm, because no decision in the metadata explains it.</summary>
+    public void SetAsideFromTrash(string folder, TopicPartition partition, Guid topicId)
+    {
+        var name = PartitionFolder.NameOf(partition);
+        var what = $"the trash's copy of {name} of topic ID {topicId}, because the metadata knows neither its entry nor a purge of it";
+        Move(folder, Begin(SetAsideKind.Records, name, what));
     }
 
     /// <summary>Notes where a log would start if its retention had not been shortened, so that the trash brings nothing else

@@ -48,6 +48,9 @@ internal interface IDeletionDecisions
 {
     TopicFate FateOf(Guid topicId);
 
+    /// <summary>Null unless the topic exists or is in the trash.</summary>
+    string? NameOf(Guid topicId);
+
     /// <summary>Whether one of the partition's replicas is being replaced by an empty one on the same node.</summary>
     bool IsRebuilding(Guid topicId, int partition);
 

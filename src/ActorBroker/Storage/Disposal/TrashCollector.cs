@@ -14,13 +14,23 @@ internal sealed class TrashCollector(NodeStorage storage, ILoggingAdapter log)
 
     private TrashFolder Trash => Disposal.Trash;
 
-    /// <summary>Destroys what the metadata no longer keeps in the trash, and the tails that have expired.</summary>
+    /// <summary>Destroys what the metadata has purged from the trash, and the tails that have expired. Sets aside what it does not
+    /// know.</summary>
     /// <param name="startOf">The offset before which a partition's records are deleted from the trash too.</param>
     public void Collect(IDeletionDecisions decisions, Func<Guid, int, long> startOf)
     {
-        foreach (var (topicId, entry, partition, path) in Disposal.IsSuspended ? [] : Trash.List())
+        foreach (var (topicId, entry, partition, path) in Trash.List())
         {
-            if (decisions.TrashIdOf(topicId) != entry)
+            var isListed = decisions.TrashIdOf(topicId) == entry;
+            if (!isListed && HoldsUndecidedRecords(decisions.FateOf(topicId), entry, partition, path))
+            {
+                Disposal.SetAsideFromTrash(path, new(decisions.NameOf(topicId) ?? $"{topicId:N}", partition), topicId);
+            }
+            else if (Disposal.IsSuspended)
+            {
+                continue;
+            }
+            else if (!isListed)
             {
                 Files.DeleteFolder(path);
             }
@@ -64,6 +74,15 @@ internal sealed class TrashCollector(NodeStorage storage, ILoggingAdapter log)
         {
             Disposal.Purge(tail);
         }
+    }
+
+    /// <summary>A missing entry is no purge, because the metadata may be older than the entry. It records the purge of a deleted topic.
+    /// The purge of removed segments leaves no record, but without a suspension their entry was in its history.</summary>
+    private bool HoldsUndecidedRecords(TopicFate fate, string entry, int partition, string path)
+    {
+        var isPurged = fate == TopicFate.Deleted
+            || (fate != TopicFate.Unknown && path == Trash.RemovedOf(entry, partition) && !Disposal.IsSuspended);
+        return !isPurged && path != Trash.EvictedOf(entry, partition) && Trash.OffsetsIn(path, TrashFolder.SegmentSuffix).Length > 0;
     }
 
     private void Empty(string folder)

@@ -39,11 +39,18 @@ internal sealed class TrashFolder(ILogFiles files, string dataFolder)
     public long[] OffsetsIn(string folder, string suffix) => [.. files.ListFiles(folder)
         .Select(name => name.EndsWith(suffix, StringComparison.Ordinal) ? NumberOf(name[..^suffix.Length]) : -1).Where(each => each >= 0)];
 
-    /// <summary>Durably creates the root, or a directory in it.</summary>
+    /// <summary>Durably creates the root, or a directory in it. The metadata's mark is flushed first, so that metadata which lacks the
+    /// directory's entry is recognized as older, also after a power failure.</summary>
     public void Create(string folder)
     {
         if (!files.FolderExists(folder))
         {
+            if (Path.Combine(dataFolder, DataFolder.MarkName) is var path && files.FileExists(path))
+            {
+                using var mark = files.Open(path);
+                mark.Flush();
+            }
+
             files.CreateFolder(folder);
             files.FlushFolder(Root);
             files.FlushFolder(dataFolder);
