@@ -56,4 +56,32 @@ public sealed class RecordDisposalTests
         disposal.RemoveFolder(folder, Removal.Unassigned, Guid.AllBitsSet);
         Assert.Equal(disk.BytesMax - CopyBytes, disk.BytesUsed);
     }
+
+    [Fact]
+    public void A_dropped_tail_keeps_its_damaged_batch_beside_the_intact_ones()
+    {
+        var disk = new MemoryDisk();
+        var storage = new NodeStorage(disk, "data", TimeProvider.System);
+        var (disposal, folder) = (storage.Disposal, storage.FolderOf(new("orders", 0)));
+        var segment = Path.Combine(folder, TrashFolder.NameOf(0, TrashFolder.SegmentSuffix));
+        using var log = PartitionLog.Open(disk, folder, LogSettings.Default, TimeProvider.System, new RecoveryOptions());
+        for (byte value = 0; value < 3; value++)
+        {
+            var batch = new BatchWriter();
+            batch.Add(1, NullableBytes.Null, new[] { value });
+            log.Append(batch.ToArray(), LeaderEpoch.Zero);
+        }
+
+        var size = disk.Peek(segment).Length / 3;
+        disk.Corrupt(segment, (2 * size) - 1, [0xff]);
+        var before = disk.Peek(segment);
+        log.Damage.Verify(Offset.Zero, log.Offsets.End);
+
+        disposal.Truncate(log, Offset.Zero, Removal.CommittedTail);
+
+        var entry = disposal.SetAside.PathOf(disposal.SetAside.Entries.Single());
+        var intact = Path.Combine(entry, "orders-0", Path.GetFileName(segment));
+        Assert.Equal([.. before[..size], .. before[(2 * size)..]], disk.Peek(intact));
+        Assert.Equal(before[size..(2 * size)], disk.Peek(Path.Combine(entry, TrashFolder.NameOf(1, RecordDisposal.CutSuffix))));
+    }
 }

@@ -15,7 +15,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 {
     public const string FolderName = "trash";
 
-    /// <summary>Of the bytes that recovery has cut off a log.</summary>
+    /// <summary>Of damaged bytes that were cut off a log.</summary>
     public const string CutSuffix = ".log.cut";
 
     /// <summary>Null for storage without a node, where every removal counts as decided.</summary>
@@ -77,17 +77,18 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         var precaution = reason switch
         {
             Removal.Outdated => "it is older than the last compaction",
+            Removal.Unusable => "recovery has found no usable record in it",
 
             // The ISR that allowed the rebuild may be stale, and this log may then be the last copy.
-            Removal.Unassigned when fate == TopicFate.Exists && _decisions!.IsRebuilding(id!.Value, PartitionOf(folder))
-                && SegmentFiles.SizeOf(files, folder) > 0 => "its replica is rebuilt",
+            Removal.Unassigned when fate == TopicFate.Exists && _decisions!.IsRebuilding(id!.Value, PartitionOf(folder)) =>
+                "its replica is rebuilt",
             _ => null,
         };
         if (doubt is not null)
         {
             Move(folder, Begin(SetAsideKind.Records, folder, $"{Path.GetFileName(folder)} of topic ID {id}, because {doubt}"));
         }
-        else if (precaution is not null && KeepsTails)
+        else if (precaution is not null && KeepsTails && SegmentFiles.SizeOf(files, folder) > 0)
         {
             Move(folder, Begin(SetAsideKind.Tail, folder, $"{Path.GetFileName(folder)}, because {precaution}"));
         }
@@ -243,34 +244,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     private void Copy(PartitionLog log, Offset from, Offset end, string target)
     {
         // The copy gets its directory only when it is complete, so a failed attempt is overwritten by the next one.
-        var (first, temporary) = (from, Path.Combine(Path.GetDirectoryName(target)!, "copy" + DiskFiles.TemporarySuffix));
-        using (var copy = files.Open(temporary))
-        {
-            copy.SetLength(0);
-            for (var position = 0L; from < end;)
-            {
-                try
-                {
-                    var read = log.Read(from, end, ByteSizes.MiB, firstBatchWhole: true);
-                    using var batches = read.Batches;
-                    if (batches is null) break;
-                    if (position == 0 && BatchView.ReadHeader(batches.Bytes.Span, batches.Length, out var batch) == BatchError.None)
-                    {
-                        first = batch.BaseOffset;    // the range may begin inside a batch, or with damage
-                    }
-
-                    copy.Write(batches.Bytes.Span, position);
-                    (from, position) = (read.Next, position + batches.Length);
-                }
-                catch (LogCorruptException damage) when (damage.Range is { } range)
-                {
-                    from = Offset.Max(range.End, from + 1);    // only intact batches can be restored
-                }
-            }
-
-            copy.Flush();
-        }
-
+        var temporary = Path.Combine(Path.GetDirectoryName(target)!, "copy" + DiskFiles.TemporarySuffix);
+        var first = LogExcerpt.Write(files, log, from, end, temporary);
         files.CreateFolder(target);
         Move(temporary, Path.Combine(target, TrashFolder.NameOf(first.Value, TrashFolder.SegmentSuffix)));
     }

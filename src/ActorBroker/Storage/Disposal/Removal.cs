@@ -18,7 +18,7 @@ internal enum Removal
     /// <summary>The metadata does not assign the directory's replica to this node, or replaces it with a new one.</summary>
     Unassigned,
 
-    /// <summary>The directory holds no intact record.</summary>
+    /// <summary>The directory seems to hold no intact record. A wrong file elsewhere, such as an older journal, can make it so.</summary>
     Unusable,
 
     /// <summary>The directory is an old copy, which may have records whose tombstones the leader has removed.</summary>
