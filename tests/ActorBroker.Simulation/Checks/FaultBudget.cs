@@ -79,14 +79,14 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     public void LoseUnflushed(Node node)
     {
         if (HasAlwaysFlushed(node)) return;
-        _lostData.Add(node);
+        OnDataLost(node);
         _lostUnflushed.Add(node);
     }
 
     public void LoseData(Node node, bool isRollback, bool isWhole = false)
     {
         (IsCalm, HasDamage) = (false, true);
-        _lostData.Add(node);
+        OnDataLost(node);
         if (isRollback) _rolledBack.Add(node);
         if (isWhole) _replaced.Add(node);
     }
@@ -104,5 +104,13 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
         _lostUnflushed.Clear();
         _rolledBack.Clear();
         _lagging.Clear();
+    }
+
+    /// <summary>A link gives its copy the source's replication factor, so even a large cluster can have a topic with one replica.</summary>
+    private void OnDataLost(Node node)
+    {
+        _lostData.Add(node);
+        _wasExceeded |= TopicsWithoutSpare.Any(name => node.Metadata.Current.Topic(name)?.Partitions is [{ Replicas: [var only] }]
+            && only == node.Id);
     }
 }
