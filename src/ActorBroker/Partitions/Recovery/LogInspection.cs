@@ -44,6 +44,8 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
 
     private ILogFiles Files => Context.Storage.Files;
 
+    private WrittenEnds Notes => new(Files, Context.Storage.DataFolder);
+
     private bool MayHaveRebooted => stored?.Boot is null || stored.Boot != Files.Boot;
 
     /// <summary>After a power failure, recovery cannot tell a flushed batch that the disk has lost from a write that was interrupted. The
@@ -56,11 +58,20 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
 
     public LogEvidence Inspect(ReplicaIdentity identity, ReplicaAssignment assigned, bool hasFiles)
     {
-        var needsNoFolder = actor.HasPeers
-            && (summary is { IsEmpty: true } || (actor.Stored.Unflushed == UnflushedLog.Folder && MayHaveRebooted));
-        if (identity.IsAdded || (Log is null && !hasFiles && !needsNoFolder))
+        if (identity.IsAdded)
         {
-            return identity.IsStored && (!actor.HasPeers || ShowsLog(identity.State!)) ? LogEvidence.Missing : LogEvidence.Absent;
+            return LogEvidence.Absent;
+        }
+
+        var isFolderUnflushed = actor.HasPeers && actor.Stored.Unflushed == UnflushedLog.Folder && MayHaveRebooted;
+        if (Log is null && !hasFiles && !isFolderUnflushed)
+        {
+            // The note decides first, because the journal may be older than the log.
+            if (Notes.Exists(Context.TopicId, Context.Name.Partition)) return LogEvidence.Missing;
+            if (!(actor.HasPeers && summary is { IsEmpty: true }))
+            {
+                return identity.IsStored && (!actor.HasPeers || ShowsLog(identity.State!)) ? LogEvidence.Missing : LogEvidence.Absent;
+            }
         }
 
         try
@@ -129,7 +140,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
     /// <param name="isKnown">False if a note of the log's end can only be that of an earlier log.</param>
     private PartitionLog Open(RecoveryOptions options, bool isKnown)
     {
-        var (notes, number) = (new WrittenEnds(Files, Context.Storage.DataFolder), Context.Name.Partition);
+        var (notes, number) = (Notes, Context.Name.Partition);
         if (!isKnown)
         {
             notes.Delete(Context.TopicId, number);

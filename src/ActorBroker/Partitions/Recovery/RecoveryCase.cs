@@ -45,7 +45,7 @@ internal enum LogEvidence
     /// <summary>It is shorter than when it was closed.</summary>
     Shortened,
 
-    /// <summary>There is no log, and the journal shows that there was one.</summary>
+    /// <summary>There is no log, and the journal or the note of its end shows that there was one.</summary>
     Missing,
 
     /// <summary>It has no intact record from its start on.</summary>

@@ -17,6 +17,9 @@ internal sealed class WrittenEnds(ILogFiles files, string dataFolder)
         return PathOf(topicId, partition);
     }
 
+    /// <summary>Whether the partition's log was written to, and no decision has removed it since.</summary>
+    public bool Exists(Guid topicId, int partition) => files.FileExists(PathOf(topicId, partition));
+
     /// <summary>Durable, because the note would claim records of the partition's next log.</summary>
     public void Delete(Guid topicId, int partition)
     {
