@@ -112,7 +112,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
         var isEqual = run.TopicsOf(name.Topic) is [{ WasCompacted: true } topic]
             ? LogBytes.HaveSameState(LogBytes.FromCommonStart(logs, Math.Max(start, topic.LastLossFrom)))
             : IsCompacted(name.Topic) ? LogBytes.HaveSameState(logs)
-            : LogBytes.AreSame(logs, start);
+            : LogBytes.AreSame(logs, start, run.TopicsOf(name.Topic) is [{ HasAcceptedLoss: true }]);
         if (!isEqual && !Nodes.SelectMany(node => node.Alarms).Any(alarm => alarm.Topic == name.Topic && IsOfLostMarker(alarm)))
         {
             yield return new(

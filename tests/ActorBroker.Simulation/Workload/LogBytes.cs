@@ -8,8 +8,12 @@ internal static class LogBytes
     /// <summary>Whether the replicas are byte-identical from the highest start offset on. Records are deleted by segment, and segment
     /// boundaries differ between replicas.</summary>
     /// <param name="logStart">The records before it are deleted, and a repair does not restore them.</param>
-    public static bool AreSame(IReadOnlyCollection<byte[]> replicas, long logStart = 0) =>
-        FromCommonStart(replicas, logStart) is var logs && logs.All(log => log.AsSpan().SequenceEqual(logs[0]));
+    /// <param name="hasAcceptedLoss">Each replica has written the lost markers that it remembers again, at its own time.</param>
+    public static bool AreSame(IReadOnlyCollection<byte[]> replicas, long logStart = 0, bool hasAcceptedLoss = false)
+    {
+        var logs = Array.ConvertAll(FromCommonStart(replicas, logStart), log => hasAcceptedLoss ? WithoutMarkerTimes(log) : log);
+        return logs.All(log => log.AsSpan().SequenceEqual(logs[0]));
+    }
 
     /// <summary>Cuts the replicas to the highest of their start offsets.</summary>
     public static byte[][] FromCommonStart(IReadOnlyCollection<byte[]> replicas, long logStart)
@@ -91,6 +95,21 @@ internal static class LogBytes
         }
 
         return false;
+    }
+
+    /// <summary>A copy whose transaction markers have no timestamps and no CRC.</summary>
+    private static byte[] WithoutMarkerTimes(byte[] log)
+    {
+        const int CrcAt = 17, TimestampsAt = 27;
+        byte[] copy = [.. log];
+        for (var batches = new BatchSequence(log, int.MaxValue); batches.MoveNext();)
+        {
+            if (batches.Current is not { IsControl: true, IsTransactional: true } marker) continue;
+            copy.AsSpan(batches.BytesRead - marker.SizeInBytes + CrcAt, sizeof(uint)).Clear();
+            copy.AsSpan(batches.BytesRead - marker.SizeInBytes + TimestampsAt, 2 * sizeof(long)).Clear();
+        }
+
+        return copy;
     }
 
     private static bool BeginsAtOrBefore(ReadOnlySpan<byte> batches, long offset) =>
