@@ -57,7 +57,9 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
 
         AdvanceReassignment();
         var (plan, now) = (Plan(), actor.Grace.Now);
-        if (replica.Transfers.DueAt(plan.Reason, now) <= now && Transfer(plan.To))
+
+        // Raft takes no input while it stores the membership change that may just have begun.
+        if (!Raft.IsBusy && replica.Transfers.DueAt(plan.Reason, now) <= now && Transfer(plan.To))
         {
             replica.Transfers.OnAttempt(now);
         }
