@@ -15,6 +15,12 @@ internal sealed class TraceLogger : MinimalLogger
             var text = $"{line.LogLevel()} {line.LogSource}: {line.Message}";
             _machine.World.AddTrace(_machine.Name, text, line.Cause);
             _machine.World.Coverage.OnLogLine(text);
+            if (IsBug(line.Cause)) _machine.World.ReportBug($"{_machine.Name} logs {text}: {line.Cause}");
         }
     }
+
+    /// <summary>No fault explains these, and the restart of the actor hides them from clients.</summary>
+    private static bool IsBug(Exception? failure) => failure is not null && (IsBug(failure.InnerException)
+        || failure is InvariantException or NullReferenceException or InvalidCastException or IndexOutOfRangeException
+            or ArgumentOutOfRangeException or KeyNotFoundException);
 }

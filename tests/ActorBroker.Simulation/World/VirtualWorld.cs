@@ -25,6 +25,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
     public int Seed => _seed;
     private Action? _end;
     private Exception? _failure;
+    private string? _firstBug;
     private int _thread;
 
     public Random Random { get; } = new(seed);
@@ -56,6 +57,9 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
     /// <summary>Adds an event to the trace.</summary>
     public void AddTrace(string source, string what, object? detail = null) => trace.Add(Now.Ticks, source, what, detail);
 
+    /// <summary>Makes the run fail when it ends. Later bugs often follow from the first, so only that one is reported.</summary>
+    public void ReportBug(string what) => _firstBug ??= what;
+
     /// <param name="machine">The action runs only if this process is still up. Null runs it unconditionally.</param>
     public void After(TimeSpan delay, Machine? machine, Action act) =>
         _later.Enqueue((machine, act), (Now + (delay > TimeSpan.Zero ? delay : TimeSpan.Zero), _scheduled++));
@@ -85,7 +89,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
     }
 
     /// <summary>Runs until the scenario has ended.</summary>
-    /// <param name="problems">Gets what the scenario throws.</param>
+    /// <param name="problems">Gets what the scenario throws, and the first bug that a node logs.</param>
     /// <param name="timeout">The wall-clock timeout, after which the code that blocks the only thread is reported.</param>
     public void Run(Func<Task> scenario, ICollection<string> problems, TimeSpan timeout)
     {
@@ -151,6 +155,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
             problems.Add(failure.ToString());
         }
 
+        if (_firstBug is not null) problems.Add(_firstBug);
         IsOver = true;
     }
 
