@@ -3,8 +3,12 @@ namespace ActorBroker.Log;
 /// <summary>Rebuilds the leader epochs from batches whose epoch field may be damaged, since no checksum covers it.</summary>
 /// <remarks>Epochs never decrease, so a batch that disagrees with both its neighbors is ignored. Verifying the batches against the result
 /// then finds it.</remarks>
+/// <param name="epochMax">The owner's highest epoch. It is only one more witness, and two batches in a row outvote it.</param>
 internal sealed class EpochCollector(EpochHistory epochs, int epochMax)
 {
+    /// <summary>The previous batch, if it was ignored because its epoch exceeds the highest one.</summary>
+    private (Offset BaseOffset, LeaderEpoch Epoch)? _tooHigh;
+
     /// <summary>The last epoch is known from one batch only.</summary>
     private bool _isUnconfirmed;
     private Offset _first = Offset.None;
@@ -33,6 +37,14 @@ internal sealed class EpochCollector(EpochHistory epochs, int epochMax)
     /// <param name="isOwnHeader">False if the epoch may be that of another batch, as after a misdirected write.</param>
     public void Add(Offset baseOffset, LeaderEpoch epoch, bool isOwnHeader = true)
     {
+        var previous = _tooHigh;
+        _tooHigh = isOwnHeader && epoch.Value > epochMax ? (baseOffset, epoch) : null;
+        if (previous is var (previousOffset, previousEpoch) && _tooHigh is not null && previousEpoch <= epoch)
+        {
+            epochMax = epoch.Value;
+            Add(previousOffset, previousEpoch);
+        }
+
         var isOnlyPossibleEpoch = epochs.Last.Value == epochMax && !_isUnconfirmed;
         _hasLastOwnEpoch = isOnlyPossibleEpoch
             || (isOwnHeader && epoch >= LeaderEpoch.Zero && epoch >= epochs.Last && epoch.Value <= epochMax);

@@ -38,7 +38,7 @@ internal sealed class LogOpener
 
     public LogOpener(ILogFiles files, string folder, LogSettings settings, TimeProvider clock, RecoveryOptions? options)
     {
-        (_files, _folder, _settings, _clock, _options) = (files, folder, settings, clock, options);
+        (_files, _folder, _settings, _clock) = (files, folder, settings, clock);
         _damage = new DamageList(isKept: options is not null);
         _checkpoints = new LogCheckpoints(files, folder) { Deferred = options?.Deferred };
         _epochs = new EpochHistory(files, folder) { WritesChecksum = options is not null };
@@ -51,6 +51,9 @@ internal sealed class LogOpener
         (_facts, _writtenEnd) = (LogFacts.Of(options), new WrittenEnd(files, folder, options?.WrittenEndPath));
         _note = (options?.WrittenEndPath is null ? null : _writtenEnd.Read())
             ?? (_inventory.HasWrittenEnd ? new WrittenEnd(files, folder, outside: null).Read() : null);
+
+        // The owner's state may be an older copy. The note has a checksum, so its epoch is no damage.
+        _options = _note?.Written.Epoch.Value > options?.EpochMax ? options! with { EpochMax = _note!.Written.Epoch.Value } : options;
         _notedEnd = _note is null ? Offset.None : HasKeptWrites ? _note.Written.EndOffset : _note.Flushed;
         _provenEnd = Offset.Max(_notedEnd, _hadCutDamage ? LostTail.ReadLostEnd(files, folder) : Offset.None);
     }
