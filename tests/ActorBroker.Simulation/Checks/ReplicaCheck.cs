@@ -66,6 +66,9 @@ internal sealed class ReplicaCheck(ScriptContext run)
         .. Nodes.Where(node => node.Refusal is not null).Select(node => $"node {node.Id} was refused: {node.Refusal}"),
         .. Nodes.Where(node => node.Metadata.Substitute is not null).Select(node => $"node {node.Id} has no controller"),
         .. LeaderInvariant.Violations(Nodes),
+        .. run.Cluster.Partitions
+            .Where(each => each.Value.Replicas.Length < Math.Min(each.Value.TargetReplicaCount, run.Cluster.Image.PlaceableNodes))
+            .Select(each => $"{each.Key} has {each.Value.Replicas.Length} of {each.Value.TargetReplicaCount} replicas"),
     ];
 
     private IEnumerable<Symptom> OfFiles(Dictionary<TopicPartition, long> starts)
