@@ -3,9 +3,11 @@ using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Workload;
 
@@ -37,9 +39,12 @@ internal sealed class DiskDamage(VirtualWorld world, IReadOnlyList<Node> nodes, 
     /// <summary>Damages an index, a producer snapshot or a checkpoint.</summary>
     public void HitDerivedFile(Node node)
     {
-        if (PickReplica(node) is var (name, _))
+        if (PickReplica(node) is var (name, partition))
         {
-            var names = node.Disk.ListFiles(FolderOf(name)).Where(file => !IsSegment(file)).ToArray();
+            // Until the journal has the remote root too, a sole replica's file is the only copy.
+            var hasOneRoot = partition.Replicas.Length == 1 && !node.Metadata.Current.Supports(ClusterFeature.ReplicaFacts);
+            var names = node.Disk.ListFiles(FolderOf(name))
+                .Where(file => !IsSegment(file) && !(hasOneRoot && file == TieredLog.FileName)).ToArray();
             HitFile(node, names.Length == 0 ? "" : Path.Combine(FolderOf(name), Any(names)));
         }
     }
