@@ -35,6 +35,7 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
         var deadline = run.World.Now + RecoveryMax;
         await Task.WhenAll(workloads?.StopAndCheckAsync() ?? Task.CompletedTask, CheckModelAsync());
         run.Symptoms.AddRange(StoredCopies.Violations(run));
+        verdict.Violations.AddRange(MetadataAgreement.Violations(run.Cluster.Nodes));
         CheckServedBatches();
 
         // The alarm has to be there before a scrub, and has to outlast a restart.

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Raft;
@@ -34,6 +35,9 @@ internal interface IMetadataLogHost
     void RoleChanged(RaftRole role, ReplicaId? leader);
 
     void SafetyViolated(string what);
+
+    /// <summary>The leader has replaced records from this offset on that were applied. The state begins again at the snapshot.</summary>
+    void Rewound(long end);
 }
 
 /// <summary>This node's metadata log and its state machine: the committed state and, on the leader, the proposed state.</summary>
@@ -69,10 +73,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
     {
         (_store, _host, _clock, _recordsPerSnapshot) = (store, host, clock, recordsPerSnapshot);
         _replica = new ReplicatedLog(self, options, stored, store.Log, store.Epochs(), this, clock, random, store.MayLackTail);
-        _applied = store.Snapshot?.EndOffset ?? 0;
-        Receipts = new CommandReceipts(_applied);
-        State = store.StateAtStart();
-        ProposedState = State;
+        BeginAtSnapshot();
         _reports.Enqueue((_replica.Commit, null));
     }
 
@@ -152,10 +153,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
             _store.ResetLog(snapshot);
             _replica.WasReset();
             var before = State;
-            State = MetadataState.From(snapshot.State, snapshot.EndOffset);
-            ProposedState = State;
-            _applied = snapshot.EndOffset;
-            Receipts = new CommandReceipts(_applied);
+            BeginAtSnapshot();
             _host.OnApplied(before, null);
         });
     }
@@ -223,10 +221,27 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     void IReplicatedLogHost.ResetLog(ReplicaId leader, long startOffset, int epochBefore) => _host.FetchSnapshot(leader, startOffset);
 
-    /// <summary><see cref="HistoryCheck"/> notices if a committed record was among them.</summary>
-    void IReplicatedLogHost.Truncate(PartitionLog log, Offset end, Removal reason) => log.TruncateTo(end);
+    /// <summary>A leader that continues after a loss can replace applied records, whose effects must not stay in the state.
+    /// <see cref="HistoryCheck"/> raises the alarm.</summary>
+    void IReplicatedLogHost.Truncate(PartitionLog log, Offset end, Removal reason)
+    {
+        log.TruncateTo(end);
+        if (end.Value < _applied)
+        {
+            BeginAtSnapshot();
+            _host.Rewound(end.Value);
+        }
+    }
 
     void IReplicatedLogHost.SafetyViolated(string what) => _host.SafetyViolated(what);
+
+    [MemberNotNull(nameof(State), nameof(ProposedState), nameof(Receipts))]
+    private void BeginAtSnapshot()
+    {
+        _applied = _store.Snapshot?.EndOffset ?? 0;
+        Receipts = new CommandReceipts(_applied);
+        ProposedState = State = _store.StateAtStart();
+    }
 
     /// <summary>Passes a completion to the replica, even while it is busy, and then handles the resulting callbacks.</summary>
     private void Report(Action report)

@@ -44,14 +44,16 @@ internal sealed class MetadataReplica : IMetadataLogHost
     private readonly MetadataScrub _scrub;
     private readonly IActorRef _flusher;
     private readonly IActorRef _writer;
+    private readonly NodeFailure _failure;
     private MetadataStore? _store;
+    private bool _hasPublishedLostRecords;
     private long _openedAt;
     private TimeSpan _nextDamageWarning;
     private (int Node, TimeSpan Until) _ignored;
 
     public MetadataReplica(ControllerContext context, IActorContext children, IMetadataReplicaOwner owner)
     {
-        (_context, _storage, _owner) = (context, context.Node.Storage, owner);
+        (_context, _storage, _owner, _failure) = (context, context.Node.Storage, owner, NodeFailure.Of(children.System));
         _fetcher = new SnapshotFetcher(Send, () => context.Now, OnSnapshotFetched);
         _recovery = new MetadataRecovery(context, owner.Persist, Start);
         _flusher = children.ActorOf(Props.Create(() => new FlushActor()).WithDispatcher(IoDispatcher), "flush");
@@ -279,7 +281,18 @@ internal sealed class MetadataReplica : IMetadataLogHost
     void IMetadataLogHost.OnApplied(MetadataState before, IReadOnlyList<IMetadataEvent>? events)
     {
         _storage.Identity?.Require(Image.ClusterVersion);
-        _owner.OnApplied(before, events);
+        if (!_hasPublishedLostRecords) _owner.OnApplied(before, events);
+    }
+
+    /// <summary>The rest of the node relies on images that only advance, so it has to restart if it has seen the replaced ones.</summary>
+    void IMetadataLogHost.Rewound(long end)
+    {
+        _hasPublishedLostRecords |= _context.Node.Published.Current.Version > end;
+        if (_hasPublishedLostRecords)
+        {
+            _failure.StopNode(_context.Self, new InvalidOperationException(
+                $"the cluster's metadata has gone back in time, and lacks what this node has applied from offset {end} on"));
+        }
     }
 
     void IMetadataLogHost.RoleChanged(RaftRole role, ReplicaId? leader) => _owner.RoleChanged(role, leader);

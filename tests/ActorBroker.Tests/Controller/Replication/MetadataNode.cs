@@ -247,6 +247,8 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         }
     }
 
+    void IMetadataLogHost.Rewound(long end) => throw new InvalidOperationException($"node {Id} has lost applied records from {end} on");
+
     void IMetadataLogHost.SafetyViolated(string what) => throw new InvalidOperationException($"node {Id}: {what}");
 
     private static string StateJsonOf(HardState state) => JsonSerializer.Serialize(ReplicaState.Of(ClusterId, 0, state));
