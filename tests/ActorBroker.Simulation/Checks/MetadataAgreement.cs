@@ -23,6 +23,7 @@ internal static class MetadataAgreement
         .. image.Nodes.Values.Select(node => $"node {node.Id} is {node.Status}"),
         .. image.Topics.Values.SelectMany(topic => topic.Configs, (topic, each) => $"{topic.Name} has {each.Key}={each.Value}"),
         .. image.Topics.Values.SelectMany(
-            topic => topic.Partitions, (topic, each) => $"{topic.Name}-{each.Number} of {topic.Id} is on {string.Join(',', each.Replicas)}"),
+            topic => topic.Partitions,
+            (topic, each) => $"{topic.Name}-{each.Number} of {topic.Id} is on {string.Join(',', each.Replicas)}"),
     ];
 }
