@@ -80,6 +80,12 @@ internal sealed class FollowerReplication(RaftState state, Election election)
             return;
         }
 
+        if (FindConflictBefore(start, request.Epochs[^1].Epoch, request.From, leaderStart: start) is { } violation)
+        {
+            state.StopOnViolation(violation);
+            return;
+        }
+
         if (start <= state.Log.Commit || (start <= state.Log.End && MatchesPreviousEpoch(start, request.Epochs[^1].Epoch)))
         {
             // This log has every entry before the start. Later entries may have been counted toward a commit, so they must be kept.
@@ -258,21 +264,27 @@ internal sealed class FollowerReplication(RaftState state, Election election)
     /// committed entry, so a conflict is a safety violation.</summary>
     private string? FindCommitConflict(AppendRequest request)
     {
-        var (log, from) = (state.Log, request.FromOffset);
-
-        // The epoch before either log's start may be a guess, because no batch is left to rebuild it from.
-        if (from > Math.Max(log.Start, request.LogStart) && from <= log.Commit && !MatchesPreviousEpoch(from, request.PrevEpoch))
+        if (FindConflictBefore(request.FromOffset, request.PrevEpoch, request.From, request.LogStart) is { } conflict)
         {
-            return $"leader {request.From} has epoch {request.PrevEpoch} before offset {from}, committed here is epoch "
-                + $"{log.Epochs.EpochBefore(from)}";
+            return conflict;
         }
 
-        var (first, end) = (Math.Max(from, log.Start), Math.Min(request.EndOffset, log.Commit));
+        var (log, from) = (state.Log, request.FromOffset);
+        var (first, end) = (Math.Max(from, FirstComparable(log.Start)), Math.Min(request.EndOffset, log.Commit));
         return first < end && (log.Epochs.EpochAt(first) != request.EntriesEpoch || log.Epochs.EpochAt(end - 1) != request.EntriesEpoch)
             ? $"leader {request.From} sends offsets {from}..{request.EndOffset} of epoch {request.EntriesEpoch}, "
                 + $"committed here are epochs {log.Epochs.EpochAt(first)} to {log.Epochs.EpochAt(end - 1)}"
             : null;
     }
+
+    private string? FindConflictBefore(long offset, int epoch, ReplicaId leader, long leaderStart) =>
+        offset > FirstComparable(Math.Max(state.Log.Start, leaderStart)) && offset <= state.Log.Commit
+        && !MatchesPreviousEpoch(offset, epoch)
+            ? $"leader {leader} has epoch {epoch} before offset {offset}, committed here is epoch {state.Log.Epochs.EpochBefore(offset)}"
+            : null;
+
+    /// <summary>The epoch before a log's start may be a guess, because no batch is left to rebuild it from.</summary>
+    private long FirstComparable(long logStart) => state.Options.KnowsEpochBeforeStart ? Math.Max(0, logStart - 1) : logStart;
 
     /// <summary>Describes how the leader and this replica map the same index to different offsets, or returns null. Logs that agree up to
     /// an index have the same number of records before it, so a difference is a safety violation.</summary>

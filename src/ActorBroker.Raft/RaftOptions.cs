@@ -22,6 +22,10 @@ public sealed record RaftOptions
     /// epochs, and different entries with the same epoch would pass as equal. 0 skips none.</summary>
     public int SkippedEpochsMax { get; init; }
 
+    /// <summary>Set it if every replica stores the epoch of the entry before its log start, as a snapshot does. A follower then also stops
+    /// if the leader contradicts that epoch. Otherwise the epoch may be a guess, and is not compared.</summary>
+    public bool KnowsEpochBeforeStart { get; init; }
+
     /// <summary>The leader's heartbeat interval.</summary>
     public int HeartbeatTicks { get; init; } = 2;
 

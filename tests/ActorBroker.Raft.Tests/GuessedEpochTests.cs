@@ -18,4 +18,21 @@ public sealed class GuessedEpochTests
 
         Assert.Equal(role, core.Role);
     }
+
+    /// <summary>The follower has a snapshot up to offset 5, in epoch 3. The leader has epoch 4 from offset 4 on.</summary>
+    [Theory]
+    [InlineData(4, 3, false, RaftRole.Follower)]
+    [InlineData(4, 3, true, RaftRole.Stopped)]
+    [InlineData(5, 4, false, RaftRole.Follower)]
+    [InlineData(5, 4, true, RaftRole.Stopped)]
+    [InlineData(5, 3, true, RaftRole.Follower)]
+    public void A_known_epoch_before_the_log_start_conflicts_like_any_other(long from, int prevEpoch, bool isKnown, RaftRole role)
+    {
+        var (state, log) = (HardState.New(Group) with { Epoch = 3, CommitHint = 5 }, new LogState(5, 5, [new EpochStart(3, 0)]));
+        var core = new RaftCore(Two, new RaftOptions { KnowsEpochBeforeStart = isKnown }, state, log, new Random(1));
+
+        Step(core, Append(epoch: 4, from, prevEpoch, end: 6, entriesEpoch: 4));
+
+        Assert.Equal(role, core.Role);
+    }
 }

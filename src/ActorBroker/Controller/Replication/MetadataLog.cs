@@ -72,6 +72,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
         Random random, int recordsPerSnapshot)
     {
         (_store, _host, _clock, _recordsPerSnapshot) = (store, host, clock, recordsPerSnapshot);
+        options = options with { KnowsEpochBeforeStart = true };    // or a snapshot could hide that the leader has another history
         _replica = new ReplicatedLog(self, options, stored, store.Log, store.Epochs(), this, clock, random, store.MayLackTail);
         BeginAtSnapshot();
         _reports.Enqueue((_replica.Commit, null));
