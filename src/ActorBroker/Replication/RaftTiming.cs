@@ -55,8 +55,8 @@ internal sealed record RaftTiming
     public TimeSpan MetadataLeaderAbsence => 5 * Metadata.ElectionTicksMin * Tick;
 
     /// <summary>A restored volume snapshot looks like a reboot. See <see cref="RaftOptions.SkippedEpochsMax"/>.</summary>
-    public static RaftOptions ForBoot(RaftOptions options, bool hasRebooted) =>
-        hasRebooted ? options with { SkippedEpochsMax = 1000 } : options;
+    public static RaftOptions ForBoot(RaftOptions options, bool mayBeRestored) =>
+        mayBeRestored ? options with { SkippedEpochsMax = 1000 } : options;
 
     public static RaftTiming Read(SettingsReader at)
     {

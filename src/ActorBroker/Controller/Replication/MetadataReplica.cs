@@ -329,9 +329,10 @@ internal sealed class MetadataReplica : IMetadataLogHost
         (_store, ClusterId, Incarnation) = (store, stored.GroupId, stored.Incarnation);
         var (self, settings, state) = (new ReplicaId(_context.Id.Value, Incarnation), _context.Settings, stored.ToHardState());
         EndAtStart = store.MayLackTail || state.Power.MayLackTail ? 0 : store.End;
-        var options = RaftTiming.ForBoot(settings.Timing.Metadata, History.HasRebooted);
+        var mayBeRestored = History.MayBeRestored(store.End);
+        var options = RaftTiming.ForBoot(settings.Timing.Metadata, mayBeRestored);
         Log = new MetadataLog(self, options, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
-        (Log.Replica.MayBeRestored, _openedAt) = (History.MayBeRestored(store.End), _storage.Clock.GetTimestamp());
+        (Log.Replica.MayBeRestored, _openedAt) = (mayBeRestored, _storage.Clock.GetTimestamp());
         _storage.Identity?.Require(Image.ClusterVersion);
         Log.Begin();
         _context.Links.Attach(Image);
