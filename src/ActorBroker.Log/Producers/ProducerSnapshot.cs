@@ -145,7 +145,6 @@ internal static class ProducerSnapshot
         }
 
         state.Restore(lastSequence, lastWriteMs, transactionStart, lastEnd, batches[..batchCount]);
-        table.Add(state);
-        return true;
+        return table.TryAdd(state);
     }
 }

@@ -116,10 +116,14 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
         return table;
     }
 
-    public void Add(ProducerState state)
+    public void Add(ProducerState state) => Check.That(TryAdd(state));
+
+    /// <returns>False if the table already has that producer.</returns>
+    public bool TryAdd(ProducerState state)
     {
-        _producers.Add(state.ProducerId, state);
+        if (!_producers.TryAdd(state.ProducerId, state)) return false;
         if (state.TransactionStart != Offset.None) (_open ??= []).Add(state.TransactionStart.Value);
+        return true;
     }
 
     public void Clear()

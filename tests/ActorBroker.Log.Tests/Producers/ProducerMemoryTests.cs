@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using static ActorBroker.Log.Tests.LogFixture;
 
 namespace ActorBroker.Log.Tests.Producers;
@@ -175,6 +176,22 @@ public sealed class ProducerMemoryTests
         }
 
         Assert.False(ProducerSnapshot.TryDecode(bytes, At(8), new ProducerTable()));
+    }
+
+    [Fact]
+    public void A_snapshot_that_lists_a_producer_twice_is_unusable_despite_its_checksum()
+    {
+        const int HeaderBytes = 26, CountAt = 6, CrcBytes = 4;
+        var table = new ProducerTable();
+        table.Add(new ProducerState(7, 0));
+        var once = ProducerSnapshot.Encode(table, At(9));
+        byte[] twice = [.. once[..^CrcBytes], .. once[HeaderBytes..]];
+        BinaryPrimitives.WriteInt32BigEndian(twice.AsSpan(CountAt), 2);
+        BinaryPrimitives.WriteUInt32BigEndian(twice.AsSpan(^CrcBytes), Crc32C.Of(twice.AsSpan(..^CrcBytes)));
+
+        var copy = new ProducerTable();
+        Assert.False(ProducerSnapshot.TryDecode(twice, At(9), copy));
+        Assert.Equal(0, copy.Count);
     }
 
     private static (AppendVerdict, Offset) Verdict(PartitionLog log, long producerId, int sequence)
