@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Recovery;
 
 namespace ActorBroker.Tests.Partitions;
@@ -69,6 +70,21 @@ public sealed class RecoveryTableTests
 
         Assert.Equal((RecoveryVerdict.Rebuild, false), (RecoveryTable.Decide(found), ReplicaIdentity.IsLeaving(assigned, Self)));
         Assert.Contains("is gone", RecoveryMessages.Of(found, "t", failure: null)?.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_unused_single_replica_that_is_reassigned_keeps_the_epoch_that_its_node_has_announced(bool metadataHasFirstEpoch)
+    {
+        var assigned = new ReplicaAssignment(new LeaderEpoch(1), new PartitionMove(7, Self, new NodeId(3)), metadataHasFirstEpoch)
+        {
+            Replicas = [Self],
+            FirstLeader = Self,
+            Passivated = PassivatedLog.New(new LeaderEpoch(2)),
+        };
+
+        Assert.Equal(2, ReplicaIdentity.Of(assigned, Self, stored: null, hasFiles: false).State?.Epoch);
     }
 
     private static ReplicaAssignment RemovalOf(NodeId node, NodeId last) =>

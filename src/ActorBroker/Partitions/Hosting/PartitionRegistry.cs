@@ -206,10 +206,11 @@ internal sealed class PartitionRegistry(
     /// <summary>A partition starts passivated if its log's state is known without opening it.</summary>
     private void Add(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned)
     {
+        // Also for a single replica, because a reassignment can give it peers before its actor starts.
+        assigned = assigned with { IsFirstEpoch = known.IsFirstTerm(name, topicId, assigned) };
         if (assigned.HasPeers)
         {
-            var isFirstTerm = known.IsFirstTerm(name, topicId, assigned);
-            assigned = assigned with { IsFirstEpoch = isFirstTerm, LedEpoch = isFirstTerm ? null : known.LedEpoch(name) };
+            assigned = assigned with { LedEpoch = assigned.IsFirstEpoch ? null : known.LedEpoch(name) };
             if (TryAddPassivated(name, topicId, settings, assigned))
             {
                 return;

@@ -39,11 +39,12 @@ internal sealed record ReplicaIdentity(Origin Origin, HardState? State, int Inca
         return assigned switch
         {
             _ when stored is not null || IsLeaving(assigned, self) => new(Origin.Lost, null),
+
+            // This node has led the unused partition as its only replica, so no other node has any of its data. The metadata may not
+            // have the epoch yet that the node has announced.
+            { Passivated: { IsNew: true, HasPeers: false } unused } when !hasFiles => new(Origin.New, SoleLeader(self, unused.Epoch.Value)),
             { IsFirstEpoch: true } =>
                 new(Origin.New, HardState.Appointed(new(replicas), assigned.EpochMin.Value, new ReplicaId(assigned.FirstLeader.Value))),
-
-            // This node has led the unused partition as its only replica, so no other node has any of its data.
-            { Passivated: { IsNew: true } unused } when !hasFiles => new(Origin.New, SoleLeader(self, unused.Epoch.Value)),
             { HasFirstReplicas: true } when !hasFiles =>
                 new(Origin.Blank, HardState.New(new(replicas)) with { Epoch = assigned.EpochMin.Value }),
             _ => new(Origin.Lost, null),
