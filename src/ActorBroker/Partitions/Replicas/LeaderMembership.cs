@@ -57,9 +57,7 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
 
         AdvanceReassignment();
         var (plan, now) = (Plan(), actor.Grace.Now);
-
-        // Raft takes no input while it stores the membership change that may just have begun.
-        if (!Raft.IsBusy && replica.Transfers.DueAt(plan.Reason, now) <= now && Transfer(plan.To))
+        if (replica.Transfers.DueAt(plan.Reason, now) <= now && Transfer(plan.To))
         {
             replica.Transfers.OnAttempt(now);
         }
@@ -69,8 +67,9 @@ internal sealed class LeaderMembership(PartitionActor actor, Replica replica, Le
     /// <returns>Whether the transfer has begun.</returns>
     public bool Transfer(NodeId? to)
     {
+        // Raft takes no input while it stores its state, such as a membership change that has just begun.
         var hasBegun = false;
-        if (to is not { } requested || LeadershipPolicy.Allows(Ranks.Own, Ranks.Of(requested)))
+        if (!Raft.IsBusy && (to is not { } requested || LeadershipPolicy.Allows(Ranks.Own, Ranks.Of(requested))))
         {
             replica.StepRaft(to, (raft, node) => hasBegun = BestVoter(node) is { } id && raft.Transfer(id) == TransferOutcome.Accepted);
         }
