@@ -18,8 +18,8 @@ internal sealed record FolderDeleted(TopicPartition Partition, bool OnlyRenamed,
 /// <summary>Request: the size of a closed log's segment files. Answered by <see cref="SegmentsMeasured"/>.</summary>
 internal sealed record MeasureSegments(TopicPartition Partition);
 
-/// <param name="Bytes">0 after an I/O error.</param>
-internal sealed record SegmentsMeasured(long Bytes) : IDeadLetterSuppression;
+/// <param name="Bytes">-1 after an I/O error.</param>
+internal sealed record SegmentsMeasured(TopicPartition Partition, long Bytes) : IDeadLetterSuppression;
 
 /// <summary>Does the partition host's disk work on the I/O dispatcher: deletes and measures the folders of passivated partitions without
 /// opening their logs, and measures free space.</summary>
@@ -53,12 +53,13 @@ internal sealed class FolderActor : ReceiveActor
         {
             try
             {
-                Sender.Tell(new SegmentsMeasured(SegmentFiles.SizeOf(storage.Files, storage.FolderOf(request.Partition))));
+                var bytes = SegmentFiles.SizeOf(storage.Files, storage.FolderOf(request.Partition));
+                Sender.Tell(new SegmentsMeasured(request.Partition, bytes));
             }
             catch (LogIOException cause)
             {
                 log.Info("{0}: its segments cannot be measured: {1}", request.Partition, cause.Message);
-                Sender.Tell(new SegmentsMeasured(0));
+                Sender.Tell(new SegmentsMeasured(request.Partition, -1));
             }
         });
         Receive<MeasureDisk>(command =>

@@ -43,6 +43,9 @@ internal sealed class HostedPartition(
     /// <summary>The summary of the closed log. If an actor exists too, it is about to stop.</summary>
     public PassivatedLog? Closed { get; set; }
 
+    /// <summary><see cref="Closed"/> predates the shard, and <see cref="PassivatedSizeCheck"/> has not confirmed it.</summary>
+    public bool IsSizeUnchecked { get; set; }
+
     /// <summary>Set together with <see cref="Closed"/> if the replica has peers, once its actor has stopped.</summary>
     public PassivatedReplica? Replica { get; private set; }
 
@@ -93,7 +96,7 @@ internal sealed class HostedPartition(
         Assigned = Assigned with { Passivated = passivated, Suspended = Replica?.Role };
         (Actor, Closed, Role, HasPeers) = (actor, null, ReportedRole.NotLeader, Assigned.HasPeers);
         Enter(HostedState.Activating);
-        IsQuiesced = false;
+        (IsQuiesced, IsSizeUnchecked) = (false, false);
         DropReplica();
     }
 

@@ -236,7 +236,7 @@ internal sealed class PartitionRegistry(
         }
 
         var partition = Register(name, topicId, settings, assigned);
-        partition.Closed = log;
+        (partition.Closed, partition.IsSizeUnchecked) = (log, log is { IsNew: false } && known.HadFolder(name));
         if (log is not null)
         {
             Check.That(partition.Route.TryPassivate(log));
@@ -283,6 +283,7 @@ internal sealed class PartitionRegistry(
         }
 
         var (partition, encoded) = (Register(name, topicId, settings, assigned), stored ?? summary.Encode());
+        partition.IsSizeUnchecked = !isNew && known.HadFolder(name);
         if (isNew)
         {
             journal.Write(partition, encoded);    // not awaited: if this write is lost, a restarted replica is rebuilt from its peers

@@ -67,7 +67,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         Receive<ActivatePartition>(OnActivate);
         Receive<RetryPartition>(retry => _registry.Retry(retry.Partition));
         Receive<FolderDeleted>(OnFolderDeleted);
-        Receive<SegmentsMeasured>(_sizeCheck.OnMeasured);
+        Receive<SegmentsMeasured>(OnMeasured);
         Receive<RetryDeletions>(_ => _failedDeletions.Retry());
         Receive<Terminated>(OnTerminated);
         ReceiveFromPartitions();
@@ -96,6 +96,16 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         _passivated.SetSlack(_registry.All.Count);
         _passivated.StartDue();
         _sizeCheck.Start(_registry.All);
+    }
+
+    private void OnMeasured(SegmentsMeasured measured)
+    {
+        var partition = _registry.Find(measured.Partition);
+        if (_sizeCheck.OnMeasured(measured, partition) && partition?.Replica is { } replica)
+        {
+            _raft.OnSizeChecked(replica);
+            _passivated.StartDue();
+        }
     }
 
     private void ReceiveReplication()

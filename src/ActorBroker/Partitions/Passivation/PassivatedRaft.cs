@@ -87,6 +87,14 @@ internal sealed class PassivatedRaft(
         Run(exchange);
     }
 
+    public void OnSizeChecked(PassivatedReplica replica)
+    {
+        if (_exchanges.TryGetValue(replica, out var exchange))
+        {
+            Run(exchange);
+        }
+    }
+
     public void FlushOutbox()
     {
         _outbox.ForEach(links.Send);
@@ -156,6 +164,12 @@ internal sealed class PassivatedRaft(
     private void Run(Exchange exchange)
     {
         var (replica, core) = (exchange.Replica, exchange.Core);
+        if (replica.Partition.IsSizeUnchecked)
+        {
+            node.Workers.MeasureSegments(replica.Partition.Name);    // the summary may be of another log than the one on the disk
+            return;
+        }
+
         do
         {
             while (!exchange.IsPersisting && !exchange.NeedsLog && core.Effects.TryTake(out var effect))

@@ -4,37 +4,61 @@ using Akka.Event;
 
 namespace ActorBroker.Partitions.Passivation;
 
-/// <summary>Compares the logs that a shard starts passivated with the sizes in their summaries, and activates those that are smaller, so
-/// that recovery repairs or reports them. A file system check or an incomplete copy can shorten files while a node is down, and such a
-/// replica would count as in sync until the next scrub.</summary>
-/// <remarks>Owner: <see cref="PartitionShardActor"/>. One log is measured at a time, so other disk work does not queue behind it.</remarks>
+/// <summary>Compares the logs that a shard starts passivated with the sizes in their summaries, and activates those that differ, so that
+/// recovery repairs or reports them. While a node is down, a file system check can shorten a log, and a restore can make the journal older
+/// than the log. The replica would then vote for a candidate that lacks records, or count as in sync.</summary>
+/// <remarks>Owner: <see cref="PartitionShardActor"/>. It measures one log at a time, so other disk work does not queue behind it.
+/// <see cref="PassivatedRaft"/> does not wait for a replica's turn, and has it measured at once.</remarks>
 internal sealed class PassivatedSizeCheck(DiskWorkers workers, PartitionActivator activator, ILoggingAdapter log)
 {
     private Queue<HostedPartition> _remaining = new();
 
     public void Start(IEnumerable<HostedPartition> partitions)
     {
-        _remaining = new(partitions.Where(partition => ExpectedBytes(partition) > 0));
+        _remaining = new(partitions.Where(partition => partition.IsSizeUnchecked));
         MeasureNext();
     }
 
-    public void OnMeasured(SegmentsMeasured measured)
+    /// <param name="partition">Null if it has been deleted since.</param>
+    /// <returns>Whether this measurement has confirmed its summary.</returns>
+    public bool OnMeasured(SegmentsMeasured measured, HostedPartition? partition)
     {
-        if (_remaining.TryDequeue(out var partition) && ExpectedBytes(partition) is var expected && measured.Bytes < expected)
+        var isConfirmed = partition is not null && Compare(partition, measured.Bytes);
+        if (_remaining.TryPeek(out var first) && first.Name == measured.Partition)
         {
-            log.Warning("{0}: found only {1} of its {2} bytes, so its log is checked", partition.Name, measured.Bytes, expected);
-            activator.Activate(partition);
+            _remaining.Dequeue();
+            MeasureNext();
         }
 
-        MeasureNext();
+        return isConfirmed;
     }
 
-    /// <summary>0 for a partition that has been activated or deleted since.</summary>
-    private static long ExpectedBytes(HostedPartition partition) =>
-        partition is { State: HostedState.Passivated, Closed: { } closed } ? closed.Bytes : 0;
+    private bool Compare(HostedPartition partition, long bytes)
+    {
+        if (partition is not { IsSizeUnchecked: true, State: HostedState.Passivated, Closed: { } closed }
+            || partition.Replica is { IsActivating: true })
+        {
+            return false;
+        }
+
+        if (bytes == closed.Bytes)
+        {
+            partition.IsSizeUnchecked = false;
+            return true;
+        }
+
+        log.Warning("{0}: found {1} bytes, but it was closed with {2}, so its log is checked", partition.Name, bytes, closed.Bytes);
+        activator.Activate(partition);
+        return false;
+    }
 
     private void MeasureNext()
     {
+        while (_remaining.TryPeek(out var done) && !done.IsSizeUnchecked)
+        {
+            _remaining.Dequeue();
+        }
+
         if (!activator.IsClosing && _remaining.TryPeek(out var next))
         {
             workers.MeasureSegments(next.Name);
