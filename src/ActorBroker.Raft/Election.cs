@@ -71,6 +71,11 @@ internal sealed class Election
         if (_elapsedTicks >= _timeout)
         {
             _failover = null;    // the highest-ranked replica may be unable to win
+            if (_state.Role == RaftRole.PreCandidate)
+            {
+                _state.DoubtEpoch();
+            }
+
             return mayCampaign && CampaignNow();
         }
 

@@ -17,9 +17,10 @@ public sealed record RaftOptions
     /// timeout. If the other candidate has won in the meantime, the retry fails at the pre-vote and does not depose the winner.</summary>
     public bool RetriesSplitVotes { get; init; }
 
-    /// <summary>Set it when starting from storage that may be an older copy. If the replica campaigns before it has learned of a leader
-    /// or a later epoch, it skips a random number of epochs, from 1 up to this one. The history that the copy lacks may have used the next
-    /// epochs, and different entries with the same epoch would pass as equal. 0 skips none.</summary>
+    /// <summary>Set it if the storage of this replica or of another voter may be an older copy. If the replica has learned of no leader
+    /// and no later epoch since its start, or since a pre-vote timed out, it skips a random number of epochs, from 1 up to this one. The
+    /// history that the copy lacks may have used the next epochs, and different entries with the same epoch would pass as equal. 0 skips
+    /// none.</summary>
     public int SkippedEpochsMax { get; init; }
 
     /// <summary>Set it if every replica stores the epoch of the entry before its log start, as a snapshot does. A follower then also stops

@@ -185,11 +185,14 @@ internal sealed class RaftState
         BecomeFollower(leader: null);
     }
 
+    /// <summary>Records that the other voters may have gone through later epochs without this replica.</summary>
+    public void DoubtEpoch() => _isEpochConfirmed = false;
+
     /// <summary>Increments the epoch and votes for itself.</summary>
     public void BecomeCandidate()
     {
         Check.That(MayCampaign);
-        var skipped = _isEpochConfirmed || Options.SkippedEpochsMax == 0 ? 0 : 1 + Random.Next(Options.SkippedEpochsMax);
+        var skipped = _isEpochConfirmed || Epoch == 0 || Options.SkippedEpochsMax == 0 ? 0 : 1 + Random.Next(Options.SkippedEpochsMax);
         EnterEpoch(checked(Epoch + 1 + skipped), Self);
         SetRole(RaftRole.Candidate, null);
     }

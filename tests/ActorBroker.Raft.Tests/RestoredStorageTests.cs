@@ -26,6 +26,19 @@ public sealed class RestoredStorageTests
     }
 
     [Fact]
+    public void A_replica_that_was_cut_off_skips_the_epochs_that_it_may_have_missed()
+    {
+        var core = Core(One, Stored, options: Skipping);
+        Step(core, Probe(from: 0, EpochHistory.None));
+        Tick(core, 2 * Skipping.ElectionTicksMax);
+
+        Assert.InRange(Campaign(core), 2, 101);
+    }
+
+    [Fact]
+    public void A_new_group_skips_no_epoch() => Assert.Equal(1, Campaign(Core(One, HardState.New(Group), options: Skipping)));
+
+    [Fact]
     public void A_follower_that_lacks_a_control_entry_fetches_its_uncommitted_records_again()
     {
         var core = Core(One, Stored with { CommitHint = 4 }, new LogState(0, 10, [new EpochStart(1, 0)]));

@@ -14,6 +14,7 @@ internal sealed record RaftTiming
     public static readonly RaftTiming Default = new(electionTicks: 8, metadataElectionTicks: 20);
 
     private const int HeartbeatTicks = 2;
+    private const int SkippedEpochsMax = 1000;
 
     /// <summary>After this long a silent peer link is reopened and a silent follower leaves the ISR, whatever is set here.</summary>
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(5);
@@ -35,6 +36,7 @@ internal sealed record RaftTiming
             ElectionTicksMax = metadataElectionTicks * 27 / 20,
             HeartbeatTicks = HeartbeatTicks,
             RetriesSplitVotes = true,
+            SkippedEpochsMax = SkippedEpochsMax,    // a candidate cannot tell that one of its voters was restored
         };
     }
 
@@ -55,8 +57,8 @@ internal sealed record RaftTiming
     public TimeSpan MetadataLeaderAbsence => 5 * Metadata.ElectionTicksMin * Tick;
 
     /// <summary>A restored volume snapshot looks like a reboot. See <see cref="RaftOptions.SkippedEpochsMax"/>.</summary>
-    public static RaftOptions ForBoot(RaftOptions options, bool mayBeRestored) =>
-        mayBeRestored ? options with { SkippedEpochsMax = 1000 } : options;
+    public static RaftOptions ForBoot(RaftOptions options, bool hasRebooted) =>
+        hasRebooted ? options with { SkippedEpochsMax = SkippedEpochsMax } : options;
 
     public static RaftTiming Read(SettingsReader at)
     {

@@ -329,10 +329,9 @@ internal sealed class MetadataReplica : IMetadataLogHost
         (_store, ClusterId, Incarnation) = (store, stored.GroupId, stored.Incarnation);
         var (self, settings, state) = (new ReplicaId(_context.Id.Value, Incarnation), _context.Settings, stored.ToHardState());
         EndAtStart = store.MayLackTail || state.Power.MayLackTail ? 0 : store.End;
-        var mayBeRestored = History.MayBeRestored(store.End);
-        var options = RaftTiming.ForBoot(settings.Timing.Metadata, mayBeRestored);
+        var options = settings.Timing.Metadata;
         Log = new MetadataLog(self, options, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
-        (Log.Replica.MayBeRestored, _openedAt) = (mayBeRestored, _storage.Clock.GetTimestamp());
+        (Log.Replica.MayBeRestored, _openedAt) = (History.MayBeRestored(store.End), _storage.Clock.GetTimestamp());
         _storage.Identity?.Require(Image.ClusterVersion);
         Log.Begin();
         _context.Links.Attach(Image);
