@@ -155,6 +155,12 @@ internal sealed record ClockState(ClockSettings Settings)
             estimate = AfterDowntime(recorded, clocks);
         }
 
+        if (Mode == ClockMode.Unconfirmed && estimate is { } measured)
+        {
+            // The first responses wait for new connections, so they tell the time less exactly than an own clock that agrees with them.
+            estimate = SnapToWallClock(measured, time.Offset);
+        }
+
         var supported = peers.Select(peer => Mode == ClockMode.Majority ? null : peer.Supported).Append(Supported).Max();
         var deletion = Math.Clamp(supported ?? earliest, earliest, latest);
         return this with

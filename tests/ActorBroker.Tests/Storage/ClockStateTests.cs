@@ -245,6 +245,17 @@ public sealed class ClockStateTests
     }
 
     [Fact]
+    public void A_slow_first_response_does_not_move_the_time_ahead_when_the_own_clock_jumps_later()
+    {
+        const long RoundTripMs = 280;
+        var sample = new ClockSample(OffsetOf(0), Estimate: OffsetOf(0), Supported: OffsetOf(0), RoundTripMs);
+        Run(Second, () => _state.Compare(Machine, [sample], 3).Compare(Machine, [sample, sample], 3));
+        _ownClockErrorMs = -Year;
+
+        Assert.Equal((0, 0), Errors);
+    }
+
+    [Fact]
     public void A_damaged_file_counts_as_missing()
     {
         RunAlone(Second);
