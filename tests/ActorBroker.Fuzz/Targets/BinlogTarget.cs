@@ -32,7 +32,8 @@ internal sealed class BinlogTarget : FuzzTarget
                 // The documented error.
             }
 
-            rest = rest[size..];
+            // Never less than a header, or the exceptions for each byte would count as the reader's allocations.
+            rest = rest[Math.Max(size, BinlogEvent.HeaderBytes)..];
         }
 
         if (reading.Rows != 3 && input.AsSpan().SequenceEqual(seed.Bytes)) throw new FuzzFailure($"the seed gave {reading.Rows} rows");
