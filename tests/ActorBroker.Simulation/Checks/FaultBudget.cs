@@ -110,7 +110,7 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     private void OnDataLost(Node node)
     {
         _lostData.Add(node);
-        _wasExceeded |= TopicsWithoutSpare.Any(name => node.Metadata.Current.Topic(name)?.Partitions is [{ Replicas: [var only] }]
+        _wasExceeded |= TopicsWithoutSpare.Any(name => node.LastImage.Topic(name)?.Partitions is [{ Replicas: [var only] }]
             && only == node.Id);
     }
 }

@@ -63,8 +63,8 @@ internal sealed class SimulatedCluster
 
     public IEnumerable<Node> Running => Nodes.Where(node => node.Machine is not null);
 
-    /// <summary>The newest metadata that any node has.</summary>
-    public ClusterImage Image => Nodes.Select(node => node.Metadata.Current).MaxBy(image => image.Version)!;
+    /// <summary>The newest metadata that any node has, or had before it restarted.</summary>
+    public ClusterImage Image => Nodes.Select(node => node.LastImage).MaxBy(image => image.Version)!;
 
     public Dictionary<TopicPartition, PartitionImage> Partitions => Image.Topics.Values
         .SelectMany(topic => topic.Partitions, (topic, each) => (new TopicPartition(topic.Name, each.Number), each)).ToDictionary();

@@ -31,6 +31,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     private int _folders;
     private int _ids;
     private bool _hadPowerCut;
+    private ClusterImage? _earlierImage;
 
     private DiskBugInjector? _diskBugs;
 
@@ -72,6 +73,9 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     /// <summary>The metadata of its latest process.</summary>
     public PublishedImage Metadata { get; private set; } = new();
+
+    /// <summary>The last metadata that its processes have published. A new process has none until it has caught up.</summary>
+    public ClusterImage LastImage => Metadata.Current is { Version: > 0 } image ? image : _earlierImage ?? Metadata.Current;
 
     /// <summary>The roles of the replicas in its latest process.</summary>
     public Partitions.PartitionDirectory Directory { get; private set; } = new();
@@ -161,7 +165,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         storage.Damage.Changed += OnDamage;
         IReadOnlyList<IClientListener> listeners = [Host.Listener!];
         var image = new NodeImage(Id, Host.Name, Port, Rack, RemoteProvider.AddressOf(Host.Name).ToString(), FolderId: FolderId);
-        (Metadata, Directory) = (new(), new());
+        (_earlierImage, Metadata, Directory) = (LastImage, new(), new());
         var views = new NodeViews(Metadata, Directory, null);
         var secret = new byte[PeerKey.Bytes];
         world.Random.NextBytes(secret);
