@@ -177,7 +177,8 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
         }.InjectAsync(TimeSpan.FromSeconds(step.Number(0)));
 
         // The faults include power failures and failed flushes, which one or two replicas cannot always rule out as a loss.
+        // An alarm outlasts its topic, which a workload may have deleted.
         var hasNoSpare = run.Budget.HasPairs || Nodes.Length == 1;
-        if (hasNoSpare && !isFlushed) run.Budget.TopicsWithoutSpare.UnionWith(run.Cluster.Image.Topics.Keys);
+        if (hasNoSpare && !isFlushed) run.Budget.TopicsWithoutSpare.UnionWith([.. run.Cluster.Image.Topics.Keys, .. Changes.OtherTopics]);
     }
 }

@@ -9,7 +9,9 @@ namespace ActorBroker.Simulation.Workload;
 /// <remarks>An operation may be refused or have an unknown outcome. Both are valid.</remarks>
 internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDescription topic, int nodeCount, History history)
 {
-    private const int OtherTopics = 2;
+    /// <summary>The topics that it creates and deletes.</summary>
+    public static readonly IReadOnlyList<string> OtherTopics = ["other-0", "other-1"];
+
     private static readonly TimeSpan BetweenMax = TimeSpan.FromSeconds(5);
 
     public async Task RunAsync(Func<bool> isEnding)
@@ -69,5 +71,5 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
         await client.Admin.DeleteRecordsAsync(new TopicPartition(topic.Name, partition), new Offset(before));
     }
 
-    private string OtherTopic() => $"other-{world.Random.Next(OtherTopics)}";
+    private string OtherTopic() => OtherTopics[world.Random.Next(OtherTopics.Count)];
 }
