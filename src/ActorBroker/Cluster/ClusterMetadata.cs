@@ -56,6 +56,14 @@ internal sealed class PublishedImage : IDeletionDecisions
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>Where <see cref="Current"/> stands in the metadata log; null before the first image. It outlives a controller, so that
+    /// the next one, or its substitute, never continues with another history.</summary>
+    public HistoryMark? Mark
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Handles commands while the controller is stopped; otherwise null.</summary>
     public IActorRef? Substitute
     {

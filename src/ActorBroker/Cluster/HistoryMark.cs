@@ -41,5 +41,5 @@ internal sealed record AppliedHistory(MetadataState State, ImmutableArray<EpochS
 
     public bool Contains(HistoryMark mark) => mark.Version <= State.Image.Version && EpochBefore(mark.Version) == mark.Epoch;
 
-    private int EpochBefore(long offset) => Epochs.LastOrDefault(each => each.StartOffset < offset).Epoch;
+    public int EpochBefore(long offset) => Epochs.LastOrDefault(each => each.StartOffset < offset).Epoch;
 }

@@ -93,4 +93,10 @@ internal sealed record FetchMetadata(
 internal sealed record MetadataFetched(
     [property: JsonPropertyName("From")] long From,
     [property: JsonPropertyName("LogStart")] long LogStart,
-    [property: JsonPropertyName("Batches")] byte[] Batches) : IPeerMessage;
+    [property: JsonPropertyName("Batches")] byte[] Batches) : IPeerMessage
+{
+    /// <summary>The epoch of the sender's last record before <see cref="From"/>; null if its release does not tell.</summary>
+    [JsonPropertyName("EpochBefore")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? EpochBefore { get; init; }
+}

@@ -29,4 +29,26 @@ public sealed class MetadataObserverTests
         Assert.Equal([new FetchMetadata(FakeMetadataLeader.ClusterId, 20)], sent[1..]);
         Assert.Equal((21, 2), (published.Current.Version, published.Current.PartitionCount));
     }
+
+    [Theory]
+    [InlineData(3, 2)]
+    [InlineData(null, 2)]
+    [InlineData(4, 1)]
+    public void An_observer_continues_only_the_history_that_it_has_published(int? epochBefore, long expectedVersion)
+    {
+        var published = new PublishedImage();
+        var observer = new MetadataObserver(published, _ => { }, () => TimeSpan.Zero, (_, _) => { });
+
+        observer.OnFetched(new MetadataFetched(0, 0, BatchAt(0, epoch: 3)));
+        observer.OnFetched(new MetadataFetched(1, 0, BatchAt(1, epoch: 4)) { EpochBefore = epochBefore });
+
+        Assert.Equal(expectedVersion, published.Current.Version);
+
+        static byte[] BatchAt(long offset, int epoch)
+        {
+            var batch = MetadataRecords.Batch([new ProducerIdsReserved(1000 * (offset + 1))], 0);
+            BatchView.Stamp(batch, new Offset(offset), new LeaderEpoch(epoch));
+            return batch;
+        }
+    }
 }

@@ -188,7 +188,8 @@ internal sealed class NodeRegistration(
     public void CompleteIfCaughtUp()
     {
         var image = replica.Image;
-        if (!IsComplete && _admission.MayServe && image.Version >= _admission.Version && image.Nodes.ContainsKey(context.Id))
+        if (!IsComplete && _admission.MayServe && image.Version >= _admission.Version && image.Nodes.ContainsKey(context.Id)
+            && replica.ContinuesPublishedHistory())
         {
             IsComplete = true;
             onComplete(image);

@@ -27,7 +27,7 @@ internal sealed class HistoryCheck(ControllerContext context)
     /// <summary>Call it when the node has registered, and so has applied everything that was committed before its start.</summary>
     public void Verify(MetadataLog log)
     {
-        var history = new AppliedHistory(log.State, log.Epochs);
+        var history = log.History;
         context.Node.Storage.Start ??= new NodeStart(
             context.Node.Storage.Clock.GetTimestamp(), HasRebooted, Math.Max(ProducerIdsEnd, log.State.ProducerIdsEnd));
 
@@ -35,21 +35,24 @@ internal sealed class HistoryCheck(ControllerContext context)
         if (HistoryMark.Decode(_stored) is { } mark && mark.ClusterId == history.End.ClusterId
             && (!history.Contains(mark) || (log.IsLeading && mark.Epoch >= log.Replica.Epoch)))
         {
-            context.Node.Storage.Disposal.Suspend(
-                $"the cluster's metadata has gone back in time: it lacks changes that node {context.Id} had applied, up to offset "
-                + $"{mark.Version} of epoch {mark.Epoch}. Topics, settings and ACLs may be missing or out of date");
+            ReportLost(mark);
         }
 
         Record(log, flushes: true);    // or a power failure could take the evidence of its own reboot
     }
 
+    public void ReportLost(HistoryMark mark) => context.Node.Storage.Disposal.Suspend(
+        $"the cluster's metadata has gone back in time: it lacks changes that node {context.Id} had applied, up to offset "
+        + $"{mark.Version} of epoch {mark.Epoch}. Topics, settings and ACLs may be missing or out of date");
+
     public void Record(MetadataLog log, bool flushes = false)
     {
-        var history = context.Node.Published.History = new AppliedHistory(log.State, log.Epochs);
+        var history = context.Node.Published.History = log.History;
+        var mark = context.Node.Published.Mark = history.End;
         try
         {
             using var file = context.Node.Storage.Files.Open(PathIn(context));
-            file.Write([.. history.End.Encode(), .. _boot], 0);
+            file.Write([.. mark.Encode(), .. _boot], 0);
             if (flushes)
             {
                 file.Flush();

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
@@ -91,7 +90,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     public ReplicatedLog Replica => _replica;
 
-    public ImmutableArray<EpochStart> Epochs => _store.Epochs();
+    public AppliedHistory History => new(State, _store.Epochs());
 
     public MetadataSnapshot? Snapshot => _store.Snapshot;
 

@@ -47,6 +47,11 @@ internal sealed class MetadataObserver
             return;
         }
 
+        if (response.EpochBefore is { } expected && _published.Mark is { } mark && expected != mark.Epoch)
+        {
+            return;    // the cluster has gone back in time, which the next controller reports
+        }
+
         _nextRequest = _now();
         if (response.LogStart > Image.Version)
         {
@@ -56,15 +61,17 @@ internal sealed class MetadataObserver
 
         var state = MetadataState.Empty with { Image = Image };    // only a leader needs the rest of the state
         List<IMetadataEvent> all = [];
+        var epoch = 0;
         var batches = new BatchSequence(response.Batches, MetadataRecords.BytesMax);
         while (batches.MoveNext())
         {
             var events = MetadataRecords.Read(batches.Current);
             state = state.Apply(events, batches.Current.NextOffset.Value);
             all.AddRange(events);
+            epoch = batches.Current.Epoch.Value;
         }
 
-        Publish(state.Image, all);
+        Publish(state.Image, epoch, all);
     }
 
     public void OnSnapshotPart(SnapshotPart part) => _snapshots.OnPart(part);
@@ -73,17 +80,20 @@ internal sealed class MetadataObserver
     {
         if (snapshot is not null)
         {
-            Publish(MetadataState.From(snapshot.State, snapshot.EndOffset).Image, null);
+            var history = new AppliedHistory(MetadataState.From(snapshot.State, snapshot.EndOffset), snapshot.Epochs);
+            Publish(history.State.Image, history.End.Epoch, null);
         }
     }
 
-    private void Publish(ClusterImage image, IReadOnlyList<IMetadataEvent>? events)
+    /// <param name="epoch">The epoch of the image's last record.</param>
+    private void Publish(ClusterImage image, int epoch, IReadOnlyList<IMetadataEvent>? events)
     {
         var before = Image;
         if (image.Version > before.Version)
         {
             // New features wait until the controller runs again, and has raised the format of the data directory.
             var versionMax = BrokerRelease.RequiredBy(before.ClusterVersion).Version;
+            _published.Mark = new HistoryMark(image.ClusterId, image.Version, epoch, _published.Mark?.ProducerIdsEnd ?? 0);
             _published.Publish(image with { ClusterVersion = Math.Min(image.ClusterVersion, versionMax) });
             _applied(before, events);
         }

@@ -138,6 +138,14 @@ internal sealed class MetadataReplica : IMetadataLogHost
         Log?.Abandon();
     }
 
+    /// <summary>Whether the log has what this process has published, through an earlier controller or its substitute. Otherwise the node
+    /// restarts. Call it when the log has everything that was committed before this controller started.</summary>
+    public bool ContinuesPublishedHistory()
+    {
+        if (_context.Node.Published.Mark is { } published && !Log!.History.Contains(published)) RestartWithout(published);
+        return !_hasPublishedLostRecords;
+    }
+
     public void OnTick()
     {
         _recovery.Repair?.OnTick();
@@ -245,7 +253,10 @@ internal sealed class MetadataReplica : IMetadataLogHost
         }
 
         using var batches = _store.Log.Read(new Offset(request.From), new Offset(Image.Version), ByteSizes.MiB, true).Batches;
-        return new MetadataFetched(request.From, _store.Start, batches?.Bytes.ToArray() ?? []);
+        return new MetadataFetched(request.From, _store.Start, batches?.Bytes.ToArray() ?? [])
+        {
+            EpochBefore = Log.History.EpochBefore(request.From),
+        };
     }
 
     public void OnSnapshotPart(SnapshotPart part) => _fetcher.OnPart(part);
@@ -284,15 +295,9 @@ internal sealed class MetadataReplica : IMetadataLogHost
         if (!_hasPublishedLostRecords) _owner.OnApplied(before, events);
     }
 
-    /// <summary>The rest of the node relies on images that only advance, so it has to restart if it has seen the replaced ones.</summary>
     void IMetadataLogHost.Rewound(long end)
     {
-        _hasPublishedLostRecords |= _context.Node.Published.Current.Version > end;
-        if (_hasPublishedLostRecords)
-        {
-            _failure.StopNode(_context.Self, new InvalidOperationException(
-                $"the cluster's metadata has gone back in time, and lacks what this node has applied from offset {end} on"));
-        }
+        if (_context.Node.Published.Mark is { } published && published.Version > end) RestartWithout(published);
     }
 
     void IMetadataLogHost.RoleChanged(RaftRole role, ReplicaId? leader) => _owner.RoleChanged(role, leader);
@@ -305,6 +310,16 @@ internal sealed class MetadataReplica : IMetadataLogHost
             + "Keep a copy of its data directory, which may have newer records than the others, and start the node with an empty one",
             what);
         _storage.Disposal.Suspend($"the metadata of node {_context.Id} conflicts with the cluster's, so one of them has gone back in time");
+    }
+
+    /// <summary>The rest of the node relies on images that only advance, so it has to restart if it has seen one that is lost.</summary>
+    private void RestartWithout(HistoryMark published)
+    {
+        if (_hasPublishedLostRecords) return;
+        _hasPublishedLostRecords = true;
+        History.ReportLost(published);    // a substitute's images are not in the stored mark
+        _failure.StopNode(_context.Self, new InvalidOperationException(
+            $"the cluster's metadata has gone back in time, and lacks what this node has applied up to offset {published.Version}"));
     }
 
     private void OnSnapshotFetched(long end, MetadataSnapshot? snapshot)
