@@ -35,8 +35,7 @@ internal sealed class PassivatedSizeCheck(DiskWorkers workers, PartitionActivato
 
     private bool Compare(HostedPartition partition, long bytes)
     {
-        if (partition is not { IsSizeUnchecked: true, State: HostedState.Passivated, Closed: { } closed }
-            || partition.Replica is { IsActivating: true })
+        if (partition is not { IsSizeUnchecked: true, State: HostedState.Passivated, Closed: { } closed })
         {
             return false;
         }
@@ -47,8 +46,12 @@ internal sealed class PassivatedSizeCheck(DiskWorkers workers, PartitionActivato
             return true;
         }
 
-        log.Warning("{0}: found {1} bytes, but it was closed with {2}, so its log is checked", partition.Name, bytes, closed.Bytes);
-        activator.Activate(partition);
+        if (partition.Replica is not { IsActivating: true })
+        {
+            log.Warning("{0}: found {1} bytes, but it was closed with {2}, so its log is checked", partition.Name, bytes, closed.Bytes);
+            activator.Activate(partition);
+        }
+
         return false;
     }
 
