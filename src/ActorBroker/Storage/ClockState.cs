@@ -147,20 +147,7 @@ internal sealed record ClockState(ClockSettings Settings)
         // number of nodes respond.
         var earliest = clocks[^majority];
         var latest = peers.Select(peer => peer.Machine + peer.RoundTripMs).Append(time.Offset).Order().ElementAt(majority - 1);
-        var estimate = Mode == ClockMode.Unconfirmed
-            ? peers.Select(peer => peer.Estimate + peer.RoundTripMs).Append(Estimate).Max()
-            : Estimate;
-        if (Mode == ClockMode.Unconfirmed && peers.All(peer => peer.Estimate is null) && estimate is { } recorded)
-        {
-            estimate = AfterDowntime(recorded, clocks);
-        }
-
-        if (Mode == ClockMode.Unconfirmed && estimate is { } measured)
-        {
-            // The first responses wait for new connections, so they tell the time less exactly than an own clock that agrees with them.
-            estimate = SnapToWallClock(measured, time.Offset);
-        }
-
+        var estimate = Mode == ClockMode.Unconfirmed ? FirstEstimate(time, peers, clocks) : Estimate;
         var supported = peers.Select(peer => Mode == ClockMode.Majority ? null : peer.Supported).Append(Supported).Max();
         var deletion = Math.Clamp(supported ?? earliest, earliest, latest);
         return this with
@@ -170,6 +157,17 @@ internal sealed record ClockState(ClockSettings Settings)
             Supported = deletion,
             Jump = default,
         };
+    }
+
+    private long? FirstEstimate(MachineTime time, IReadOnlyCollection<ClockSample> peers, long[] clocks)
+    {
+        if (peers.Select(peer => peer.Estimate + peer.RoundTripMs).Append(Estimate).Max() is not { } known)
+        {
+            return null;
+        }
+
+        // The first responses wait for new connections, so they tell the time less exactly than an own clock that agrees with them.
+        return SnapToWallClock(peers.All(peer => peer.Estimate is null) ? AfterDowntime(known, clocks) : known, time.Offset);
     }
 
     /// <summary>No node has counted the time since all of them stopped. A clock before the recorded time is wrong, so the earliest other

@@ -64,6 +64,7 @@ internal sealed class StartupLogSummaries(NodeStorage storage, PartitionSettings
     public int? LedEpoch(TopicPartition name) => _ledEpochs.TryGetValue(name, out var epoch) ? epoch : null;
 
     /// <summary>Null if the log must be opened.</summary>
+    /// <param name="assigned">Has the result of <see cref="IsFirstTerm"/>.</param>
     /// <param name="isStored">The summary is the replica's state in the journal.</param>
     public PassivatedLog? Find(TopicPartition name, Guid topicId, ReplicaAssignment assigned, out bool isStored)
     {
@@ -75,10 +76,9 @@ internal sealed class StartupLogSummaries(NodeStorage storage, PartitionSettings
         }
 
         var hasState = journal.TryTake(name, topicId, out var summary);
-        var isFirstTerm = IsFirstTerm(name, topicId, assigned);
 
         // A replica that may have lost records needs an actor, which waits for the operator to accept the loss.
-        if (assigned.MayHaveLostRecords || (!isFirstTerm && (settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic))))
+        if (assigned.MayHaveLostRecords || (!assigned.IsFirstEpoch && (settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic))))
         {
             return null;
         }
@@ -91,13 +91,13 @@ internal sealed class StartupLogSummaries(NodeStorage storage, PartitionSettings
         }
 
         // If it has lost its peers, an actor must replace any membership that is still in the journal.
-        if (hasState || assigned.IsSoleSurvivor || (journal.IsUnread && !isFirstTerm) || MayHaveFolder(name))
+        if (hasState || assigned.IsSoleSurvivor || (journal.IsUnread && !assigned.IsFirstEpoch) || MayHaveFolder(name))
         {
             return null;
         }
 
         return closed?.Epoch >= assigned.EpochMin ? closed
-            : PassivatedLog.New(isFirstTerm ? assigned.EpochMin : new LeaderEpoch(Math.Max(0, assigned.EpochMin.Value) + 1));
+            : PassivatedLog.New(assigned.IsFirstEpoch ? assigned.EpochMin : new LeaderEpoch(Math.Max(0, assigned.EpochMin.Value) + 1));
     }
 
     /// <summary>Whether the partition was created while this shard ran, and so cannot have had a leader. It then starts in the metadata's
