@@ -24,10 +24,10 @@ internal static class NoticeChecks
             TrashNames.PossibleLoss => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,
                 "produce them again if you can, reset the groups that had read past that offset, and then end the alarm",
-                "trash", "purge", "--kind", notice.Kind),
+                "trash", "purge", notice.Subject, "--kind", notice.Kind),
             TrashNames.UncheckedRecords => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-                "do that, and then end the alarm, which deletes no records", "trash", "purge", "--kind", notice.Kind),
+                "do that, and then end the alarm, which deletes no records", "trash", "purge", notice.Subject, "--kind", notice.Kind),
             TrashNames.Rollback => new Finding(
                 Severity.Problem, notice.Kind, "", notice.Text,
                 "retention, compaction and uploads are suspended until you purge this entry; read docs/data-is-missing.md first",

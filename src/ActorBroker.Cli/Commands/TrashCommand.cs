@@ -81,7 +81,8 @@ internal static class TrashCommand
     private static Command Purge(CliIo io)
     {
         var entry = new Argument<string?>("TOPIC") { Description = Entry().Description, Arity = ArgumentArity.ZeroOrOne };
-        var kind = OptionFactory.Text("--kind", "Purge all entries of a kind that `trash list` shows.", "KIND").AcceptOnlyFromAmong(
+        const string KindDescription = "Purge the topic's entries of a kind that `trash list` shows; without a topic, those of all topics.";
+        var kind = OptionFactory.Text("--kind", KindDescription, "KIND").AcceptOnlyFromAmong(
             TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects,
             TrashNames.PossibleLoss, TrashNames.UncheckedRecords);
         return new Command("purge", "Destroy an entry for good, and end its alarm.") { entry, kind }.WithAction(io, async context =>
@@ -90,26 +91,42 @@ internal static class TrashCommand
             {
                 ({ } name, null) => [await FindAsync(context, name)],
                 (null, { } wanted) => Array.FindAll(await ReadAsync(context), item => item.Entry.Kind == wanted),
-                _ => throw new UsageException("name either a topic or an entry's ID, or give --kind"),
+                ({ } name, { } wanted) => await FindAllAsync(context, name, wanted),
+                _ => throw new UsageException("name a topic or an entry's ID, or give --kind"),
             };
             foreach (var item in items) await context.Admin.PurgeTrashAsync(item, context.Cancellation);
+            var topics = string.Join(", ", items.Select(item => item.Entry.Topic).Where(topic => topic.Length > 0).Distinct());
             context.Report(
-                $"purged {items.Length} {(items.Length == 1 ? "entry" : "entries")}",
+                $"purged {items.Length} {(items.Length == 1 ? "entry" : "entries")}"
+                    + (topics.Length > 0 ? $" of {TextTable.Printable(topics)}" : ""),
                 new() { ["purged"] = items.ToJson(item => item.Entry.EntryId) });
         });
     }
 
     /// <summary>A name is never resolved by guessing: a topic that a client has created again may be in the trash too.</summary>
-    private static async Task<TrashItem> FindAsync(CommandContext context, string name) =>
-        Array.FindAll(await ReadAsync(context), item => item.Entry.EntryId == name
-            || (name.Length > 0 && item.Entry.Topic == name
-                && item.Entry.Kind is not (TrashNames.Tail or TrashNames.UncheckedRecords))) switch
+    private static async Task<TrashItem> FindAsync(CommandContext context, string name)
+    {
+        var named = await ReadNamedAsync(context, name);
+        return Array.FindAll(named, item => item.Entry.EntryId == name
+            || item.Entry.Kind is not (TrashNames.Tail or TrashNames.UncheckedRecords)) switch
         {
             [var item] => item,
+            [] when named is [{ Entry: var other }, ..] => throw new CliException(
+                $"a topic's name does not select its {other.Kind} entry: give the ID {other.EntryId}, or add --kind {other.Kind} to purge"),
             [] => throw new CliException($"the trash has no topic or entry '{name}': see `{CommandLine.Name} trash list`"),
             var several => throw new CliException($"the trash has {several.Length} entries of {name}, so name one by its ID: "
                 + string.Join(", ", several.Take(10).Select(it => $"{it.Entry.EntryId} ({it.Entry.Kind}, {TimeOf(it.Entry.AtMs)})"))),
         };
+    }
+
+    /// <summary>Each node raises its own alarm, so a topic can have several entries of one kind.</summary>
+    private static async Task<TrashItem[]> FindAllAsync(CommandContext context, string name, string kind) =>
+        Array.FindAll(await ReadNamedAsync(context, name), item => item.Entry.Kind == kind) is [_, ..] found
+            ? found
+            : throw new CliException($"the trash has no {kind} entry of '{name}': see `{CommandLine.Name} trash list`");
+
+    private static async Task<TrashItem[]> ReadNamedAsync(CommandContext context, string name) =>
+        Array.FindAll(await ReadAsync(context), item => item.Entry.EntryId == name || (name.Length > 0 && item.Entry.Topic == name));
 
     private static async Task<TrashItem[]> ReadAsync(CommandContext context)
     {

@@ -68,6 +68,43 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
         await AlarmAsync();
     }
 
+    [Fact]
+    public async Task Command_that_doctor_suggests_ends_the_alarm_of_one_topic()
+    {
+        foreach (var topic in (string[])["carts", "accounts"])
+        {
+            await RunAsync($"topics create {topic} --partitions 1");
+            await ProduceAsync(topic, "expected-version");
+        }
+
+        var alarms = await Eventually.GetAsync(CommandsByTopicAsync, found => found.Count == 2);
+        var purge = (await _node.RunAsync(alarms["carts"].Split(" --bootstrap ")[0]["actorbroker ".Length..])).Ok();
+
+        Assert.Equal(["accounts"], (await CommandsByTopicAsync()).Keys);
+        Assert.Equal("purged 1 entry of carts", purge.Output.TrimEnd());
+
+        async Task<Dictionary<string, string>> CommandsByTopicAsync() => (await _node.RunAsync("doctor --json")).Json
+            .Where(each => each.GetProperty("check").GetString() == Check)
+            .ToDictionary(each => each.GetProperty("subject").GetString()!, each => each.GetProperty("command").GetString()!);
+    }
+
+    [Theory]
+    [InlineData("carts", $"add --kind {Check}")]
+    [InlineData("carts --kind possible-loss", "no possible-loss entry of 'carts'")]
+    [InlineData($"cart --kind {Check}", $"no {Check} entry of 'cart'")]
+    public async Task Purge_that_does_not_select_the_alarm_fails_and_says_why(string arguments, string error)
+    {
+        await RunAsync("topics create carts --partitions 1");
+        await ProduceAsync("carts", "expected-version");
+        await AlarmAsync();
+
+        var run = await _node.RunAsync($"trash purge {arguments}");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+        Assert.Contains(Check, await DoctorAsync(), StringComparison.Ordinal);
+    }
+
     private static int Gauge(string name)
     {
         var result = -1;
