@@ -63,11 +63,16 @@ internal static class NodeChecks
                 Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
                 "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
         }
-        else if (sample.State.Draining.Contains(node.Id) && !sample.State.Partitions.Any(each => each.Partition.Replicas.Contains(node.Id)))
+        else if (sample.State.Draining.Contains(node.Id))
         {
-            yield return new(
-                Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain",
-                id, "--undo");
+            yield return sample.State.Partitions.Count(each => each.Partition.Replicas.Contains(node.Id)) is > 0 and var held
+                ? new(
+                    Advice, "node-draining", id, $"{name} is being drained, and still holds {MessageFormat.Count(held, "replica")}",
+                    "it keeps those that no other node can take; add a node or end the drain with --undo, or else wait for the moves",
+                    "cluster", "drain", id, "--wait")
+                : new(
+                    Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster",
+                    "drain", id, "--undo");
         }
 
         if (!sample.Metrics.TryGetValue(node.Id, out var metrics)) yield break;

@@ -25,6 +25,17 @@ public sealed class ReassignmentManagerTests
     }
 
     [Fact]
+    public void Refused_replica_count_names_the_drain_that_causes_it()
+    {
+        _leadership.GivenTopic("orders", 1);
+        _leadership.Given(new NodeStatusChanged(3, IsAlive: true, IsDrained: true, IsLeaving: false));
+
+        var refusal = Assert.Single(Move("orders", 0, [.. Enumerable.Repeat(NodeId.None.Value, _leadership.Committed.Nodes.Count)]));
+
+        Assert.Contains("`actorbroker cluster drain 3 --undo`", refusal?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Concurrent_reassignments_stay_within_the_limit()
     {
         var topic = _leadership.GivenTopic("orders", 1, 1, 1, 1, 1, 1);

@@ -43,6 +43,19 @@ public sealed class TopicCommandsTests
         Assert.IsType<TopicCreated>(Assert.Single(_leadership.Commit()));
     }
 
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public void Refused_replication_factor_names_a_drain_that_causes_it(int factor, bool isCause)
+    {
+        _leadership.Given(new NodeStatusChanged(3, IsAlive: true, IsDrained: true, IsLeaving: false));
+
+        _topics.Create(Topic("orders") with { ReplicationFactor = factor }, FakeMetadataLeader.Sender);
+
+        var message = _leadership.OneReply<ControllerRefused>().Message;
+        Assert.Equal(isCause, message.Contains("`actorbroker cluster drain 3 --undo`", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Duplicate_topic_name_is_rejected_before_the_first_is_committed()
     {

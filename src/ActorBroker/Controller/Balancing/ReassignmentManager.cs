@@ -203,8 +203,9 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     /// <summary>Whether the target gives only a replica count and no nodes.</summary>
     private static bool IsCountOnly(ImmutableArray<NodeId> replicas) => replicas.All(node => node == NodeId.None);
 
-    private string? ReplicaCountProblem(int replicas) => leadership.ProposedState.Image.PlaceableNodes is var nodes && replicas > nodes
-        ? $"{replicas} replicas are more than there are nodes that can take one, {nodes}."
+    private string? ReplicaCountProblem(int replicas) => leadership.ProposedState.Image is var image && replicas > image.PlaceableNodes
+        ? $"{replicas} replicas are more than there are nodes that can take one, {image.PlaceableNodes}. "
+            + NodeShortage.Remedy(image, replicas)
         : null;
 
     private static bool IsPartOf(PartitionMove move, ImmutableArray<NodeId> wanted) =>

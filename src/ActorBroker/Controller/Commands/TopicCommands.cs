@@ -426,5 +426,5 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     private string TooFewNodes(string topic, int factor) =>
         ProposedImage.PlaceableNodes == 0 ? $"Topic {topic}: no node is online and not draining."
         : $"Topic {topic}: replication factor {factor} is larger than the number of nodes that can take a replica, "
-            + $"{ProposedImage.PlaceableNodes}.";
+            + $"{ProposedImage.PlaceableNodes}. {NodeShortage.Remedy(ProposedImage, factor)}";
 }
