@@ -57,7 +57,7 @@ internal static class QueryCommand
         var name = OperatingSystem.IsWindows() ? $"{Program}.exe" : Program;
         return folders.Where(folder => Path.IsPathRooted(folder)).Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
             ?? throw new CliException(
-                $"queries need the tool {Program}, which is not on the PATH. Install it from the release's packages: "
-                + "dotnet tool install --global ActorBroker.Query --source artifacts/release/packages");
+                $"queries need the tool {Program}, which is not on the PATH. Build it as docs/query.md shows, or install it from the "
+                + "release's packages: dotnet tool install --global ActorBroker.Query --source artifacts/release/packages");
     }
 }
