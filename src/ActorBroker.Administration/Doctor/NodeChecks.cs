@@ -65,14 +65,7 @@ internal static class NodeChecks
         }
         else if (sample.State.Draining.Contains(node.Id))
         {
-            yield return sample.State.Partitions.Count(each => each.Partition.Replicas.Contains(node.Id)) is > 0 and var held
-                ? new(
-                    Advice, "node-draining", id, $"{name} is being drained, and still holds {MessageFormat.Count(held, "replica")}",
-                    "it keeps those that no other node can take; add a node or end the drain with --undo, or else wait for the moves",
-                    "cluster", "drain", id, "--wait")
-                : new(
-                    Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster",
-                    "drain", id, "--undo");
+            yield return OfDrain(sample.State, node.Id, name);
         }
 
         if (!sample.Metrics.TryGetValue(node.Id, out var metrics)) yield break;
@@ -112,6 +105,28 @@ internal static class NodeChecks
                 Problem, "storage-error", id, $"{name} has taken {MessageFormat.Count(failed, "partition")} offline after a storage error",
                 "its log says which; they recover once the disk works, or drain the node", "cluster", "drain", id, "--wait");
         }
+    }
+
+    private static Finding OfDrain(ClusterState state, NodeId node, string name)
+    {
+        var held = state.Partitions.Select(each => each.Partition.Replicas).Where(replicas => replicas.Contains(node)).ToArray();
+        var count = MessageFormat.Count(held.Length, "replica");
+        var id = $"{node}";
+        if (held.Length == 0)
+        {
+            return new(
+                Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain",
+                id, "--undo");
+        }
+
+        var isMoving = state.Reassignments.Any(move => move.From.Contains(node));
+        return isMoving || held.Any(replicas => state.UsableNodes.Except(replicas).Any())
+            ? new(
+                Advice, "node-draining", id, $"{name} is being drained, and still holds {count}", "wait for the reassignments", "cluster",
+                "drain", id, "--wait")
+            : new(
+                Advice, "node-draining", id, $"{name} is drained, but keeps {count} that no other node can take",
+                "start another node, or return this one to service", "cluster", "drain", id, "--undo");
     }
 
     private static IEnumerable<Finding> OfLostObjects(NodeFigures metrics) =>

@@ -183,7 +183,10 @@ public sealed class DoctorTests
         Assert.Equal(
             "node-silent: cluster nodes", Check(healthy with { Unresponsive = new Dictionary<NodeId, string> { [new(2)] = "refused" } }));
         Assert.Equal(
-            "node-draining: cluster drain 2 --wait; node-drained: cluster drain 3 --undo",
+            "node-draining: cluster drain 2 --wait",
+            Check(healthy with { State = healthy.State with { Draining = new HashSet<NodeId> { new(2) } } }));
+        Assert.Equal(
+            "node-draining: cluster drain 2 --undo; node-drained: cluster drain 3 --undo",
             Check(healthy with { State = healthy.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));
         Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200", Check(healthy.With(Metrics(free: 99))));
         Assert.Equal("disk-full: cluster drain 1 --wait", Check(healthy.With(Metrics(free: 1, bytes: 10))));
