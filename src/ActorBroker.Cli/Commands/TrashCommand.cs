@@ -97,7 +97,8 @@ internal static class TrashCommand
             foreach (var item in items) await context.Admin.PurgeTrashAsync(item, context.Cancellation);
             var topics = string.Join(", ", items.Select(item => item.Entry.Topic).Where(topic => topic.Length > 0).Distinct());
             context.Report(
-                $"purged {items.Length} {(items.Length == 1 ? "entry" : "entries")}"
+                $"purged {items.Length} {(items is [var first, ..] ? $"{first.Entry.Kind} " : "")}"
+                    + (items.Length == 1 ? "entry" : "entries")
                     + (topics.Length > 0 ? $" of {TextTable.Printable(topics)}" : ""),
                 new() { ["purged"] = items.ToJson(item => item.Entry.EntryId) });
         });
@@ -112,7 +113,7 @@ internal static class TrashCommand
         {
             [var item] => item,
             [] when named is [{ Entry: var other }, ..] => throw new CliException(
-                $"a topic's name does not select its {other.Kind} entry: give the ID {other.EntryId}, or add --kind {other.Kind} to purge"),
+                $"a topic's name alone does not select its {other.Kind} entries: add --kind {other.Kind} to purge them, or give an ID"),
             [] => throw new CliException($"the trash has no topic or entry '{name}': see `{CommandLine.Name} trash list`"),
             var several => throw new CliException($"the trash has {several.Length} entries of {name}, so name one by its ID: "
                 + string.Join(", ", several.Take(10).Select(it => $"{it.Entry.EntryId} ({it.Entry.Kind}, {TimeOf(it.Entry.AtMs)})"))),

@@ -81,7 +81,7 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
         var purge = (await _node.RunAsync(alarms["carts"].Split(" --bootstrap ")[0]["actorbroker ".Length..])).Ok();
 
         Assert.Equal(["accounts"], (await CommandsByTopicAsync()).Keys);
-        Assert.Equal("purged 1 entry of carts", purge.Output.TrimEnd());
+        Assert.Equal($"purged 1 {Check} entry of carts", purge.Output.TrimEnd());
 
         async Task<Dictionary<string, string>> CommandsByTopicAsync() => (await _node.RunAsync("doctor --json")).Json
             .Where(each => each.GetProperty("check").GetString() == Check)
