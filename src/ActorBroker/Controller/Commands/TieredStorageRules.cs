@@ -22,8 +22,8 @@ internal static class TieredStorageRules
     public static string? ValidateNodeJoin(ControllerSettings settings, ClusterImage image) =>
         !settings.HasSharedStore && image.Nodes.Count == 1
         && TopicThatUsesStore(settings.Defaults, image) is { } usingTopic
-            ? $"topic {usingTopic.Name} has objects in the data directory of node {settings.Node.Id}, and {NodeBucket.NotShared}, "
-                + "after you have stopped that node and copied its objects directory there; see docs/object-storage.md"
+            ? $"topic {usingTopic.Name} has objects in the data directory of node {settings.Node.Id}, and {NodeBucket.NotShared}. "
+                + "To keep the objects, follow docs/object-storage.md#moving-to-another-store"
             : null;
 
     /// <summary>Checks whether a node that has no shared object store needs one. It can, because a metadata leader that has a shared store
