@@ -200,7 +200,7 @@ internal sealed class AdminRequestClient : IDisposable
         catch (Exception lost) when (lost is ConnectionLostException or TimeoutException)
         {
             broker.Dispose();
-            _contacts.MarkUnresponsive(broker.Address.ToString());
+            _contacts.Deprioritize(broker.Address.ToString());
             var reason = lost is TimeoutException ? $"no response within {responseTimeout.TotalSeconds} s"
                 // A broker that is starting may have restarted while it executed the request, so report a closed connection.
                 : mayTakeLong && lost.Message == KafkaConnection.Starting ? KafkaConnection.Closed

@@ -14,9 +14,9 @@ internal sealed record DescribeCluster(ImmutableArray<string>? Topics, bool Crea
 internal sealed record ClusterDescribed(
     string ClusterId, NodeId Controller, ImmutableArray<ClusterNode> Nodes, ImmutableArray<ClusterTopic> Topics) : ISessionReply
 {
-    /// <summary>A broker that hears nothing from the others knows no controller, and never learns of new leaders.</summary>
-    public bool MayBeCutOff =>
-        Controller == NodeId.None && Topics.Any(topic => topic.Partitions.Any(partition => partition.Leader == NodeId.None));
+    /// <summary>A broker that hears nothing from the others knows no controller. It keeps naming the leaders and partitions that it knew
+    /// last, so the topics do not give it away.</summary>
+    public bool MayBeCutOff => Controller == NodeId.None;
 }
 
 /// <param name="Rack">"" when unknown.</param>

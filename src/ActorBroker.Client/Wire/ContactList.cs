@@ -15,11 +15,10 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints, bool pre
     private const int CoordinatorsMax = 10_000;
 
     private readonly ConcurrentDictionary<string, string> _coordinators = new(StringComparer.Ordinal);
-    // Higher values failed more recently.
-    private readonly ConcurrentDictionary<string, long> _unresponsive = new(StringComparer.Ordinal);
-    private long _lostResponses;
+    // Higher values were deprioritized more recently.
+    private readonly ConcurrentDictionary<string, long> _deprioritized = new(StringComparer.Ordinal);
+    private long _deprioritizations;
     private string? _lastResponder;
-    private volatile string? _deprioritized;
 
     /// <summary>Returns each address once; there is at least one.</summary>
     /// <param name="nodes">The brokers of the latest metadata.</param>
@@ -29,13 +28,8 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints, bool pre
         var lastResponder = Volatile.Read(ref _lastResponder);
         var brokers = nodes.OrderBy(node => node.Id.Value).Select(node => node.Address);
         var known = prefersContactPoints ? contactPoints.Concat(brokers).Append(lastResponder) : brokers.Concat(contactPoints);
-        var all = known.OfType<string>().Distinct(StringComparer.Ordinal).OrderBy(address => _unresponsive.GetValueOrDefault(address))
+        var all = known.OfType<string>().Distinct(StringComparer.Ordinal).OrderBy(address => _deprioritized.GetValueOrDefault(address))
             .ToList();
-        if (_deprioritized is { } deprioritized && all.Remove(deprioritized))
-        {
-            all.Add(deprioritized);
-        }
-
         foreach (var preferred in new[] { lastResponder, group is null ? null : CoordinatorOf(group) })
         {
             if (preferred is not null && all.Remove(preferred))
@@ -51,22 +45,15 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints, bool pre
     public void MarkResponded(string address)
     {
         Volatile.Write(ref _lastResponder, address);
-        _unresponsive.TryRemove(address, out _);
+        _deprioritized.TryRemove(address, out _);
     }
 
-    /// <summary>Moves a broker that has failed to respond to the end of the list, until it responds again.</summary>
-    public void MarkUnresponsive(string address)
-    {
-        ForgetLastResponder(address);
-        _unresponsive[address] = Interlocked.Increment(ref _lostResponses);
-    }
-
-    /// <summary>Moves a broker that may be partitioned from the cluster to the end, until another is deprioritized. Such a broker still
-    /// responds, but with stale metadata.</summary>
+    /// <summary>Moves a broker that has failed to respond, or whose metadata may be stale, to the end of the list until it responds again.
+    /// Repeated failures therefore reach every broker in turn.</summary>
     public void Deprioritize(string address)
     {
         ForgetLastResponder(address);
-        _deprioritized = address;
+        _deprioritized[address] = Interlocked.Increment(ref _deprioritizations);
     }
 
     /// <summary>Null if the coordinator is unknown.</summary>

@@ -20,12 +20,12 @@ public sealed class ContactListTests
     }
 
     [Fact]
-    public void Unresponsive_brokers_come_last_in_the_order_of_their_failures_until_they_respond()
+    public void Deprioritized_brokers_come_last_in_the_order_of_their_failures_until_they_respond()
     {
         var contacts = new ContactList(["a", "b", "c"]);
         contacts.MarkResponded("b");
-        contacts.MarkUnresponsive("b");
-        contacts.MarkUnresponsive("a");
+        contacts.Deprioritize("b");
+        contacts.Deprioritize("a");
         Assert.Equal("c b a", string.Join(' ', contacts.InOrder([])));
         contacts.MarkResponded("b");
         contacts.MarkResponded("c");
