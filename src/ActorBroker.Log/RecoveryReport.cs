@@ -46,4 +46,8 @@ public sealed record RecoveryReport(
     /// <summary>The committed offset before the crash, even if the log now ends earlier. Known only
     /// with <see cref="RecoveryOptions.WrittenEndPath"/>.</summary>
     public Offset Committed { get; init; }
+
+    /// <summary>No note of <see cref="Committed"/> was kept when the log was last written. False if a power failure may have taken the
+    /// note.</summary>
+    public bool HasUntrackedCommit { get; init; }
 }

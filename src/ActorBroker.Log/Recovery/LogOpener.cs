@@ -21,6 +21,7 @@ internal sealed class LogOpener
     private readonly LogFacts _facts;
     private readonly WrittenEnd _writtenEnd;
     private readonly WrittenEnd.Note? _note;
+    private readonly bool _hasUntrackedCommit;
     private readonly bool _hadCutDamage;
     private readonly Offset _notedEnd;
 
@@ -48,12 +49,13 @@ internal sealed class LogOpener
         if (options is not null && files.FolderExists(repaired)) files.DeleteFolder(repaired);
         _inventory = FolderInventory.Read(files, folder);
         _hadCutDamage = _inventory.HasLostTail && LostTail.HasCutDamage(files, folder);
-        (_facts, _writtenEnd) = (LogFacts.Of(options), new WrittenEnd(files, folder, options?.WrittenEndPath));
-        _note = (options?.WrittenEndPath is null ? null : _writtenEnd.Read())
-            ?? (_inventory.HasWrittenEnd ? new WrittenEnd(files, folder, outside: null).Read() : null);
+        (_facts, _writtenEnd) = (LogFacts.Of(options), new(files, folder, options?.WrittenEndPath, options?.LaterWrittenEndPath));
+        var outsideNote = options?.WrittenEndPath is null ? null : _writtenEnd.Read();
+        _note = outsideNote ?? (_inventory.HasWrittenEnd ? new WrittenEnd(files, folder, outside: null).Read() : null);
 
         // The owner's state may be an older copy. The note has a checksum, so its epoch is no damage.
         _options = _note?.Written.Epoch.Value > options?.EpochMax ? options! with { EpochMax = _note!.Written.Epoch.Value } : options;
+        _hasUntrackedCommit = outsideNote is null && (options?.WrittenEndPath is null || _note is not null || HasKeptWrites);
         _notedEnd = _note is null ? Offset.None : HasKeptWrites ? _note.Written.EndOffset : _note.Flushed;
         _provenEnd = Offset.Max(_notedEnd, _hadCutDamage ? LostTail.ReadLostEnd(files, folder) : Offset.None);
     }
@@ -533,6 +535,7 @@ internal sealed class LogOpener
             LostEnd = _lostEnd,
             HasLostWrites = _note?.Written.EndOffset > end,
             Committed = _note?.Committed ?? Offset.Zero,
+            HasUntrackedCommit = _hasUntrackedCommit,
             MayLackTail = _hasMarkedLostTail || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed,
         };
     }

@@ -7,13 +7,18 @@ namespace ActorBroker.Log;
 /// <remarks>Owner: the log. Inside the log's folder, the file exists only from the first write until the log is closed or recovered.
 /// Outside, it lasts as long as the log, and also holds the committed offset.</remarks>
 /// <param name="outside">See <see cref="RecoveryOptions.WrittenEndPath"/>.</param>
-internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside) : IDisposable
+/// <param name="laterOutside">See <see cref="RecoveryOptions.LaterWrittenEndPath"/>.</param>
+internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside, Func<string?>? laterOutside = null) : IDisposable
 {
     public const string FileName = "written-end.checkpoint";
 
     private const int InsideValueCount = 3, OutsideValueCount = 4;
 
     private ILogFile? _file;
+
+    /// <summary>Whether the log's folder has the file. One that the note has left stays until the log is shortened or closed, because it
+    /// claims too little until then, and its deletion would need a flush.</summary>
+    private bool _hasFileInside;
     private LeaderEpoch _epoch;
 
     /// <summary>The highest offset that was committed before the log was opened. The high watermark begins lower.</summary>
@@ -22,7 +27,9 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     /// <summary>Whether <see cref="Read"/> has found a file that holds no note.</summary>
     public bool WasDamaged { get; private set; }
 
-    private string FilePath => outside ?? Path.Combine(folder, FileName);
+    private string InsidePath => Path.Combine(folder, FileName);
+
+    private string FilePath => outside ?? InsidePath;
 
     private int ValueCount => outside is null ? InsideValueCount : OutsideValueCount;
 
@@ -51,36 +58,52 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     /// allocates.</summary>
     public void Write(LogOffsets offsets, LeaderEpoch epoch)
     {
-        (_epoch, _committed) = (epoch, Offset.Min(_committed, offsets.End));
-        Span<byte> bytes = stackalloc byte[Checkpoint.SizeOf(ValueCount)];
-        ReadOnlySpan<long> values =
-            [offsets.End.Value, epoch.Value, offsets.Flushed.Value, Offset.Max(_committed, offsets.HighWatermark).Value];
-        Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
+        if (outside is null && laterOutside?.Invoke() is { } path)
+        {
+            Dispose();
+            outside = path;
+        }
+
+        _epoch = epoch;
         _file ??= files.Open(FilePath);
-        if (_file is DiskFile onDisk) onDisk.Overwrite(bytes);
-        else _file.Write(bytes, 0);
+        _hasFileInside |= outside is null;
+        Update(offsets);
     }
 
     /// <summary>Call it after a flush or a commit.</summary>
     public void Update(LogOffsets offsets)
     {
-        if (_file is not null) Write(offsets, _epoch);
+        if (_file is null) return;
+        _committed = Offset.Min(_committed, offsets.End);
+        Span<byte> bytes = stackalloc byte[Checkpoint.SizeOf(ValueCount)];
+        ReadOnlySpan<long> values =
+            [offsets.End.Value, _epoch.Value, offsets.Flushed.Value, Offset.Max(_committed, offsets.HighWatermark).Value];
+        Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
+        if (_file is DiskFile onDisk) onDisk.Overwrite(bytes);
+        else _file.Write(bytes, 0);
     }
 
     /// <summary>Call it before the log is shortened. A checkpoint that reappeared after a power failure would report a loss.</summary>
     public void DeleteDurably()
     {
         Dispose();
-        files.DeleteFile(FilePath);
-        files.FlushFolder(Path.GetDirectoryName(FilePath)!);
+        if (outside is not null && _hasFileInside) Delete(InsidePath);
+        Delete(FilePath);
+        _hasFileInside = false;
+
+        void Delete(string path)
+        {
+            files.DeleteFile(path);
+            files.FlushFolder(Path.GetDirectoryName(path)!);
+        }
     }
 
     /// <summary>Call it after the log is closed.</summary>
     public void Close()
     {
-        var isObsolete = outside is null && _file is not null;
         Dispose();
-        if (isObsolete) files.DeleteFile(FilePath);
+        if (_hasFileInside) files.DeleteFile(InsidePath);
+        _hasFileInside = false;
     }
 
     public void Dispose()

@@ -6,6 +6,8 @@ namespace ActorBroker.Log.Tests.Recovery;
 /// <summary>A log that notes the end of each write knows what it has lost, and never claims a loss that did not happen.</summary>
 public sealed class WrittenEndTests
 {
+    private static readonly string OutsidePath = Folder + ".end";
+
     private readonly LogFixture _fixture = new();
 
     [Fact]
@@ -160,9 +162,61 @@ public sealed class WrittenEndTests
         Assert.Equal(Offset.Zero, reopened.Damage.CutTail);
     }
 
-    private PartitionLog Open(bool hasKeptPower = true, bool keepsLostOffsets = true) => PartitionLog.Open(
-        _fixture.Disk, Folder, _fixture.Settings with { TracksWrittenEnd = true }, _fixture.Clock,
-        new RecoveryOptions(hasKeptPower) { KeepsLostOffsets = keepsLostOffsets });
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 2)]
+    public void An_open_log_notes_its_commit_offset_from_the_first_write_after_it_has_a_path(bool isWrittenAgain, long committed)
+    {
+        var log = WrittenBeforeItHasAPath();
+        if (isWrittenAgain) log.Append(Hundred(3), Epoch(1));
+        _fixture.Crash();
+
+        using var reopened = Open(new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath });
+
+        Assert.Equal((At(committed), !isWrittenAgain), (reopened.Recovery.Committed, reopened.Recovery.HasUntrackedCommit));
+    }
+
+    [Fact]
+    public void The_file_that_a_note_has_left_claims_no_truncated_records()
+    {
+        var log = WrittenBeforeItHasAPath();
+        log.Append(Hundred(3), Epoch(1));
+        log.TruncateTo(At(2));
+        _fixture.Crash();
+        _fixture.Disk.DeleteFile(OutsidePath);
+
+        using var reopened = Open(new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath });
+
+        Assert.Equal((At(2), false), (reopened.Offsets.End, reopened.Recovery.MayLackTail));
+    }
+
+    [Fact]
+    public void Closing_removes_the_file_that_a_note_has_left()
+    {
+        var log = WrittenBeforeItHasAPath();
+        log.Append(Hundred(3), Epoch(1));
+
+        log.Close();
+
+        Assert.Equal((false, true), (_fixture.Disk.FileExists(PathOf(WrittenEnd.FileName)), _fixture.Disk.FileExists(OutsidePath)));
+    }
+
+    /// <summary>Three batches, of which two are committed.</summary>
+    private PartitionLog WrittenBeforeItHasAPath()
+    {
+        string? path = null;
+        var log = Open(new RecoveryOptions { LaterWrittenEndPath = () => path });
+        for (var i = 0; i < 3; i++) log.Append(Hundred(i), Epoch(1));
+        log.Offsets.Committed(At(2));
+        path = OutsidePath;
+        return log;
+    }
+
+    private PartitionLog Open(RecoveryOptions options) =>
+        PartitionLog.Open(_fixture.Disk, Folder, _fixture.Settings with { TracksWrittenEnd = true }, _fixture.Clock, options);
+
+    private PartitionLog Open(bool hasKeptPower = true, bool keepsLostOffsets = true) =>
+        Open(new RecoveryOptions(hasKeptPower) { KeepsLostOffsets = keepsLostOffsets });
 
     private PartitionLog Written(int count)
     {

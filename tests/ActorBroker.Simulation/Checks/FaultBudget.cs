@@ -58,6 +58,9 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>Such a node may have to fetch records again, and cannot tell that they are the ones that it sets aside.</summary>
     public bool HasJournalOlderThanLogs(Node node) => OlderJournals.Contains(node) && !_replaced.Contains(node);
 
+    /// <summary>The nodes on which a fault has changed the notes of the logs' ends and commit offsets.</summary>
+    public HashSet<Node> ChangedNotes { get; } = [];
+
     public bool HasAlwaysFlushed(Node node) =>
         !_unflushed.Contains(node) && node.Settings.TopicDefaults.FlushPolicy == FlushPolicy.BeforeAck;
 

@@ -97,6 +97,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
         return Says(LossLedger.Reason) || IsOfLostMarker(alarm)
             || (Says("nor of its deletion") && run.Budget.UnrecordedDeletions.Contains(alarm.Topic))
             || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
+            || (Says(RecordDisposal.UntrackedTail) && (run.Cluster.BeginsHeld || run.Budget.ChangedNotes.Contains(node)))
             || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
 
         bool Says(string cause) => alarm.Reason.EndsWith(cause, StringComparison.Ordinal);

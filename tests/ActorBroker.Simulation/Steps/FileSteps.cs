@@ -3,6 +3,7 @@ using ActorBroker.Log;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Workload;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Simulation.Steps;
@@ -63,6 +64,7 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
         faults.Heal(node);
         run.Budget.LoseData(node, isRollback: verb == "age", isWhole: step[1] == "." && verb is "age" or "delete");
         run.Budget.HasLostMetadata |= step[1].Split('/')[0] is "." or "metadata";
+        if (step[1].StartsWith(WrittenEnds.FolderName, StringComparison.Ordinal)) run.Budget.ChangedNotes.Add(node);
         if (verb == "age" && step[1] is "." or "metadata") run.Budget.OlderJournals.Add(node);
         var taken = StoredCopies.Inject(run, () => edit(node, step[1]));
         if (verb == "age" && step[1] == "." && taken.Any(topic => node.Folders.Contains($"{topic.Partition}")))

@@ -152,11 +152,14 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         {
             DistrustsCleanClose = actor.Stored.Unflushed != UnflushedLog.None,
             BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId),
-            WrittenEndPath = Context.Peers.Supports(ClusterFeature.ReplicaFacts) ? notes.Prepare(Context.TopicId, number) : null,
+            WrittenEndPath = NotePath(),
+            LaterWrittenEndPath = NotePath,    // a busy log stays open when an upgrade is finalized
         });
         Report(Log, Log.Recovery);
         Context.Storage.Disposal.KeepCutFiles(Log);
         return Log;
+
+        string? NotePath() => Context.Peers.Supports(ClusterFeature.ReplicaFacts) ? notes.Prepare(Context.TopicId, number) : null;
     }
 
     private void ClaimFolder()

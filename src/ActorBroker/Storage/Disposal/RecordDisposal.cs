@@ -15,6 +15,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 {
     public const string FolderName = "trash";
 
+    public const string UntrackedTail = "They may have been acknowledged if another replica was restored from a copy";
+
     /// <summary>Of damaged bytes that were cut off a log.</summary>
     public const string CutSuffix = ".log.cut";
 
@@ -141,6 +143,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Removes a follower's records from an offset on.</summary>
     public void Truncate(PartitionLog log, Offset end, Removal reason)
     {
+        if (reason == Removal.RecoveredTail && log.Recovery.HasUntrackedCommit) WarnOfUntrackedTail(log, end);
         KeepTail(log, end, reason);
         log.TruncateTo(end);
     }
@@ -218,6 +221,16 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         files.Rename(from, to);
         files.FlushFolder(Path.GetDirectoryName(to)!);
         files.FlushFolder(Path.GetDirectoryName(from)!);
+    }
+
+    /// <summary>Without the commit offset, records that a restored replica has outvoted look like ones that were never acknowledged.
+    /// </summary>
+    private void WarnOfUntrackedTail(PartitionLog log, Offset from)
+    {
+        var name = Path.GetFileName(log.Folder);
+        var finding = $"a replica of {name} has dropped its records from offset {from} on, because the leader lacks them. {UntrackedTail}";
+        _log.Warning("{0}", finding);
+        SetAside.Add(SetAsideKind.Unflushed, PartitionFolder.TopicOf(name), finding);
     }
 
     private void KeepTail(PartitionLog log, Offset from, Removal reason)
