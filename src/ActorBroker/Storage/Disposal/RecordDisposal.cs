@@ -143,7 +143,12 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Removes a follower's records from an offset on.</summary>
     public void Truncate(PartitionLog log, Offset end, Removal reason)
     {
-        if (reason == Removal.RecoveredTail && log.Recovery.HasUntrackedCommit) WarnOfUntrackedTail(log, end);
+        // A damaged tail may have guessed epochs, and is then replaced although the leader has its records.
+        if (reason == Removal.RecoveredTail && log.Recovery is { HasUntrackedCommit: true, MayLackTail: false })
+        {
+            WarnOfUntrackedTail(log, end);
+        }
+
         KeepTail(log, end, reason);
         log.TruncateTo(end);
     }
