@@ -55,7 +55,9 @@ internal sealed class LogOpener
 
         // The owner's state may be an older copy. The note has a checksum, so its epoch is no damage.
         _options = _note?.Written.Epoch.Value > options?.EpochMax ? options! with { EpochMax = _note!.Written.Epoch.Value } : options;
-        _hasUntrackedCommit = outsideNote is null && (options?.WrittenEndPath is null || _note is not null || HasKeptWrites);
+        _hasUntrackedCommit = outsideNote is null
+            ? options?.WrittenEndPath is null || _note is not null || HasKeptWrites
+            : outsideNote.Committed == Offset.None;
         _notedEnd = _note is null ? Offset.None : HasKeptWrites ? _note.Written.EndOffset : _note.Flushed;
         _provenEnd = Offset.Max(_notedEnd, _hadCutDamage ? LostTail.ReadLostEnd(files, folder) : Offset.None);
     }
@@ -491,7 +493,8 @@ internal sealed class LogOpener
         // The recovery point has taken its place. After a reboot it may claim too much, and the next opening would trust it.
         if (_inventory.HasWrittenEnd) _files.DeleteFile(Path.Combine(_folder, WrittenEnd.FileName));
         var (offsets, report) = (new LogOffsets(start, end, end), Report(end, isClean));
-        _writtenEnd.Resume(_note, offsets, _epochs.Last, report.MayLackTail ? Offset.Zero : Offset.Min(report.Committed, end));
+        var committed = _hasUntrackedCommit && end > start ? Offset.None : Offset.Min(report.Committed, end);
+        _writtenEnd.Resume(_note, offsets, _epochs.Last, report.MayLackTail ? Offset.Zero : committed);
         return new OpenedLog(segments, offsets, _epochs, producers, snapshots, _checkpoints, report, hasCleanMarker)
         {
             HasDamageFile = _inventory.HasDamageFile,
@@ -534,7 +537,7 @@ internal sealed class LogOpener
             HasCutDamage = HasCutDamage,
             LostEnd = _lostEnd,
             HasLostWrites = _note?.Written.EndOffset > end,
-            Committed = _note?.Committed ?? Offset.Zero,
+            Committed = Offset.Max(_note?.Committed ?? Offset.Zero, Offset.Zero),
             HasUntrackedCommit = _hasUntrackedCommit,
             MayLackTail = _hasMarkedLostTail || _inventory.HasLostTail || _lostEnd is not null || _isLastEpochGuessed,
         };

@@ -44,6 +44,7 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     }
 
     /// <summary>Continues from a recovered log. After a reboot the note may claim too much, and the next opening would trust it.</summary>
+    /// <param name="committed"><see cref="Offset.None"/> if it was not tracked. The note says so until the log's next write.</param>
     public void Resume(Note? found, LogOffsets offsets, LeaderEpoch epoch, Offset committed)
     {
         _committed = committed;
@@ -52,6 +53,8 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
         {
             using (this) Write(offsets, epoch);
         }
+
+        _committed = Offset.Max(committed, Offset.Zero);
     }
 
     /// <summary>Call it after the batches are written, so that it never claims more than the segments had. Only the first call
@@ -76,8 +79,8 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
         if (_file is null) return;
         _committed = Offset.Min(_committed, offsets.End);
         Span<byte> bytes = stackalloc byte[Checkpoint.SizeOf(ValueCount)];
-        ReadOnlySpan<long> values =
-            [offsets.End.Value, _epoch.Value, offsets.Flushed.Value, Offset.Max(_committed, offsets.HighWatermark).Value];
+        var committed = _committed == Offset.None ? _committed : Offset.Max(_committed, offsets.HighWatermark);
+        ReadOnlySpan<long> values = [offsets.End.Value, _epoch.Value, offsets.Flushed.Value, committed.Value];
         Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
         if (_file is DiskFile onDisk) onDisk.Overwrite(bytes);
         else _file.Write(bytes, 0);
@@ -113,5 +116,6 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     }
 
     /// <param name="Written">The end offset, with the epoch of the batch before it.</param>
+    /// <param name="Committed"><see cref="Offset.None"/> if it was not tracked when the log was last written.</param>
     public sealed record Note(EpochEnd Written, Offset Flushed, Offset Committed);
 }

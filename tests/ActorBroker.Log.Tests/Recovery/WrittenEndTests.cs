@@ -176,6 +176,24 @@ public sealed class WrittenEndTests
         Assert.Equal((At(committed), !isWrittenAgain), (reopened.Recovery.Committed, reopened.Recovery.HasUntrackedCommit));
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 2)]
+    public void A_commit_offset_stays_untracked_through_restarts_until_the_next_write(bool isWrittenAgain, long committed)
+    {
+        var options = new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath };
+        WrittenBeforeItHasAPath();
+        _fixture.Crash();
+        var restarted = Open(options);
+        restarted.Offsets.Committed(At(2));
+        if (isWrittenAgain) restarted.Append(Hundred(3), Epoch(1));
+        _fixture.Crash();
+
+        using var reopened = Open(options);
+
+        Assert.Equal((At(committed), !isWrittenAgain), (reopened.Recovery.Committed, reopened.Recovery.HasUntrackedCommit));
+    }
+
     [Fact]
     public void The_file_that_a_note_has_left_claims_no_truncated_records()
     {
