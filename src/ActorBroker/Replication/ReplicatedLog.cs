@@ -20,6 +20,7 @@ internal sealed class ReplicatedLog
     private readonly PartitionLog _log;
     private readonly IReplicatedLogHost _host;
     private readonly TimeProvider _clock;
+    private readonly Removal _recoveredTail;
     private Dictionary<long, BatchLease?>? _read;
     private (long Id, (long From, long EndMax, int BytesMax) Range, Offset Next) _lastRead;
     private (long From, long End, BatchLease? Batches) _proposed;
@@ -45,7 +46,12 @@ internal sealed class ReplicatedLog
         _core = new RaftCore(self, options, stored, new LogState(log.FirstBatch.Value, log.Offsets.End.Value, epochs, mayLackTail), random);
 
         // A damaged tail may have guessed epochs, and is then replaced although it was committed.
-        _forgottenCommit = log.Recovery.MayLackTail ? Offset.Zero : Offset.Min(log.Recovery.Committed, _recoveredEnd);
+        (_forgottenCommit, _recoveredTail) = log.Recovery switch
+        {
+            { MayLackTail: true } => (Offset.Zero, Removal.RecoveredTail),
+            { HasUntrackedCommit: true } => (Offset.Zero, Removal.UntrackedTail),
+            var recovery => (Offset.Min(recovery.Committed, _recoveredEnd), Removal.RecoveredTail),
+        };
         UpdateHighWatermark(_core.Commit);
     }
 
@@ -483,7 +489,7 @@ internal sealed class ReplicatedLog
 
     private void Truncate(Offset end)
     {
-        var reason = end < _forgottenCommit ? Removal.CommittedTail : end < _recoveredEnd ? Removal.RecoveredTail : Removal.UncommittedTail;
+        var reason = end < _forgottenCommit ? Removal.CommittedTail : end < _recoveredEnd ? _recoveredTail : Removal.UncommittedTail;
         _host.Truncate(_log, end, reason);
         (_forgottenCommit, _recoveredEnd) = (Offset.Min(_forgottenCommit, end), Offset.Min(_recoveredEnd, end));
     }

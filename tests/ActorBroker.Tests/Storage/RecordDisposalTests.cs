@@ -57,6 +57,26 @@ public sealed class RecordDisposalTests
         Assert.Equal(disk.BytesMax - CopyBytes, disk.BytesUsed);
     }
 
+    [Theory]
+    [InlineData(false, "Tail Unflushed")]
+    [InlineData(true, "Records Rollback")]
+    public void A_dropped_tail_without_a_commit_offset_raises_one_alarm(bool isSuspended, string kinds)
+    {
+        var disk = new MemoryDisk();
+        var storage = new NodeStorage(disk, "data", TimeProvider.System);
+        var (disposal, folder) = (storage.Disposal, storage.FolderOf(new("orders", 0)));
+        disposal.Connect(new FixedDecisions(TopicFate.Exists), TimeSpan.FromDays(1), NoLogger.Instance);
+        if (isSuspended) disposal.Suspend("a test has gone back in time");
+        using var log = PartitionLog.Open(disk, folder, LogSettings.Default, TimeProvider.System, new RecoveryOptions());
+        var batch = new BatchWriter();
+        batch.Add(1, NullableBytes.Null, new byte[1]);
+        log.Append(batch.ToArray(), LeaderEpoch.Zero);
+
+        disposal.Truncate(log, Offset.Zero, Removal.UntrackedTail);
+
+        Assert.Equal(kinds.Split(' '), disposal.SetAside.Entries.Select(entry => $"{entry.Kind}").Order());
+    }
+
     [Fact]
     public void A_dropped_tail_keeps_its_damaged_batch_beside_the_intact_ones()
     {

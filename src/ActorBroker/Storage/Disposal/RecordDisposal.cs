@@ -143,12 +143,6 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Removes a follower's records from an offset on.</summary>
     public void Truncate(PartitionLog log, Offset end, Removal reason)
     {
-        // A damaged tail may have guessed epochs, and is then replaced although the leader has its records.
-        if (reason == Removal.RecoveredTail && log.Recovery is { HasUntrackedCommit: true, MayLackTail: false })
-        {
-            WarnOfUntrackedTail(log, end);
-        }
-
         KeepTail(log, end, reason);
         log.TruncateTo(end);
     }
@@ -240,9 +234,10 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 
     private void KeepTail(PartitionLog log, Offset from, Removal reason)
     {
-        var isAlarm = reason == Removal.CommittedTail || (reason == Removal.RecoveredTail && IsSuspended);
-        var isPrecaution = reason == Removal.RecoveredTail && KeepsTails;
-        if (from < log.Offsets.End && (isAlarm || isPrecaution))
+        if (from >= log.Offsets.End || reason == Removal.UncommittedTail) return;
+        var isAlarm = reason == Removal.CommittedTail || IsSuspended;
+        if (reason == Removal.UntrackedTail && !isAlarm) WarnOfUntrackedTail(log, from);
+        if (isAlarm || KeepsTails)
         {
             var what = $"offsets {from} to {log.Offsets.End.Value - 1} of {Path.GetFileName(log.Folder)}, because the leader lacks them";
             var target = Begin(isAlarm ? SetAsideKind.Records : SetAsideKind.Tail, log.Folder, what);

@@ -39,6 +39,9 @@ internal enum Removal
     /// <summary>The leader lacks records that were written before the log was opened, and so may have been committed.</summary>
     RecoveredTail,
 
+    /// <summary>A <see cref="RecoveredTail"/> of a log that kept no note of its commit offset.</summary>
+    UntrackedTail,
+
     /// <summary>The leader lacks records that this replica knows to be committed.</summary>
     CommittedTail,
 }
