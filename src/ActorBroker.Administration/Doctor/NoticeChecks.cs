@@ -23,7 +23,8 @@ internal static class NoticeChecks
                 "unless its restore is still running, continue it", "trash", "restore", notice.Text, "--as", notice.Subject),
             TrashNames.PossibleLoss => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-                "produce them again if you can, reset the groups that had read past that offset, and then end the alarm",
+                "if `trash list` has a tail entry with these records, `trash restore` it before it expires; otherwise produce them again. "
+                + "Reset the groups that had read past that offset, and then end the alarm",
                 "trash", "purge", notice.Subject, "--kind", notice.Kind),
             TrashNames.UncheckedRecords => new Finding(
                 Severity.Warning, notice.Kind, notice.Subject, notice.Text,

@@ -50,7 +50,9 @@ internal static class TrashCommand
             if (item.Entry.Kind is TrashNames.Rollback or TrashNames.UnknownObjects or TrashNames.PossibleLoss
                 or TrashNames.UncheckedRecords)
             {
-                throw new CliException($"an entry of the kind {item.Entry.Kind} cannot be restored: see docs/data-is-missing.md");
+                throw new CliException(
+                    $"an entry of the kind {item.Entry.Kind} cannot be restored. Records that a node has kept are in entries of the kinds "
+                    + "tail and set-aside: see `actorbroker trash list` and docs/data-is-missing.md");
             }
 
             var restore = new TrashRestore(context.Admin, item, target)
