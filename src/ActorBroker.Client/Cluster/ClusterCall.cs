@@ -9,6 +9,8 @@ namespace ActorBroker.Client.Cluster;
 internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request)
     : RetryingCall(cluster.RequestClock, cluster.Settings.MetadataBackoff, cluster.FirstContact)
 {
+    private static readonly TimeSpan MetadataAttemptMax = TimeSpan.FromSeconds(1);
+
     private readonly AttemptLog _attempts = new();
     private readonly string? _group = RequestRules.GroupOf(request);
     private readonly TaskCompletionSource<(string Address, ISessionReply Reply)> _lateReply = new();
@@ -103,7 +105,7 @@ internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request
     private async Task<ISessionReply?> AttemptAsync(CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        var (limit, startedAt, previousResponseAt) = (cluster.Settings.ConnectTimeout, Elapsed, _lastResponseAt);
+        var (limit, startedAt, previousResponseAt) = (AttemptLimit(), Elapsed, _lastResponseAt);
         var outcome = await WithinLimitAsync(cluster.RouteTo(_address).ConnectAsync()).ConfigureAwait(false);
         if (outcome is BrokerConnected broker)
         {
@@ -142,6 +144,15 @@ internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request
                 return new BrokerUnreachable(_address, $"no response within {limit.TotalSeconds} s{hint}", IsPermanent: false);
             }
         }
+    }
+
+    /// <summary>Any broker has the metadata, and a rack without power is many silent brokers, so the others are asked early. The first
+    /// contact waits longer, because a slow failure may explain a wrong address.</summary>
+    private TimeSpan AttemptLimit()
+    {
+        var hasAlternative = request is DescribeCluster && _round.Count > 0 && cluster.FirstContact.IsEstablished;
+        var timeout = cluster.Settings.ConnectTimeout;
+        return hasAlternative && timeout > MetadataAttemptMax ? MetadataAttemptMax : timeout;
     }
 
     /// <summary>Runs beside the later attempts, so it touches only thread-safe state.</summary>

@@ -20,6 +20,32 @@ public sealed class ClusterRequestTests
         Assert.Equal([0, 5050], world.Received.Select(got => (int)got.At.TotalMilliseconds));
     }
 
+    [Fact]
+    public async Task Metadata_request_passes_a_silent_broker_after_a_second_once_the_cluster_has_responded()
+    {
+        using var world = new SimulatedWorld(SimulatedWorld.LiveAddress, SimulatedWorld.DeadAddress);
+        world.Response = _ => world.Received.Count == 2 ? null : FakeResponses.Describe();
+        await SimulatedWorld.Outcome(DescribeClusterAsync(world));
+
+        _ = DescribeClusterAsync(world);
+        world.Advance(world.Settings.ConnectTimeout + TimeSpan.FromMilliseconds(60));
+
+        Assert.Equal([0, 0, 1050], world.Received.Select(got => (int)got.At.TotalMilliseconds));
+    }
+
+    [Fact]
+    public async Task Last_broker_of_a_round_gets_the_whole_connect_timeout()
+    {
+        using var world = new SimulatedWorld();
+        world.Response = _ => world.Received.Count == 2 ? null : FakeResponses.Describe();
+        await SimulatedWorld.Outcome(DescribeClusterAsync(world));
+
+        _ = DescribeClusterAsync(world);
+        world.Advance(world.Settings.ConnectTimeout + TimeSpan.FromMilliseconds(60));
+
+        Assert.Equal([0, 0, 5050], world.Received.Select(got => (int)got.At.TotalMilliseconds));
+    }
+
     [Theory]
     [InlineData(5020, 1)]    // during the backoff
     [InlineData(6000, 2)]    // during the next attempt
