@@ -56,7 +56,12 @@ public sealed class SecuredClusterTests : IAsyncLifetime, IDisposable
         (await RunAsync("after\n", "produce", "t")).Ok();
         Assert.Equal(["before", "after"], (await RunAsync("", "consume", "t")).Ok().Lines);
 
-        // All nodes write to the audit topic, whichever one leads it.
+        // All nodes write to the audit topic, whichever one leads it. So far, a node that leads nothing has had no client to audit.
+        foreach (var node in _nodes.Skip(1))
+        {
+            (await CliRun.OfAsync("topics", "list", "-b", node.Bootstrap, "-F", _client)).Ok();
+        }
+
         await Eventually.TrueAsync(async () =>
         {
             var entries = (await RunAsync("", "consume", "__audit")).Ok().Output;
