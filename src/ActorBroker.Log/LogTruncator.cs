@@ -21,7 +21,7 @@ internal sealed class LogTruncator(
         var damage = baseOffset < end ? knownDamage.Find(baseOffset, end) : null;
         end = damage is null ? baseOffset : end;    // the earlier part of a damaged range may be committed
         Check.That(_offsets.HighWatermark <= end);
-        _writtenEnd?.DeleteDurably();
+        _writtenEnd?.LowerDurably(_offsets, new EpochEnd(_epochs.At(end + -1), end), end);
         _checkpoints.LowerRecoveryPoint(end);
         while (_segments.Active != segment) _segments.RemoveLast();
         _segments.TruncateActive(end, position);
@@ -45,7 +45,7 @@ internal sealed class LogTruncator(
     /// <inheritdoc cref="PartitionLog.StartOverWith"/>
     public void StartOver(Offset at, LeaderEpoch? before, byte[]? producers, LogSettings settings)
     {
-        _writtenEnd?.DeleteDurably();
+        _writtenEnd?.LowerDurably(_offsets, new EpochEnd(LeaderEpoch.None, Offset.Zero), at);
         _checkpoints.LowerRecoveryPoint(Offset.Zero);
         _snapshots.Clear();
         var earlier = new ProducerTable();

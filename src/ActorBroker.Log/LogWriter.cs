@@ -65,6 +65,9 @@ internal sealed class LogWriter(
         {
             guard.ConsumeCleanMarker();
             ConsumeLostTailMarker();
+
+            // The note comes before the first batch. Records without a note would have an unknown committed offset.
+            if (_offsets.End == Offset.Zero) _writtenEnd?.Write(_offsets, LeaderEpoch.None);
             var activeBefore = _segments.Active.BaseOffset;
             _segments.Append(_staged, settings);
             Check.That(_segments.Active.End == StagedEnd);

@@ -2,8 +2,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>A checkpoint of the log's end offset, which follows every write and every flush, and is never flushed itself. It lets recovery
-/// tell a log that has lost its last batches from one whose last write was interrupted.</summary>
+/// <summary>A checkpoint of the log's end offset, which follows every write and every flush, and is flushed only when it is lowered. It
+/// lets recovery tell a log that has lost its last batches from one whose last write was interrupted.</summary>
 /// <remarks>Owner: the log. Inside the log's folder, the file exists only from the first write until the log is closed or recovered.
 /// Outside, it lasts as long as the log, and also holds the committed offset.</remarks>
 /// <param name="outside">See <see cref="RecoveryOptions.WrittenEndPath"/>.</param>
@@ -57,8 +57,7 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
         _committed = Offset.Max(committed, Offset.Zero);
     }
 
-    /// <summary>Call it after the batches are written, so that it never claims more than the segments had. Only the first call
-    /// allocates.</summary>
+    /// <summary>The offsets must not claim more than the segments have. Only the first call allocates.</summary>
     public void Write(LogOffsets offsets, LeaderEpoch epoch)
     {
         if (outside is null && laterOutside?.Invoke() is { } path)
@@ -78,27 +77,28 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     {
         if (_file is null) return;
         _committed = Offset.Min(_committed, offsets.End);
-        Span<byte> bytes = stackalloc byte[Checkpoint.SizeOf(ValueCount)];
-        var committed = _committed == Offset.None ? _committed : Offset.Max(_committed, offsets.HighWatermark);
-        ReadOnlySpan<long> values = [offsets.End.Value, _epoch.Value, offsets.Flushed.Value, committed.Value];
-        Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
-        if (_file is DiskFile onDisk) onDisk.Overwrite(bytes);
-        else _file.Write(bytes, 0);
+        Store(_file, offsets.End, _epoch, offsets.Flushed, _committed == Offset.None ? _committed : Committed(offsets));
     }
 
-    /// <summary>Call it before the log is shortened. A checkpoint that reappeared after a power failure would report a loss.</summary>
-    public void DeleteDurably()
+    /// <summary>Call it before the log is shortened, because a claim that reappeared after a power failure would report a loss. A note
+    /// outside the folder stays, so that an interrupted change leaves the committed offset known.</summary>
+    /// <param name="kept">The end that the log has at least, whichever step of the change is the last.</param>
+    /// <param name="newEnd">The end after the change. Other records will follow it, which are not committed.</param>
+    public void LowerDurably(LogOffsets offsets, EpochEnd kept, Offset newEnd)
     {
         Dispose();
-        if (outside is not null && _hasFileInside) Delete(InsidePath);
-        Delete(FilePath);
-        _hasFileInside = false;
-
-        void Delete(string path)
+        if (outside is null || _hasFileInside)
         {
-            files.DeleteFile(path);
-            files.FlushFolder(Path.GetDirectoryName(path)!);
+            files.DeleteFile(InsidePath);
+            files.FlushFolder(folder);
+            _hasFileInside = false;
         }
+
+        if (outside is null) return;
+        _committed = Offset.Min(Committed(offsets), newEnd);
+        using var file = files.Open(outside);
+        Store(file, kept.EndOffset, kept.Epoch, Offset.Min(offsets.Flushed, kept.EndOffset), _committed);
+        file.Flush();
     }
 
     /// <summary>Call it after the log is closed.</summary>
@@ -113,6 +113,17 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     {
         _file?.Dispose();
         _file = null;
+    }
+
+    private Offset Committed(LogOffsets offsets) => Offset.Max(_committed, offsets.HighWatermark);
+
+    private void Store(ILogFile file, Offset end, LeaderEpoch epoch, Offset flushed, Offset committed)
+    {
+        Span<byte> bytes = stackalloc byte[Checkpoint.SizeOf(ValueCount)];
+        ReadOnlySpan<long> values = [end.Value, epoch.Value, flushed.Value, committed.Value];
+        Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
+        if (file is DiskFile onDisk) onDisk.Overwrite(bytes);
+        else file.Write(bytes, 0);
     }
 
     /// <param name="Written">The end offset, with the epoch of the batch before it.</param>

@@ -219,6 +219,60 @@ public sealed class WrittenEndTests
         Assert.Equal((false, true), (_fixture.Disk.FileExists(PathOf(WrittenEnd.FileName)), _fixture.Disk.FileExists(OutsidePath)));
     }
 
+    [Theory]
+    [InlineData("first write")]
+    [InlineData("truncation")]
+    [InlineData("reset")]
+    public void No_interrupted_change_loses_the_commit_offset_or_claims_a_loss(string change)
+    {
+        var options = new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath };
+        var (batches, committed) = change == "first write" ? (0, 0) : (3, 1);
+        var isComplete = false;
+        for (var changes = 0; !isComplete; changes++)
+        {
+            _fixture.Disk = new();
+            var log = Open(options);
+            for (var i = 0; i < batches; i++)
+            {
+                if (i > committed) log.Offsets.Committed(At(committed));
+                log.Append(Hundred(i), Epoch(1));
+            }
+
+            _fixture.Disk.FailAfter(changes);
+            isComplete = Xunit.Record.Exception(change switch
+            {
+                "first write" => new Action(() => log.Append(Hundred(0), Epoch(1))),
+                "truncation" => () => log.TruncateTo(At(2)),
+                _ => () => log.StartOver(At(100), Epoch(2)),
+            }) is not LogIOException;
+            _fixture.Crash();
+
+            using var reopened = Open(options);
+
+            var (report, hasRecords) = (reopened.Recovery, reopened.Offsets.End > reopened.Offsets.Start);
+            Assert.False(report.HasLostWrites || report.LostEnd is not null, $"a loss after {changes} changes");
+            if (hasRecords) Assert.Equal((changes, false, At(committed)), (changes, report.HasUntrackedCommit, report.Committed));
+        }
+    }
+
+    [Fact]
+    public void A_power_failure_after_a_truncation_brings_back_neither_the_end_nor_the_commit_offset()
+    {
+        var options = new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath };
+        var first = Open(options);
+        for (var i = 0; i < 3; i++) first.Append(Hundred(i), Epoch(1));
+        first.Offsets.Committed(At(3));
+        first.Flush();
+        _fixture.Crash();
+        _fixture.Disk = _fixture.Disk.Copy();
+        Open(options).TruncateTo(At(1));
+        _fixture.Crash(CrashKind.LoseUnflushed);
+
+        using var rebooted = Open(options with { HasKeptPower = false });
+
+        Assert.Equal((At(1), At(1), false), (rebooted.Offsets.End, rebooted.Recovery.Committed, rebooted.Recovery.MayLackTail));
+    }
+
     /// <summary>Three batches, of which two are committed.</summary>
     private PartitionLog WrittenBeforeItHasAPath()
     {
