@@ -46,7 +46,7 @@ public sealed partial class NodeLogLines : LogLines
         | ^Failed\ to\ bind | ^Remoting\ error:\ \[Startup\ failed | ^Disassociated | irrecoverably\ failed | has\ quarantined\ this\ system
         | Marking\ node\(s\)\ as\ UNREACHABLE | ^Detected\ unreachable | ^Couldn't\ join\ seed\ nodes | ^heartbeat\ interval\ is\ growing
         | ^Received\ gossip\ where\ this\ member\ has\ been\ downed
-        | ^No\ response\ from\ remote\..*state\ was\ Open\)    # a silent connection is replaced
+        | ^No\ response\ from\ remote\b    # a connection that is silent, before or after its handshake, is replaced
         | ^Unable\ to\ (ADD|REMOVE)\ channel | ^Half-close\ failed
         """,
         RegexOptions.Singleline | RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]

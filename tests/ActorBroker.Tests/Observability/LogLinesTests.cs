@@ -51,6 +51,10 @@ public sealed class LogLinesTests
             + "TcpTransport.AssociateInternal(Address remoteAddress)]", false)]
     [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: One or more errors occurred. (Failed to write)", false)]
     [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: The remote certificate was rejected", true)]
+    [InlineData("No response from remote. Handshake timed out or transport failure detector triggered. (internal state was Open)", false)]
+    [InlineData("No response from remote for outbound association. Associate timed out after [15000 ms].", false)]
+    [InlineData("No response from remote for outbound association. Handshake timed out after [15000 ms].", false)]
+    [InlineData("No response from remote for inbound association. Handshake timed out after [15000 ms].", false)]
     [InlineData("Scheduled sending of heartbeat was delayed", true)]
     public void Akka_warnings_are_shown_except_for_unreachable_nodes(string text, bool isShown) =>
         Assert.Equal(isShown, IsShown(new Warning("remoting (akka://ActorBroker)", typeof(Akka.Cluster.Cluster), text)));
