@@ -294,6 +294,13 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             }
         }
 
+        // Before clients are served, or their first audit entries would reach only the files.
+        if (_audit is not null)
+        {
+            var internalGateway = InternalGateway();
+            _audit.Tell(new SetAuditWriter(record => internalGateway.Tell(new InternalProduce(record), _audit)));
+        }
+
         Timers.StartSingleTimer(new LeaderWaitExpired(), new LeaderWaitExpired(), LeadersTimeout);
         _kafka.Tell(new ServeClients());
         _services.Scrubber.Tell(new ResumeScrubbing());
@@ -304,12 +311,6 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             var ends = new RemoteEndOffsets();
             var gatewayActor = Context.ActorOf(Props.Create(() => new GatewayActor(services, gateway, false)), "door");
             remote = (ends, Context.ActorOf(Props.Create(() => new RemoteEndOffsetsActor(ends, gatewayActor)), "remote-ends"));
-        }
-
-        if (_audit is not null)
-        {
-            var internalGateway = InternalGateway();
-            _audit.Tell(new SetAuditWriter(record => internalGateway.Tell(new InternalProduce(record), _audit)));
         }
 
         if (_services.Storage.Bucket.IsShared || _services.Storage.Files.FolderExists(_services.Storage.Bucket.Options.Url))
