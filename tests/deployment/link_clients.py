@@ -1,4 +1,5 @@
 """The light librdkafka load of broken_links.py: it measures its longest gaps, and checks in the end that nothing was lost."""
+import collections
 import itertools
 import threading
 import time
@@ -59,8 +60,10 @@ class Load:
         for thread in self.threads:
             thread.join()
         for topic, acknowledged in self.acknowledged.items():
-            if sorted(stored := self._read(topic)) != sorted(acknowledged):
-                self.errors.append(f"{topic} has {len(stored)} records, which differ from the {len(acknowledged)} acknowledged ones")
+            stored, expected = collections.Counter(self._read(topic)), collections.Counter(acknowledged)
+            if stored != expected:
+                self.errors.append(f"{topic} has lost {(expected - stored).total()} of {len(acknowledged)} acknowledged records, "
+                                   f"and has {(stored - expected).total()} that are duplicates or unacknowledged")
         return self.errors
 
     def _guard(self, job, *arguments):
