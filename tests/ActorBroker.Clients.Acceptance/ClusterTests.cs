@@ -5,7 +5,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Clients of a three-node cluster during a rolling restart.</summary>
+/// <summary>Clients of a three-node cluster whose nodes restart or fail.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ClusterTests
 {
@@ -84,7 +84,43 @@ public sealed class ClusterTests
         Assert.All(received.Values, all => RoundTrip.IsComplete(sent, all));
     }
 
-    private static List<KafkaRecord> Records(string topic) =>
-        [.. Enumerable.Range(0, Count).Select(
-            i => KafkaRecord.ToSend(topic, i % Partitions, Encoding.UTF8.GetBytes($"key {i}"), Encoding.UTF8.GetBytes($"value {i}")))];
+    /// <summary>The producers know the new leaders before their requests to the old one fail. librdkafka's threads then race, and a later
+    /// batch may overtake the retry. Many producers and partitions make that likely.</summary>
+    [SkippableFact]
+    public async Task Idempotent_producers_survive_a_leader_that_freezes_and_then_dies()
+    {
+        const int ManyPartitions = 30;
+        var client = await ClientDrivers.RequireAsync("confluent-kafka");
+        await using var cluster = await ThreeNodes.StartAsync();
+        var death = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var options = new ProduceOptions(IsIdempotent: true, RecordsPerSecond: 150)
+        {
+            LastFault = death.Task,
+            Settings = ["linger.ms=0", "topic.metadata.refresh.interval.ms=1000"],
+        };
+        var loads = Enumerable.Range(0, 8).Select(i => (Sent: Records($"frozen-{i}", 2_000, ManyPartitions), Acks: new AckLog())).ToList();
+        foreach (var (sent, _) in loads) await cluster[0].CreateTopicAsync(sent[0].Topic, ManyPartitions);
+        var producing = Task.WhenAll(loads.Select(load => client.ProduceAsync(cluster.Brokers, load.Sent, options, load.Acks)));
+        await AllReachAsync(150);
+
+        // At the producers' pace, this is after the failover and a metadata refresh, and before their requests time out.
+        await cluster[1].FreezeAsync();
+        await AllReachAsync(850);
+        await cluster[1].KillAsync();
+        death.SetResult();
+
+        await producing;
+        foreach (var (sent, acks) in loads)
+        {
+            // If the overtaken batch was written, the client infers that from the later one's success, and reports it without offsets.
+            Assert.Equal(sent.Count, acks.Count);
+            RoundTrip.IsCompleteAllowingGaps(sent, await client.ConsumeAsync(cluster[0].Broker, [sent[0].Topic]));
+        }
+
+        Task AllReachAsync(int count) => Task.WhenAll(loads.Select(load => load.Acks.ReachesAsync(count))).WaitAsync(TimeLimit);
+    }
+
+    private static List<KafkaRecord> Records(string topic, int count = Count, int partitions = Partitions) =>
+        [.. Enumerable.Range(0, count).Select(
+            i => KafkaRecord.ToSend(topic, i % partitions, Encoding.UTF8.GetBytes($"key {i}"), Encoding.UTF8.GetBytes($"value {i}")))];
 }

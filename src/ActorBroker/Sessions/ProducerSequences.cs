@@ -57,7 +57,8 @@ internal sealed class ProducerSequences
     /// <summary>Records the outcome of a batch, and returns the error code for its producer.</summary>
     /// <remarks>A batch in flight behind one that failed with a retriable error is out of order through no fault of the producer. It gets
     /// a retriable error too.</remarks>
-    public ErrorCode End(in SentBatch batch, ErrorCode error)
+    /// <param name="mayOvertakeRetries">The earlier batch may have failed on another connection, unseen by this one.</param>
+    public ErrorCode End(in SentBatch batch, ErrorCode error, bool mayOvertakeRetries = false)
     {
         ref var progress = ref CollectionsMarshal.GetValueRefOrNullRef(_partitions, batch.Partition);
         if (Unsafe.IsNullRef(ref progress) || !progress.IsSameProducer(batch))
@@ -74,6 +75,13 @@ internal sealed class ProducerSequences
             return ClientWorkarounds.BehindRetriableError;
         }
 
+        if (error == ErrorCode.OutOfOrderSequenceNumber && mayOvertakeRetries && progress.Overtaking < InFlightMax)
+        {
+            progress = progress with { Overtaking = progress.Overtaking + 1 };
+            return ClientWorkarounds.BehindRetriableError;
+        }
+
+        if (error == ErrorCode.None) progress = progress with { Overtaking = 0 };
         if (error != ErrorCode.None && error.IsRetriable())
         {
             progress = progress with { Retriable = batch.Sequence, LaterBatchesInFlight = InFlightMax - 1 };
@@ -98,6 +106,9 @@ internal sealed class ProducerSequences
 
         /// <summary>How many more batches may have been sent before the producer saw the last retriable error.</summary>
         public int LaterBatchesInFlight { get; init; }
+
+        /// <summary>How many batches since the last written one were taken to have overtaken a retry.</summary>
+        public int Overtaking { get; init; }
 
         public bool HasReusedSequence { get; init; }
 

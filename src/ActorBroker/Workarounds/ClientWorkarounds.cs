@@ -34,6 +34,12 @@ internal static class ClientWorkarounds
 
     private static readonly TimeSpan RevocationDelayMax = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Whether the client may send later batches to a new leader before it retries those that failed at the old one: it counts
+    /// a failed batch as finished before it queues the retry. It answers OUT_OF_ORDER_SEQUENCE_NUMBER for them with a fatal error before
+    /// version 2.3, so they get <see cref="BehindRetriableError"/>.</summary>
+    /// <remarks>Client: librdkafka. Test: Batches_that_overtake_a_retry_are_retriable_and_a_lasting_gap_is_reported.</remarks>
+    public static bool MayOvertakeRetries(string software) => MayBeLibrdkafka(software);
+
     /// <summary>The client does not know KAFKA_STORAGE_ERROR, and would give up although another replica takes over. Other clients handle
     /// both errors by looking for the leader.</summary>
     /// <remarks>Client: kafka-python 2.0. Test: A_storage_error_sends_clients_to_another_replica_if_there_is_one.</remarks>

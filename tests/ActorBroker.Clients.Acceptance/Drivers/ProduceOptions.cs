@@ -15,6 +15,9 @@ internal sealed record ProduceOptions(
     /// long the earlier ones take. For the native client and the scripted ones, without transactions.</summary>
     public Task? LastFault { get; init; }
 
+    /// <summary>librdkafka's settings that replace the script's, each as name=value. Only confluent-kafka applies them.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
     /// <summary>Index of the first record that waits for <see cref="LastFault"/>; −1: none does.</summary>
     public int PauseAt(int recordCount) => LastFault is null ? -1 : recordCount / 10 * 9;
 }

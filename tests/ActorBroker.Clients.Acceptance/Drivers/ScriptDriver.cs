@@ -17,7 +17,7 @@ internal class ScriptDriver(string name, ClientProgram program, Func<Task<string
         [
             .. line[1..], "produce", $"broker={broker}", $"in={input}", $"codec={options.Codec}", $"acks={options.Acks}",
             $"idempotent={(options.IsIdempotent ? "true" : "false")}", $"rate={options.RecordsPerSecond}",
-            $"pause={options.PauseAt(records.Count)}",
+            $"pause={options.PauseAt(records.Count)}", $"settings={string.Join(',', options.Settings)}",
             $"batch={options.BatchRecordsMax}", .. options.TransactionalId is { } id ? (string[])[$"transaction={id}"] : [],
         ], acks.OnLine, environment: ClientPrograms.NodeEnvironment);
         var exiting = client.ExitAsync(TimeLimit);

@@ -95,6 +95,8 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     public Task TerminateAsync() => RunAsync("/bin/sh", ["-c", $"kill -TERM {Id}"], TimeSpan.FromSeconds(10));
 
+    public Task FreezeAsync() => RunAsync("/bin/sh", ["-c", $"kill -STOP {Id}"], TimeSpan.FromSeconds(10));
+
     public async ValueTask DisposeAsync()
     {
         if (!_process.HasExited)

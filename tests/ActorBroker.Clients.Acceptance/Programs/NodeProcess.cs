@@ -105,6 +105,9 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>kill -9.</summary>
     public Task KillAsync() => _process!.KillAsync();
 
+    /// <summary>SIGSTOP: its connections stay open, and get no responses.</summary>
+    public Task FreezeAsync() => _process!.FreezeAsync();
+
     /// <summary>SIGTERM, as a service manager stops it.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> StopAsync()

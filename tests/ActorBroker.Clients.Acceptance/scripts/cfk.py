@@ -47,7 +47,8 @@ def produce():
         'linger.ms': 20, 'batch.num.messages': int(OPTIONS.get('batch', '10000')),
         'message.max.bytes': 4 * 1024 * 1024, 'partitioner': 'murmur2_random',
         'reconnect.backoff.max.ms': 500, 'socket.timeout.ms': 10000, 'message.timeout.ms': 90000,
-        **({} if OPTIONS.get('idempotent') == 'true' else {'max.in.flight': 1})})
+        **({} if OPTIONS.get('idempotent') == 'true' else {'max.in.flight': 1}),
+        **dict(setting.split('=') for setting in OPTIONS.get('settings', '').split(',') if setting)})
     pace = records.Pace(int(OPTIONS.get('rate', '0')))
     failed = 0
 
@@ -64,7 +65,8 @@ def produce():
         if index == int(OPTIONS.get('pause', '-1')):
             producer.flush(90)
             sys.stdin.read()
-        producer.poll(pace.next())
+        time.sleep(pace.next())  # poll() would return at the first delivery report
+        producer.poll(0)
         while True:
             try:
                 producer.produce(

@@ -74,6 +74,31 @@ public sealed class ClientWorkaroundTests(PlainNode shared) : IClassFixture<Plai
         Assert.Equal(error, (ErrorCode)(await client.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode);
     }
 
+    [Theory]
+    [InlineData("confluent-kafka-python", 5)]
+    [InlineData("apache-kafka-java", 0)]
+    public async Task Batches_that_overtake_a_retry_are_retriable_and_a_lasting_gap_is_reported(string software, int retriableCount)
+    {
+        using var client = await ConnectAsync(software);
+        var topic = $"overtaken-{software}";
+        await client.CreateTopicAsync(topic);
+        Assert.Equal(ErrorCode.None, await SendAsync(0));
+
+        foreach (var missing in (int[])[1, 2])
+        {
+            for (var ahead = 1; ahead <= retriableCount; ahead++)
+            {
+                Assert.Equal(ErrorCode.NotLeaderOrFollower, await SendAsync(missing + ahead));
+            }
+
+            Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, await SendAsync(missing + 1));
+            Assert.Equal(ErrorCode.None, await SendAsync(missing));
+        }
+
+        async Task<ErrorCode> SendAsync(int sequence) =>
+            (ErrorCode)(await client.ProduceBatchAsync(topic, 0, KafkaRequests.IdempotentBatch(7, sequence, "v"))).ErrorCode;
+    }
+
     private async Task<KafkaClient> ConnectAsync(string software)
     {
         var client = await KafkaClient.ConnectAsync(shared.Node);

@@ -9,6 +9,7 @@ using ActorBroker.Partitions;
 using ActorBroker.Partitions.Keys;
 using ActorBroker.Topics;
 using ActorBroker.Validation;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -129,7 +130,9 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             else if (reply is AppendRefused refused)
             {
                 var message = refused.Error == AppendError.SequenceReused ? ReusedSequence(sent) : null;
-                Refuse(response, Request.Sequences.End(sent, CodeOf(refused, sent)), sent.Partition.ToString(), message);
+                var mayOvertakeRetries = ClientWorkarounds.MayOvertakeRetries(Request.ClientSoftware);
+                var error = Request.Sequences.End(sent, CodeOf(refused, sent), mayOvertakeRetries);
+                Refuse(response, error, sent.Partition.ToString(), message);
                 response.LogStartOffset = refused.LogStart.Value;
             }
             else if (reply is BatchRejected rejected)
