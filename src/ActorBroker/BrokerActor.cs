@@ -294,7 +294,6 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             }
         }
 
-        // Before clients are served, or their first audit entries would reach only the files.
         if (_audit is not null)
         {
             var internalGateway = InternalGateway();

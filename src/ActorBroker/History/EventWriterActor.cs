@@ -21,34 +21,31 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
     /// <summary>The limit per group or transactional ID. It keeps one constantly rebalancing group from using the whole limit.</summary>
     public const int PerSubjectPerMinuteMax = 300;
 
-    private const int UnwrittenBytesMax = 4 * ByteSizes.MiB;
     private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan RefusedPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     private readonly EventRecorder _recorder;
-    private readonly Action<Produce, IActorRef> _write;
     private readonly LogRateLimiter _coordinatorLimiter;
     private readonly LogRateLimiter _clusterLimiter;
     private readonly List<WriteEvent> _gathered = [];
-    private readonly Queue<Produce> _unwritten = [];
+    private readonly Outbox _outbox;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private int _unwrittenBytes;
     private long _sequence;
 
     /// <param name="write">Produces a record. The actor receives <see cref="Produced"/> or <see cref="ProduceFailed"/>, or nothing if the
     /// request is lost.</param>
     public EventWriterActor(EventRecorder recorder, Action<Produce, IActorRef> write)
     {
-        (_recorder, _write) = (recorder, write);
+        _recorder = recorder;
+        _outbox = new Outbox(this, record => write(record, Self), inFlightMax: 1, ResponseTimeout);
         _coordinatorLimiter = new LogRateLimiter(recorder.Clock, Minute, PerMinuteMax, PerSubjectPerMinuteMax);
         _clusterLimiter = new LogRateLimiter(recorder.Clock, Minute, PerMinuteMax);
         Receive<WriteEvent>(OnEvent);
         Receive<GatherTick>(_ => OnGathered());
-        Receive<Produced>(produced => OnWritten(produced.Correlation));
+        Receive<Produced>(produced => _outbox.Remove(produced.Correlation));
         Receive<ProduceFailed>(OnFailed);
-        Receive<RetryTick>(_ => WriteFirst());
+        Receive<Outbox.RetryTick>(tick => _outbox.Send(tick.Correlation));
         Receive<GapTick>(_ => ReportDroppedEvents());
     }
 
@@ -119,62 +116,26 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
 
     private bool TryEnqueue(CausalEvent entry)
     {
-        if (_unwrittenBytes >= UnwrittenBytesMax)
+        if (_outbox.IsFull)
         {
             return false;
         }
 
         var json = (entry with { Sequence = ++_sequence }).ToJson();
-        _unwritten.Enqueue(new Produce(CausalEvent.Topic, null, json, _sequence) { Partition = 0 });
-        _unwrittenBytes += json.Length;
-        if (_unwritten.Count == 1)
-        {
-            WriteFirst();
-        }
-
+        _outbox.Add(new Produce(CausalEvent.Topic, null, json, _sequence) { Partition = 0 });
         return true;
-    }
-
-    private void WriteFirst()
-    {
-        if (_unwritten.TryPeek(out var first))
-        {
-            _write(first, Self);
-            Timers.StartSingleTimer(nameof(RetryTick), new RetryTick(), ResponseTimeout);
-        }
-    }
-
-    private bool IsFirst(long sequence) => _unwritten.TryPeek(out var first) && first.Correlation == sequence;
-
-    private void OnWritten(long sequence)
-    {
-        if (IsFirst(sequence))
-        {
-            _unwrittenBytes -= _unwritten.Dequeue().Value!.Value.Length;
-            Timers.Cancel(nameof(RetryTick));
-            WriteFirst();
-        }
     }
 
     /// <summary>Also retries non-retriable errors, since the operator may fix their cause.</summary>
     private void OnFailed(ProduceFailed failed)
     {
-        if (!IsFirst(failed.Correlation))
-        {
-            return;
-        }
-
-        if (!failed.IsRetriable)
+        if (_outbox.RetryAfter(failed.Correlation, failed.IsRetriable ? Outbox.RefusedPause : Minute) && !failed.IsRetriable)
         {
             _log.Warning("Events are not written for now: {0}", failed.Reason);
         }
-
-        Timers.StartSingleTimer(nameof(RetryTick), new RetryTick(), failed.IsRetriable ? RefusedPause : Minute);
     }
 
     private sealed record GatherTick;
-
-    private sealed record RetryTick;
 
     private sealed record GapTick;
 }

@@ -3,7 +3,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>The audit log never shares a topic with an application's records.</summary>
+/// <summary>The audit topic gets every entry, and never an application's records.</summary>
 public sealed class AuditTopicTests
 {
     private const string AuditOn = "broker.security.audit=on";
@@ -45,12 +45,33 @@ public sealed class AuditTopicTests
         await ExpectAuditLogAsync(admin, "__audit", "third-change");
     }
 
+    [Fact]
+    public async Task An_entry_made_while_the_topic_has_no_leader_reaches_it_later()
+    {
+        using var folder = new TemporaryFolder();
+        await using var node = await SecuredNode.StartAsync(folder.Path, AuditOn);
+        await using var admin = await SecuredNode.ConnectAsync(node);
+        await ExpectAuditLogAsync(admin, "__audit", "first-change");
+
+        using (await node.Faults.LoseLeaderAsync("__audit"))
+        {
+            await admin.CreateTopicAsync("during-the-election");
+        }
+
+        await ExpectEntryAsync(admin, "__audit", "during-the-election");
+    }
+
     /// <summary>A change is logged in the topic, and not even a super-user can write there.</summary>
     private static async Task ExpectAuditLogAsync(KafkaClient admin, string topic, string change)
     {
         var written = await admin.ProduceBatchAsync(topic, 0, KafkaRequests.Batch("forged"));
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, (ErrorCode)written.ErrorCode);
         await admin.CreateTopicAsync(change);
+        await ExpectEntryAsync(admin, topic, change);
+    }
+
+    private static async Task ExpectEntryAsync(KafkaClient admin, string topic, string change)
+    {
         await Eventually.TrueAsync(async () =>
         {
             var fetched = await admin.AskAsync<Kafka.Messages.FetchResponse>(KafkaRequests.Fetch(topic, 0, 0), 11);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Limits;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Messages.Door;
@@ -13,38 +14,81 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
 {
     private const int FileBytesMax = 64 * ByteSizes.MiB;
     private const int FilesMax = 10;
+    private const int InFlightMax = 1000;
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILogFiles _files;
     private readonly string _folder;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly Outbox _outbox;
     private ILogFile? _file;
     private Action<Produce>? _write;
+    private long _correlation;
 
     /// <param name="folder">A directory used only for the audit log.</param>
     /// <param name="topic">Null: files only.</param>
     public AuditActor(ILogFiles files, string folder, string? topic)
     {
         (_files, _folder) = (files, folder);
+        _outbox = new Outbox(this, Produce, InFlightMax, ResponseTimeout);
         Receive<WriteAudit>(write =>
         {
             write.From.OnWritten();
             var line = write.Entry.ToJson();
             Write([.. line, (byte)'\n'], write.Entry.Time);
-            if (topic is not null)
+            if (_outbox.IsFull)
             {
-                _write?.Invoke(new Produce(topic, null, line));
+                Warn($"too many wait for the topic {topic}, so new ones are only in {folder}");
+            }
+            else if (topic is not null)
+            {
+                _outbox.Add(new Produce(topic, null, line, ++_correlation));
             }
         });
         Receive<SetAuditWriter>(opened => _write = opened.Write);
-        Receive<Produced>(_ => { });
+        Receive<Produced>(produced => _outbox.Remove(produced.Correlation));
+        Receive<Outbox.RetryTick>(tick => _outbox.Send(tick.Correlation));
         Receive<WarningIntervalOver>(_ => { });
-        Receive<ProduceFailed>(failed => Warn($"topic {topic}: {failed.Reason}"));
+        Receive<ProduceFailed>(OnFailed);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PostStop() => Close();
+    protected override void PostStop()
+    {
+        Close();
+        if (_outbox.Count > 0)
+        {
+            _log.Warning("The audit topic may lack {0} of this node's last entries. They are in {1}", _outbox.Count, _folder);
+        }
+    }
+
+    /// <summary>A starting node cannot write to topics yet.</summary>
+    private void Produce(Produce record)
+    {
+        if (_write is null)
+        {
+            _outbox.RetryAfter(record.Correlation, Outbox.RefusedPause);
+        }
+        else
+        {
+            _write(record);
+        }
+    }
+
+    private void OnFailed(ProduceFailed failed)
+    {
+        if (failed.IsRetriable)
+        {
+            _outbox.RetryAfter(failed.Correlation, Outbox.RefusedPause);
+        }
+        else
+        {
+            _outbox.Remove(failed.Correlation);
+            Warn($"the topic rejected one, which is only in {_folder}: {failed.Reason}");
+        }
+    }
 
     private void Write(byte[] line, DateTimeOffset now)
     {
