@@ -1,3 +1,4 @@
+using ActorBroker.Cluster;
 using ActorBroker.Simulation.Workload;
 using ActorBroker.Topics;
 
@@ -8,6 +9,7 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
 {
     private readonly HashSet<Node> _lostData = [], _rolledBack = [], _replaced = [], _lagging = [], _unflushed = [];
     private readonly HashSet<Node> _lostUnflushed = [];
+    private readonly HashSet<(Node Node, string Topic)> _missedCreations = [];
     private bool _wasExceeded, _hasRestoredAllCopies, _mayHaveFewVoters;
 
     /// <summary>Whether nothing has happened that could make a request fail.</summary>
@@ -46,8 +48,10 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>The nodes whose Raft states were restored from a copy.</summary>
     public HashSet<Node> OlderJournals { get; } = [];
 
-    /// <summary>Whether every partition has a majority of replicas without a fault.</summary>
-    public bool MustBeAvailable => !IsExceeded && Faulty.Union(_lostData).Count() <= Spare;
+    /// <summary>Whether every partition has a majority of replicas without a fault. A replica that has missed its topic's creation
+    /// cannot tell that from a restored volume, so it counts only once it has caught up.</summary>
+    public bool MustBeAvailable =>
+        !IsExceeded && Faulty.Union(_lostData).Union(_missedCreations.Select(each => each.Node)).Count() <= Spare;
 
     /// <summary>Whether the lost data includes a node's metadata.</summary>
     public bool HasLostMetadata { get; set; }
@@ -97,6 +101,17 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>A volume snapshot has replaced a replica that held the last copy of a record with an older replica.</summary>
     public void OnLastCopyRestoredOver() => _hasRestoredAllCopies |= OlderJournals.Intersect(_replaced).Count() > 1;
 
+    public void OnTopicCreated(string topic)
+    {
+        if (Faulty.Count > 0) TopicsWithoutSpare.Add(topic);
+        _missedCreations.UnionWith(Faulty.Select(node => (node, topic)));
+    }
+
+    /// <summary>Stops counting the replicas that have missed a creation, and have joined the ISR since.</summary>
+    public void CreditCaughtUpReplicas(ClusterImage image) => _missedCreations.RemoveWhere(missed => !Faulty.Contains(missed.Node)
+        && image.Topic(missed.Topic)?.Partitions.Any(
+            each => each.Replicas.Contains(missed.Node.Id) && !image.IsInSync(each, missed.Node.Id)) != true);
+
     public void OnTimePassed() => _lagging.UnionWith(Faulty);
 
     /// <summary>An excess is not forgotten, because background workloads show their losses only at the end.</summary>
@@ -107,6 +122,7 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
         _lostUnflushed.Clear();
         _rolledBack.Clear();
         _lagging.Clear();
+        _missedCreations.Clear();
     }
 
     /// <summary>A link gives its copy the source's replication factor, so even a large cluster can have a topic with one replica.</summary>

@@ -110,11 +110,8 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
             Taken.Add(step);
             var (began, topicsBefore) = (_world.Now, run.Cluster.Image.Topics);
             await act(step);
-            if (run.Budget.Faulty.Count > 0)
-            {
-                run.Budget.TopicsWithoutSpare.UnionWith(run.Cluster.Image.Topics.Keys.Except(topicsBefore.Keys));
-            }
-
+            foreach (var topic in run.Cluster.Image.Topics.Keys.Except(topicsBefore.Keys)) run.Budget.OnTopicCreated(topic);
+            run.Budget.CreditCaughtUpReplicas(run.Cluster.Image);
             if (_world.Now > began && step.Verb != "stop") run.Budget.OnTimePassed();
         }
 
