@@ -243,8 +243,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<CheckTransaction>(_transactions.Forward);
         Receive<ForwardedWrite>(
             request => InternalGateway().Tell(request, request.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
-        Receive<ForwardedWriteCompleted>(
-            written => _eventWriter?.Tell(new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
+        Receive<ForwardedWriteCompleted>(written => (written.Topic == CausalEvent.Topic ? _eventWriter : _audit)?.Tell(
+            new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
         Receive<MajorityReachabilityChanged>(reach => _events?.AddOutage(reach.Lost));
         Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);

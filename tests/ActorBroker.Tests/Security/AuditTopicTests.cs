@@ -1,4 +1,5 @@
 using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Security;
@@ -61,6 +62,24 @@ public sealed class AuditTopicTests
         await ExpectEntryAsync(admin, "__audit", "during-the-election");
     }
 
+    /// <summary>More entries than may be in flight arrive only if the leader's acknowledgements reach their node.</summary>
+    [Fact]
+    public async Task A_node_that_does_not_lead_the_topic_gets_its_entries_acknowledged()
+    {
+        var options = new BrokerNodeOptions { KafkaPort = 0, AkkaPort = 0, HttpPort = -1, Config = AuditOn };
+        await using var leader = await BrokerNode.StartAsync(options);
+        await using var reader = await KafkaClient.ConnectAsync(leader);
+        await ExpectAuditLogAsync(reader, "__audit", "first-change");
+        await using var other = await BrokerNode.StartAsync(options with { NodeId = 2, Seeds = [leader.AkkaAddress] });
+        await using var client = await KafkaClient.ConnectAsync(other);
+
+        var names = Enumerable.Range(1, 1100).Select(i => $"absent-{i}");
+        var request = new DeleteTopicsRequest { TopicNames = [.. names], TimeoutMs = 30_000 };
+        await client.AskAsync<DeleteTopicsResponse>(request, 4);
+
+        await ExpectEntryAsync(reader, "__audit", "absent-1100");
+    }
+
     /// <summary>A change is logged in the topic, and not even a super-user can write there.</summary>
     private static async Task ExpectAuditLogAsync(KafkaClient admin, string topic, string change)
     {
@@ -74,7 +93,7 @@ public sealed class AuditTopicTests
     {
         await Eventually.TrueAsync(async () =>
         {
-            var fetched = await admin.AskAsync<Kafka.Messages.FetchResponse>(KafkaRequests.Fetch(topic, 0, 0), 11);
+            var fetched = await admin.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, 0, 0), 11);
             return fetched.Responses[0].Partitions[0].Records?.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(change)) >= 0;
         });
     }

@@ -15,7 +15,7 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
     private const int FileBytesMax = 64 * ByteSizes.MiB;
     private const int FilesMax = 10;
     private const int InFlightMax = 1000;
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILogFiles _files;
@@ -79,14 +79,15 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
 
     private void OnFailed(ProduceFailed failed)
     {
-        if (failed.IsRetriable)
+        // An older node forwards its entries without a correlation, and does not retry them.
+        if (failed.IsRetriable && failed.Correlation != 0)
         {
             _outbox.RetryAfter(failed.Correlation, Outbox.RefusedPause);
         }
         else
         {
             _outbox.Remove(failed.Correlation);
-            Warn($"the topic rejected one, which is only in {_folder}: {failed.Reason}");
+            Warn($"one is only in the files of the node that made it. {failed.Reason}");
         }
     }
 
