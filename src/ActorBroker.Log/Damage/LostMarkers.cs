@@ -16,8 +16,10 @@ internal static class LostMarkers
 
         foreach (var aborted in (producers.Aborted?.Find(from, end) ?? []).Where(aborted => aborted.Last < end))
         {
-            var epoch = states.GetValueOrDefault(aborted.ProducerId)?.Epoch ?? 0;
-            markers[aborted.Last] = ControlRecord.EndMarker(ControlType.Abort, aborted.ProducerId, epoch, 0, nowMs);
+            // Only the latest number is remembered, and only it is needed: it stops a late duplicate from ending the next transaction.
+            var state = states.GetValueOrDefault(aborted.ProducerId);
+            var number = state?.LastMarkerOffset == aborted.Last ? state.LastTransactionNumber : -1;
+            markers[aborted.Last] = ControlRecord.EndMarker(ControlType.Abort, aborted.ProducerId, state?.Epoch ?? 0, 0, nowMs, number);
         }
 
         return markers;

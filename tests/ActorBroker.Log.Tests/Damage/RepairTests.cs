@@ -371,6 +371,32 @@ public sealed class RepairTests
         Assert.Equal(Offset.None, rebuilt.FirstOpenTransaction);
     }
 
+    [Fact]
+    public void A_late_duplicate_of_an_abort_that_was_written_again_is_still_recognized()
+    {
+        var fixture = new LogFixture();
+        using var log = WriteTransactions(fixture);
+        var abort = ControlRecord.EndMarker(ControlType.Abort, 7, 0, 0, 1000, number: 2);
+        log.Append(NextTransaction(), Epoch(1));
+        log.Append(abort, Epoch(1));
+        var (file, position) = log.PlaceOf(At(5));
+        fixture.Damage(file, position + 70);
+
+        log.RepairFrom(source: null);
+
+        using var rebuilt = new LogFixture().Open();
+        foreach (var batch in log.Readable().Values) rebuilt.StageReplicated(batch);
+        rebuilt.WriteStaged();
+        Assert.Equal(AppendVerdict.Duplicate, rebuilt.Stage(abort, Epoch(1)).Verdict);
+
+        static byte[] NextTransaction()
+        {
+            var batch = new BatchWriter { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 2, IsTransactional = true };
+            batch.Add(1000, "key"u8, "value"u8);
+            return batch.ToArray();
+        }
+    }
+
     [Theory]
     [InlineData(0, true)]    // a data batch, but the log cannot read it to rule out an older commit marker
     [InlineData(1, false)]
