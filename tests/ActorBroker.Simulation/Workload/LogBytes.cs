@@ -11,7 +11,7 @@ internal static class LogBytes
     /// <param name="hasAcceptedLoss">Each replica has written the lost markers that it remembers again, at its own time.</param>
     public static bool AreSame(IReadOnlyCollection<byte[]> replicas, long logStart = 0, bool hasAcceptedLoss = false)
     {
-        var logs = Array.ConvertAll(FromCommonStart(replicas, logStart), log => hasAcceptedLoss ? WithoutMarkerTimes(log) : log);
+        var logs = Array.ConvertAll(FromCommonStart(replicas, logStart), log => hasAcceptedLoss ? WithRememberedMarkers(log) : log);
         return logs.All(log => log.AsSpan().SequenceEqual(logs[0]));
     }
 
@@ -97,19 +97,27 @@ internal static class LogBytes
         return false;
     }
 
-    /// <summary>A copy whose transaction markers have no timestamps and no CRC.</summary>
-    private static byte[] WithoutMarkerTimes(byte[] log)
+    /// <summary>A copy whose transaction markers are reduced to what a replica always remembers when it writes them again: the offset,
+    /// the producer and the outcome.</summary>
+    private static byte[] WithRememberedMarkers(byte[] log)
     {
-        const int CrcAt = 17, TimestampsAt = 27;
-        byte[] copy = [.. log];
-        for (var batches = new BatchSequence(log, int.MaxValue); batches.MoveNext();)
+        List<byte> copy = [];
+        var batches = new BatchSequence(log, int.MaxValue);
+        while (batches.MoveNext())
         {
-            if (batches.Current is not { IsControl: true, IsTransactional: true } marker) continue;
-            copy.AsSpan(batches.BytesRead - marker.SizeInBytes + CrcAt, sizeof(uint)).Clear();
-            copy.AsSpan(batches.BytesRead - marker.SizeInBytes + TimestampsAt, 2 * sizeof(long)).Clear();
+            var batch = batches.Current;
+            copy.AddRange(batch is { IsControl: true, IsTransactional: true }
+                ? System.Text.Encoding.UTF8.GetBytes($"{batch.BaseOffset} {batch.ProducerId} {OutcomeOf(batch)}")
+                : log.AsSpan(batches.BytesRead - batch.SizeInBytes, batch.SizeInBytes));
         }
 
-        return copy;
+        return [.. copy, .. log.AsSpan(batches.BytesRead)];
+    }
+
+    private static ControlType? OutcomeOf(BatchView marker)
+    {
+        using var records = new RecordReader(marker);
+        return records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type) ? type : null;
     }
 
     private static bool BeginsAtOrBefore(ReadOnlySpan<byte> batches, long offset) =>
