@@ -63,6 +63,12 @@ internal sealed class TopicModel
         var changed = _settings.ConvertAll(before => changes.UnionBy(before, each => each.Key).ToDictionary());
         _settings = isCertain ? changed : [.. _settings, .. changed];
         WasCompacted |= _settings.Exists(Compacts);
+        if (MayHave("message.timestamp.type", "LogAppendTime"))
+        {
+            // A record without a response may still be on its way.
+            foreach (var record in Sent.Where(each => each.Offset is null)) record.Timestamp = null;
+        }
+
         HasAllVersions &= Has("key.index", "true");
         AllowDeletion(record => MayExpire(record) || (wasTiered && MayHave("remote.storage.enable", "false")));
     }
