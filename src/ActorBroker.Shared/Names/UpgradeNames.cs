@@ -6,6 +6,7 @@ internal static class UpgradeNames
 {
     public const string ClusterVersion = "cluster.metadata.version";
     public const string RollbackRelease = "cluster.rollback.release";
+    public const string OldestRelease = "cluster.oldest.release";
     public const string WaitingFeatures = "cluster.waiting.features";
     public const string NodeRelease = "node.release";
     public const string NodeVersion = "node.metadata.version";

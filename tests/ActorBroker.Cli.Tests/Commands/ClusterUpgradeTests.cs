@@ -27,6 +27,8 @@ public sealed class ClusterUpgradeTests : IDisposable
         Assert.Contains("is finalized", (await RunAsync(node, "cluster upgrade finalize")).Ok().Output, StringComparison.Ordinal);
 
         Assert.Equal("format=7", FormatOf(node));
+        Assert.Equal(
+            "finalized: any node can run 1.4.0 or a later release", (await RunAsync(node, "cluster upgrade status")).Ok().Lines[^1]);
         Assert.Contains("was already", (await RunAsync(node, "cluster upgrade finalize")).Ok().Output, StringComparison.Ordinal);
         Assert.DoesNotContain("upgrade-pending", (await RunAsync(node, "doctor --json")).Output, StringComparison.Ordinal);
     }
@@ -38,7 +40,9 @@ public sealed class ClusterUpgradeTests : IDisposable
     {
         await using var node = await StartAsync(isUpgraded, isUpgraded ? [] : [Hold]);
 
-        Assert.True((await RunAsync(node, "cluster upgrade status --json")).Json.Single().GetProperty("finalized").GetBoolean());
+        var status = (await RunAsync(node, "cluster upgrade status --json")).Json.Single();
+        Assert.True(status.GetProperty("finalized").GetBoolean());
+        Assert.Equal("1.4.0", status.GetProperty("oldestRelease").GetString());
         Assert.Equal("format=7", FormatOf(node));
     }
 

@@ -7,25 +7,52 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Three node programs go from the real 1.3.0 to this version, back, and forward again, and the upgrade is finalized.</summary>
+/// <summary>Three node programs go from a real earlier release to this version, back, and forward again, and the upgrade is
+/// finalized.</summary>
 [Trait(Tier.Name, Tier.Integration)]
-[Trait(Tier.Name, Tier.Gate)]
 public sealed class RollbackSpec(ITestOutputHelper output)
 {
     private static readonly string Current = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll");
 
-    private static string Previous => Environment.GetEnvironmentVariable(RollingUpgradeSpec.EarlierNode)?.Split(Path.PathSeparator)
-        .FirstOrDefault(path => path.Contains("8ebbf0d1", StringComparison.Ordinal))
-        ?? throw new MultiNodeException("there is no node of 1.3.0: run .ci/upgrade, which builds one");
+    /// <summary>That release has this version's formats, so there is nothing to finalize.</summary>
+    [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
+    public Task Nodes_return_to_1_4_0_with_all_data_at_any_time() => RunAsync("89f73f31", async upgrade =>
+    {
+        var cluster = upgrade.Cluster;
+        await upgrade.ReplaceAsync(1, Current, isKilled: false);
+        Assert.Matches("upgrade to (?!1\\.4\\.0).* was already finalized", await RunToolAsync(cluster[2], "cluster upgrade finalize"));
+        Assert.Matches(@"(?s)2 +1\.4\.0.*any node can run 1\.4\.0 or", await RunToolAsync(cluster[2], "cluster upgrade status"));
+        await upgrade.CompleteAndRollBackAsync();
+        Assert.Matches(@"(?s)1 +1\.4\.0.*any node can run 1\.4\.0 or", await RunToolAsync(cluster[2], "cluster upgrade status"));
+        await upgrade.RepeatAndFinalizeAsync();
+    });
 
     [Fact]
-    public Task Nodes_return_to_the_previous_release_with_all_data_until_the_finalization() => Cluster.RunAsync(3, output, async cluster =>
+    public Task Nodes_return_to_1_3_0_with_all_data_until_the_finalization() => RunAsync("8ebbf0d1", async upgrade =>
     {
+        var cluster = upgrade.Cluster;
+        await upgrade.ReplaceAsync(1, Current, isKilled: false);
+        Assert.Matches("node 2 runs an older.*node 3 runs an older", await RunToolAsync(cluster[2], "cluster upgrade finalize", 1));
+        Assert.Matches(@"(?s)2 +1\.3\.0.*any node can return to 1\.3\.0", await RunToolAsync(cluster[2], "cluster upgrade status"));
+        await upgrade.CompleteAndRollBackAsync();
+        await upgrade.RepeatAndFinalizeAsync();
+        await AssertLockedOutAsync(cluster[3], upgrade.Previous);
+    });
+
+    private static string ProgramOf(string commit) =>
+        Environment.GetEnvironmentVariable(RollingUpgradeSpec.EarlierNode)?.Split(Path.PathSeparator)
+            .FirstOrDefault(path => path.Contains(commit, StringComparison.Ordinal))
+        ?? throw new MultiNodeException($"there is no node of commit {commit}: run .ci/upgrade, which builds one");
+
+    private Task RunAsync(string commit, Func<Upgrade, Task> steps) => Cluster.RunAsync(3, output, async cluster =>
+    {
+        var previous = ProgramOf(commit);
         cluster.KeepsEvents = true;
         await using var features = new FeatureLoad(cluster);
         foreach (var node in cluster.Nodes)
         {
-            (node.NodeProgram, node.Config) = (Previous, features.ConfigOf(node));
+            (node.NodeProgram, node.Config) = (previous, features.ConfigOf(node));
         }
 
         await cluster.StartAsync();
@@ -34,41 +61,7 @@ public sealed class RollbackSpec(ITestOutputHelper output)
         await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "payments");
         await features.BeginAsync();
         await using var load = await ReplicatedLoad.StartAsync(cluster, output);
-
-        await ReplaceAsync(1, Current, isKilled: false);
-        Assert.Matches("node 2 runs an older.*node 3 runs an older", await RunToolAsync(cluster[2], "cluster upgrade finalize", 1));
-        Assert.Matches(@"(?s)2 +1\.3\.0.*any node can return to 1\.3\.0", await RunToolAsync(cluster[2], "cluster upgrade status"));
-        await ReplaceAsync(2, Current, isKilled: true);
-        await ReplaceAsync(3, Current, isKilled: false, node => Task.Run(() => Directory.Delete(node.DataFolder, recursive: true)));
-        await features.AwaitMaintenanceAsync();
-
-        await ReplaceAsync(3, Previous, isKilled: true);
-        await ReplaceAsync(2, Previous, isKilled: false, FailToStartAsync);
-        await ReplaceAsync(1, Previous, isKilled: true);
-        await features.VerifyAsync();
-
-        await ReplaceAsync(1, Current, isKilled: true);
-        await ReplaceAsync(2, Current, isKilled: false);
-        await ReplaceAsync(3, Current, isKilled: false);
-        await load.RunFaultAsync("the upgrade is finalized", () => RunToolAsync(cluster[1], "cluster upgrade finalize"));
-        await features.VerifyAsync();
-        await load.VerifyAsync();
-        await AssertLockedOutAsync(cluster[3]);
-
-        async Task ReplaceAsync(int id, string program, bool isKilled, Func<ClusterNode, Task>? whileDown = null)
-        {
-            await load.RunFaultAsync(
-                $"node {id} is {(isKilled ? "killed" : "stopped")}, and becomes {(program == Current ? "new" : "old")}",
-                async () =>
-                {
-                    await (isKilled ? cluster.Kill9Async(id) : cluster.StopAsync(id));
-                    await (whileDown?.Invoke(cluster[id]) ?? Task.CompletedTask);
-                    cluster[id].NodeProgram = program;
-                    await cluster.StartAsync(id);
-                    await features.AwaitInSyncAsync();
-                });
-            await features.WriteAsync(cluster[id]);
-        }
+        await steps(new Upgrade(cluster, previous, features, load));
     });
 
     private static async Task FailToStartAsync(ClusterNode node)
@@ -79,12 +72,12 @@ public sealed class RollbackSpec(ITestOutputHelper output)
         Assert.Equal(1, await node.Process.EndAsync(Cluster.TimeLimit));
     }
 
-    private static async Task AssertLockedOutAsync(ClusterNode node)
+    private static async Task AssertLockedOutAsync(ClusterNode node, string previous)
     {
         await node.Process.KillAsync();
         var before = Hashes();
 
-        node.NodeProgram = Previous;
+        node.NodeProgram = previous;
         node.Launch();
 
         Assert.Equal(1, await node.Process.EndAsync(Cluster.TimeLimit));
@@ -103,5 +96,46 @@ public sealed class RollbackSpec(ITestOutputHelper output)
         tool.Start();
         Assert.True(await tool.EndAsync(Cluster.TimeLimit) == exitCode, tool.Tail());
         return tool.Tail();
+    }
+
+    private sealed record Upgrade(Cluster Cluster, string Previous, FeatureLoad Features, ReplicatedLoad Load)
+    {
+        /// <summary>Node 1 is upgraded already.</summary>
+        public async Task CompleteAndRollBackAsync()
+        {
+            await ReplaceAsync(2, Current, isKilled: true);
+            await ReplaceAsync(3, Current, isKilled: false, node => Task.Run(() => Directory.Delete(node.DataFolder, recursive: true)));
+            await Features.AwaitMaintenanceAsync();
+
+            await ReplaceAsync(3, Previous, isKilled: true);
+            await ReplaceAsync(2, Previous, isKilled: false, FailToStartAsync);
+            await ReplaceAsync(1, Previous, isKilled: true);
+            await Features.VerifyAsync();
+        }
+
+        public async Task RepeatAndFinalizeAsync()
+        {
+            await ReplaceAsync(1, Current, isKilled: true);
+            await ReplaceAsync(2, Current, isKilled: false);
+            await ReplaceAsync(3, Current, isKilled: false);
+            await Load.RunFaultAsync("the upgrade is finalized", () => RunToolAsync(Cluster[1], "cluster upgrade finalize"));
+            await Features.VerifyAsync();
+            await Load.VerifyAsync();
+        }
+
+        public async Task ReplaceAsync(int id, string program, bool isKilled, Func<ClusterNode, Task>? whileDown = null)
+        {
+            await Load.RunFaultAsync(
+                $"node {id} is {(isKilled ? "killed" : "stopped")}, and becomes {(program == Current ? "new" : "old")}",
+                async () =>
+                {
+                    await (isKilled ? Cluster.Kill9Async(id) : Cluster.StopAsync(id));
+                    await (whileDown?.Invoke(Cluster[id]) ?? Task.CompletedTask);
+                    Cluster[id].NodeProgram = program;
+                    await Cluster.StartAsync(id);
+                    await Features.AwaitInSyncAsync();
+                });
+            await Features.WriteAsync(Cluster[id]);
+        }
     }
 }

@@ -12,7 +12,7 @@ internal static class ClusterUpgradeCommand
     {
         new Command("status", "Show each node's release, whether a rollback is possible, and the features that wait.")
             .WithAction(io, async context => Print(context, await ReadAsync(context))),
-        new Command("finalize", "Turn on the new release's features. Afterwards no node can return to an earlier release.")
+        new Command("finalize", "Turn on the new release's features. Afterwards no node can return to a release without them.")
             .WithAction(io, FinalizeAsync),
     };
 
@@ -26,7 +26,8 @@ internal static class ClusterUpgradeCommand
         var (newest, wasPending) = (status.Newest, status.RollbackRelease is not null);
         await context.Admin.FinalizeUpgradeAsync(newest.Id, newest.Version ?? status.ClusterVersion, context.Cancellation);
         context.Report(
-            $"the upgrade to {newest.Release} {(wasPending ? "is" : "was already")} finalized: no node can return to an earlier release",
+            $"the upgrade to {newest.Release} {(wasPending ? "is" : "was already")} finalized: "
+                + "`actorbroker cluster upgrade status` shows the oldest release that a node can run now",
             new() { ["release"] = newest.Release, ["metadataVersion"] = newest.Version, ["changed"] = wasPending });
     }
 
@@ -49,7 +50,7 @@ internal static class ClusterUpgradeCommand
         context.Output.WriteLine($"\nmetadata version: {status.ClusterVersion}");
         if (status.RollbackRelease is not { } previous)
         {
-            context.Output.WriteLine("finalized: no node can return to an earlier release");
+            context.Output.WriteLine($"finalized: any node can run {status.OldestRelease} or a later release");
             return;
         }
 
@@ -70,6 +71,7 @@ internal static class ClusterUpgradeCommand
         ["finalized"] = status.RollbackRelease is null,
         ["metadataVersion"] = status.ClusterVersion,
         ["rollbackRelease"] = status.RollbackRelease,
+        ["oldestRelease"] = status.OldestRelease,
         ["waitingFeatures"] = status.WaitingFeatures.ToJson(name => name),
         ["nodes"] = status.Nodes.ToJson(node => new JsonObject
         {

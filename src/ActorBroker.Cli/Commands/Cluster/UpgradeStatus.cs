@@ -13,8 +13,9 @@ internal sealed record NodeRelease(NodeId Id, string? Release, int? Version, str
 /// <summary>The state of an upgrade, from the broker configs of every node.</summary>
 /// <param name="Newest">A node with the newest release.</param>
 /// <param name="RollbackRelease">Null once the upgrade is finalized.</param>
+/// <param name="OldestRelease">The oldest release to which nodes can return, also after finalization.</param>
 internal sealed record UpgradeStatus(
-    NodeRelease[] Nodes, NodeRelease Newest, int ClusterVersion, string? RollbackRelease, string[] WaitingFeatures)
+    NodeRelease[] Nodes, NodeRelease Newest, int ClusterVersion, string? RollbackRelease, string? OldestRelease, string[] WaitingFeatures)
 {
     /// <returns>Null if no node that responds runs 1.4.0 or later.</returns>
     public static async Task<UpgradeStatus?> ReadAsync(BrokerAdmin admin, CancellationToken ct)
@@ -22,14 +23,18 @@ internal sealed record UpgradeStatus(
         var cluster = await admin.DescribeClusterAsync(ct: ct);
         var names = cluster.Nodes.ToDictionary(node => $"{node.Id}", node => node.Id);
         var reports = await Task.WhenAll(cluster.Nodes.Select(ReadReportAsync));
-        var newest = reports.MaxBy(report => (report.Number(UpgradeNames.NodeVersion), report.Number(UpgradeNames.ClusterVersion)));
+        var newest = reports.MaxBy(
+            report => (report.Number(UpgradeNames.NodeVersion), report.Number(UpgradeNames.ClusterVersion), report.Release));
         if (newest?.Number(UpgradeNames.ClusterVersion) is not { } clusterVersion)
         {
             return null;
         }
 
+        // Release 1.4.0 does not report the oldest release. Once it is finalized, that is 1.4.0 itself.
+        var rollbackRelease = newest.Text(UpgradeNames.RollbackRelease);
+        var oldestRelease = newest.Text(UpgradeNames.OldestRelease) ?? rollbackRelease ?? newest.Text(UpgradeNames.NodeRelease);
         return new(
-            [.. reports.Select(ReleaseOf)], ReleaseOf(newest), clusterVersion, newest.Text(UpgradeNames.RollbackRelease),
+            [.. reports.Select(ReleaseOf)], ReleaseOf(newest), clusterVersion, rollbackRelease, oldestRelease,
             newest.List(UpgradeNames.WaitingFeatures));
 
         // Nodes before 1.4.0 do not report their own release, but their peers know it.
@@ -57,6 +62,8 @@ internal sealed record UpgradeStatus(
 
     private sealed record Report(NodeId Node, IReadOnlyDictionary<NodeId, IReadOnlyList<ConfigEntry>>? Configs, string? Problem = null)
     {
+        public Version? Release => Version.TryParse(Text(UpgradeNames.NodeRelease)?.Split('-')[0], out var release) ? release : null;
+
         public string? Text(string name) =>
             Configs?.GetValueOrDefault(Node)?.FirstOrDefault(config => config.Name == name)?.Value is { Length: > 0 } value ? value : null;
 

@@ -34,6 +34,7 @@ internal static class UpgradeConfigs
             StaticNodeConfigs.Int(UpgradeNames.ClusterVersion, image.ClusterVersion, "The metadata version that decides what is written."),
             Text(UpgradeNames.RollbackRelease, oldest == BrokerRelease.Current ? [] : [oldest.Name],
                 "The release to which nodes can return; empty once the upgrade is finalized."),
+            Text(UpgradeNames.OldestRelease, [oldest.Name], "The oldest release to which nodes can return, also after finalization."),
             Text(UpgradeNames.WaitingFeatures, ClusterFeature.All.Where(each => !image.Supports(each)).Select(each => each.Name),
                 "The features that begin when the upgrade is finalized."),
             Text(UpgradeNames.NewSettings, unknown.Intersect(self.Settings.NewSettings),
