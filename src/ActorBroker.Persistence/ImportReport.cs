@@ -24,7 +24,7 @@ public sealed class ImportReport
     /// <summary>For up to 100 of those entities, the persistence ID and the first problem.</summary>
     public IReadOnlyList<string> Problems { get; internal init; } = [];
 
-    /// <summary>Shows a read journal that returns no tags, which a comparison cannot notice.</summary>
+    /// <summary>Lets the operator check the tags against the database, because a comparison cannot notice one that is not listed.</summary>
     internal long TaggedEvents { get; init; }
 
     /// <summary>The counts, in one line.</summary>

@@ -20,6 +20,11 @@ public sealed class JournalImport(
     /// has no query for them, so take them from the database. It is enumerated once, when it is set, and may repeat listed IDs.</summary>
     public required IEnumerable<string> UnlistedIds { get; init => field = [.. value]; }
 
+    /// <summary>All tags of the source, for a read journal that returns none with an entity's events. The import then finds their events
+    /// with <c>CurrentEventsByTag</c>. An empty list declares that the source has no tags. With null, the import refuses a read journal
+    /// that may be hiding them. It is enumerated once, when it is set.</summary>
+    public IEnumerable<string>? Tags { get; init => field = value is null ? null : [.. value]; }
+
     /// <summary>Selects the persistence IDs to import.</summary>
     public Func<string, bool> Filter { get; init; } = _ => true;
 
@@ -35,7 +40,8 @@ public sealed class JournalImport(
 
     /// <summary>Copies, and then compares. Stop the application first.</summary>
     /// <returns>The report of the comparison.</returns>
-    /// <exception cref="InvalidDataException">An entity could not be copied, or differs. The message lists the problems.</exception>
+    /// <exception cref="InvalidDataException">An entity could not be copied, or differs, or <see cref="Tags"/> must be set or corrected.
+    /// The message lists the problems.</exception>
     public async Task<ImportReport> RunAsync(CancellationToken ct = default)
     {
         Checked(await CopyAsync(ct).ConfigureAwait(false));
@@ -48,23 +54,25 @@ public sealed class JournalImport(
     }
 
     /// <summary>Copies what the broker lacks. The application may be running on the source.</summary>
+    /// <exception cref="InvalidDataException"><see cref="Tags"/> must be set or corrected, or a query across entities failed.</exception>
     public async Task<ImportReport> CopyAsync(CancellationToken ct = default)
     {
-        var (source, log, snapshots, pass) = await BeginAsync("Copied", ct).ConfigureAwait(false);
+        var (source, tags, log, snapshots, pass) = await BeginAsync("Copied", ct).ConfigureAwait(false);
         var isOrdered = source.HasOrder && (await log.Events.OpenAsync().ConfigureAwait(false)).Partitions == 1;
         if (isOrdered)
         {
-            await new OrderedCopy(source, log, pass).RunAsync(Filter, ct).ConfigureAwait(false);
+            await new OrderedCopy(source, tags, log, pass).RunAsync(Filter, ct).ConfigureAwait(false);
         }
 
-        return await pass.RunAsync(new EntityCopy(source, log, snapshots, pass, isOrdered).RunAsync, ct).ConfigureAwait(false);
+        return await pass.RunAsync(new EntityCopy(source, tags, log, snapshots, pass, isOrdered).RunAsync, ct).ConfigureAwait(false);
     }
 
     /// <summary>Reads every event and snapshot from both sides, and reports the entities that differ.</summary>
+    /// <exception cref="InvalidDataException"><see cref="Tags"/> must be set or corrected, or a query by tag failed.</exception>
     public async Task<ImportReport> CompareAsync(CancellationToken ct = default)
     {
-        var (source, log, snapshots, pass) = await BeginAsync("Compared", ct).ConfigureAwait(false);
-        return await pass.RunAsync(new EntityComparison(source, log, snapshots, pass).RunAsync, ct).ConfigureAwait(false);
+        var (source, tags, log, snapshots, pass) = await BeginAsync("Compared", ct).ConfigureAwait(false);
+        return await pass.RunAsync(new EntityComparison(source, tags, log, snapshots, pass).RunAsync, ct).ConfigureAwait(false);
     }
 
     /// <summary>The offset after the events that the broker has now. Before the switch, that is where a projection continues which has
@@ -76,7 +84,7 @@ public sealed class JournalImport(
         return TopicOffset.Of(await topic.EndsAsync(ct).ConfigureAwait(false));
     }
 
-    private async Task<(SourceJournal, EventLog, SnapshotLog, ImportPass)> BeginAsync(string verb, CancellationToken ct)
+    private async Task<(SourceJournal, SourceTags, EventLog, SnapshotLog, ImportPass)> BeginAsync(string verb, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(readJournal);
         ArgumentNullException.ThrowIfNull(journalId);
@@ -92,7 +100,8 @@ public sealed class JournalImport(
             .ToHashSetAsync(StringComparer.Ordinal, ct).ConfigureAwait(false);
         ids.UnionWith(await source.IdsAsync(ct).ConfigureAwait(false));
         ids.UnionWith(UnlistedIds);
-        return (source, log, snapshots, new ImportPass(verb, [.. ids.Where(Filter)], Parallelism, Progress));
+        var pass = new ImportPass(verb, [.. ids.Where(Filter)], Parallelism, Progress);
+        return (source, await SourceTags.ReadAsync(source, Tags, pass, ct).ConfigureAwait(false), log, snapshots, pass);
     }
 
     private Config SettingsOf(string kind, string? sourceId)

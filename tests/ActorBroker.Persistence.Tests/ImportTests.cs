@@ -45,6 +45,26 @@ public sealed class ImportTests(BrokerFixture broker)
     }
 
     [Fact]
+    public async Task An_ordered_import_says_that_it_needs_the_serializers_of_excluded_events()
+    {
+        const string OnePartition = "akka.persistence.journal.actorbroker.partitions = 1";
+        await using var old = await broker.StartAsync(more: akka => akka.WithJsonEvents(typeof(ShardStarted)));
+        await old.WriteAsync("excluded", new ShardStarted(7));
+        await old.WriteAsync("a", "1");
+        await using var ordered = await StartAsync(old, OnePartition);
+        await using var unordered = await StartAsync(old);
+        await using var withSerializer = await broker.StartAsync(
+            ordered.Name, OnePartition,
+            more: akka => akka.WithAdditionalActorBrokerPersistence("old", old.Name).WithJsonEvents(typeof(ShardStarted)));
+
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => ImportOf(ordered).RunAsync());
+
+        Assert.Matches("(?s)ShardStarted.*Filter excludes.*serializers.*several partitions", failure.Message);
+        Assert.Equal(1, (await ImportOf(withSerializer).RunAsync()).Events);
+        Assert.Equal(1, (await ImportOf(unordered).RunAsync()).Events);
+    }
+
+    [Fact]
     public async Task An_import_after_the_switch_leaves_what_the_application_has_written()
     {
         await using var old = await broker.StartAsync();
@@ -132,4 +152,6 @@ public sealed class ImportTests(BrokerFixture broker)
 
     private Task<Application> StartAsync(Application old, string settings = "") =>
         broker.StartAsync(settings: settings, more: akka => akka.WithAdditionalActorBrokerPersistence("old", old.Name));
+
+    private sealed record ShardStarted(int Shard);
 }

@@ -1,8 +1,12 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 using ActorBroker.Benchmarks.Persistence;
 using ActorBroker.Client;
+using Akka.Hosting;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
+using Akka.Persistence.Sql;
 
 namespace ActorBroker.Persistence.Tests;
 
@@ -124,6 +128,50 @@ public sealed class SqlImportTests(BrokerFixture broker)
                 "i: Its highest sequence number is 0 in the source, and 1 in the broker.",
             ],
             (await ImportOf(app, postgres).CompareAsync()).Problems);
+    }
+
+    [SkippableTheory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Tags_come_from_the_queries_by_tag_if_the_other_queries_return_none(int partitions)
+    {
+        await using var postgres = await StartPostgresAsync();
+        await using var app = await StartAsync(postgres, partitions);
+        await app.WithPlugins("sql").WriteAsync("a", new Tagged("1", ["red", "green"]), "2", new Tagged("3", ["red"]));
+        var source = new ReadJournalWithoutTags(SqlPlugins.QueriesOf(app.System));
+
+        await new JournalImport(app.System, source, SqlPlugins.Journal, null) { UnlistedIds = [], Tags = ["red", "green"] }.RunAsync();
+
+        Assert.Equal(["1", "3"], await app.EventsAsync(app.Queries.CurrentEventsByTag("red", Offset.NoOffset())));
+        Assert.Empty((await ImportOf(app, postgres).CompareAsync()).Problems);
+    }
+
+    [SkippableFact]
+    public async Task The_guides_configuration_imports_and_erases_what_the_source_deletes_between_runs()
+    {
+        await using var postgres = await StartPostgresAsync();
+        await using var old = await StartAsync(postgres);
+        var entity = await old.WithPlugins("sql").WriteAsync("a", "secret", "kept");
+        await entity.SaveAsync("secret");
+        var settings = Regex.Replace(GuideConfiguration(), "Host=[^\"]*", postgres.Address);
+        await using var app = await broker.StartAsync(
+            settings: settings, more: akka => akka.AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
+        await ImportOf(app, postgres).RunAsync();
+
+        await entity.DeleteAsync(1);
+        await entity.DoAsync(actor => actor.DeleteSnapshot(2));
+        await ImportOf(app, postgres).RunAsync();
+
+        Assert.Equal(1, (await app.Client.Keys(app.Events).GetLatestAsync("a"u8.ToArray())).ErasedVersion);
+        Assert.NotEqual(0, (await app.Client.Keys($"{app.Name}.snapshots").GetLatestAsync("2/a"u8.ToArray())).ErasedVersion);
+        Assert.Equal(["kept"], (await app.RecoverAsync("a")).Replayed);
+    }
+
+    /// <summary>The first HOCON block of the guide.</summary>
+    private static string GuideConfiguration([CallerFilePath] string thisFile = "")
+    {
+        var guide = File.ReadAllText(Path.Combine(Path.GetDirectoryName(thisFile)!, "..", "..", "docs", "persistence-import.md"));
+        return guide.Split("```hocon")[1].Split("```")[0];
     }
 
     private static object[] Numbers(int count) => [.. Enumerable.Range(1, count).Select(number => new Paid(number))];

@@ -8,11 +8,11 @@ namespace ActorBroker.Persistence.Import;
 
 /// <summary>Reads an entity from the source, and from the broker as a recovery would. It throws at the first difference.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class EntityComparison(SourceJournal source, EventLog log, SnapshotLog snapshots, ImportPass pass)
+internal sealed class EntityComparison(SourceJournal source, SourceTags tags, EventLog log, SnapshotLog snapshots, ImportPass pass)
 {
     public async Task RunAsync(string id, CancellationToken ct)
     {
-        var entity = await SourceEntity.OpenAsync(source, id, readsAll: true, ct).ConfigureAwait(false);
+        var entity = await SourceEntity.OpenAsync(source, tags, id, readsAll: true, ct).ConfigureAwait(false);
         var highest = await log.HighestSequenceNrAsync(id, ct).ConfigureAwait(false);
         Require(
             highest == entity.HighestSequenceNr,

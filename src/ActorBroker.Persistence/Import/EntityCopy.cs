@@ -9,14 +9,14 @@ namespace ActorBroker.Persistence.Import;
 /// <summary>Brings an entity up to date with the source: its events, then its snapshots, then its deletions.</summary>
 /// <param name="isOrdered">Whether <see cref="OrderedCopy"/> copies the events.</param>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class EntityCopy(SourceJournal source, EventLog log, SnapshotLog snapshots, ImportPass pass, bool isOrdered)
+internal sealed class EntityCopy(SourceJournal source, SourceTags tags, EventLog log, SnapshotLog snapshots, ImportPass pass, bool isOrdered)
 {
     public async Task RunAsync(string id, CancellationToken ct)
     {
         var target = await EntityAppender.OpenAsync(log, id, ct).ConfigureAwait(false);
         var deletedTo = await log.DeletedToAsync(id, ct).ConfigureAwait(false);
         var listed = await ImportedSnapshotsAsync(id, ct).ConfigureAwait(false);
-        var entity = await SourceEntity.OpenAsync(source, id, readsAll: target.Version == 0, ct).ConfigureAwait(false);
+        var entity = await SourceEntity.OpenAsync(source, tags, id, readsAll: target.Version == 0, ct).ConfigureAwait(false);
         if (target.Version > entity.HighestSequenceNr || deletedTo > entity.DeletedTo)
         {
             throw EntityAppender.Diverged(
@@ -34,6 +34,11 @@ internal sealed class EntityCopy(SourceJournal source, EventLog log, SnapshotLog
 
             await InTurnAsync(target.Append(events, to: 0, ct)).ConfigureAwait(false);
             pass.AddEvents(events);
+        }
+
+        if (entity.IsAheadOfTags)
+        {
+            return;    // its snapshots and deletions may be ahead of the copied events, so they wait for the next run too
         }
 
         await InTurnAsync(target.Append([], entity.HighestSequenceNr, ct)).ConfigureAwait(false);

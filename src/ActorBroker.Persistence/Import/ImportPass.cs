@@ -14,6 +14,8 @@ internal sealed class ImportPass(string verb, string[] ids, int parallelism, Act
     private readonly ConcurrentQueue<string> _problems = new();
     private long _entities, _events, _taggedEvents, _snapshots, _problemCount, _reportedAt;
 
+    public string[] Ids => ids;
+
     public ImportReport Report => new(verb)
     {
         Entities = Volatile.Read(ref _entities),
@@ -24,6 +26,9 @@ internal sealed class ImportPass(string verb, string[] ids, int parallelism, Act
         ProblemCount = Volatile.Read(ref _problemCount),
         Problems = [.. _problems.Order(StringComparer.Ordinal)],
     };
+
+    /// <summary>Whether a failure is an outage or a cancellation, and not a problem of the data.</summary>
+    public static bool IsEndedBy(Exception failure) => failure is BrokerException or TimeoutException or OperationCanceledException;
 
     public void AddEvents(List<SourceEvent> events)
     {
@@ -47,7 +52,7 @@ internal sealed class ImportPass(string verb, string[] ids, int parallelism, Act
             {
                 await work(id, stop).ConfigureAwait(false);
             }
-            catch (Exception e) when (e is not (BrokerException or TimeoutException or OperationCanceledException))
+            catch (Exception e) when (!IsEndedBy(e))
             {
                 if (Interlocked.Increment(ref _problemCount) <= ProblemsListedMax)
                 {

@@ -6,7 +6,7 @@ namespace ActorBroker.Persistence.Import;
 
 /// <summary>Copies the events of all entities in the source's order, into a topic with one partition. Any failure ends it, because an
 /// entity that is left out could not be inserted later.</summary>
-internal sealed class OrderedCopy(SourceJournal source, EventLog log, ImportPass pass)
+internal sealed class OrderedCopy(SourceJournal source, SourceTags tags, EventLog log, ImportPass pass)
 {
     private const int PageEvents = 10_000;
     private const int RecordsInFlightMax = 1000;
@@ -15,28 +15,40 @@ internal sealed class OrderedCopy(SourceJournal source, EventLog log, ImportPass
     {
         await foreach (var page in source.InOrderAsync(PageEvents, ct).ConfigureAwait(false))
         {
-            var entities = page.Where(each => includes(each.PersistenceId)).ToLookup(each => each.PersistenceId, StringComparer.Ordinal);
-            ConcurrentDictionary<string, (EntityAppender Target, Queue<SourceEvent> Events)> missing = [];
-            await pass.ConcurrentlyAsync([.. entities.Select(each => each.Key)], ReadAsync, ct).ConfigureAwait(false);
-            List<(EntityAppender Target, SourceEvent Event)> ordered = [];
-            foreach (var envelope in page.Where(each => entities.Contains(each.PersistenceId)))
+            // To keep the order, the first event whose tags are unknown leaves all later ones to the next run.
+            EventEnvelope[] included = [.. page.Where(each => includes(each.PersistenceId))];
+            EventEnvelope[] ready = [.. included.TakeWhile(each => each.SequenceNr <= tags.KnownTo(each.PersistenceId))];
+            await CopyAsync(ready, ct).ConfigureAwait(false);
+            if (ready.Length < included.Length)
             {
-                // An entity's own order prevails over that of the query.
-                var (target, events) = missing[envelope.PersistenceId];
-                while (events.TryPeek(out var next) && next.SequenceNr <= envelope.SequenceNr)
-                {
-                    ordered.Add((target, events.Dequeue()));
-                }
+                return;
             }
+        }
+    }
 
-            await AppendAsync(ordered, ct).ConfigureAwait(false);
-            pass.AddEvents(ordered.ConvertAll(each => each.Event));
-
-            async Task ReadAsync(string id, CancellationToken stop)
+    private async Task CopyAsync(EventEnvelope[] page, CancellationToken ct)
+    {
+        var entities = page.ToLookup(each => each.PersistenceId, StringComparer.Ordinal);
+        ConcurrentDictionary<string, (EntityAppender Target, Queue<SourceEvent> Events)> missing = [];
+        await pass.ConcurrentlyAsync([.. entities.Select(each => each.Key)], ReadAsync, ct).ConfigureAwait(false);
+        List<(EntityAppender Target, SourceEvent Event)> ordered = [];
+        foreach (var envelope in page)
+        {
+            // An entity's own order prevails over that of the query.
+            var (target, events) = missing[envelope.PersistenceId];
+            while (events.TryPeek(out var next) && next.SequenceNr <= envelope.SequenceNr)
             {
-                var target = await EntityAppender.OpenAsync(log, id, stop).ConfigureAwait(false);
-                missing[id] = (target, new(await EventsAfterAsync(id, target.Version, [.. entities[id]], stop).ConfigureAwait(false)));
+                ordered.Add((target, events.Dequeue()));
             }
+        }
+
+        await AppendAsync(ordered, ct).ConfigureAwait(false);
+        pass.AddEvents(ordered.ConvertAll(each => each.Event));
+
+        async Task ReadAsync(string id, CancellationToken stop)
+        {
+            var target = await EntityAppender.OpenAsync(log, id, stop).ConfigureAwait(false);
+            missing[id] = (target, new(await EventsAfterAsync(id, target.Version, [.. entities[id]], stop).ConfigureAwait(false)));
         }
     }
 
@@ -76,6 +88,6 @@ internal sealed class OrderedCopy(SourceJournal source, EventLog log, ImportPass
             queried = await source.QueryAsync(id, version + 1, replayed[^1].SequenceNr, ct).ConfigureAwait(false);
         }
 
-        return SourceEvent.Join(replayed, queried);
+        return SourceEvent.Join(replayed, queried, tags);
     }
 }

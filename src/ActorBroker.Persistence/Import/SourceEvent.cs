@@ -11,7 +11,7 @@ internal readonly record struct SourceEvent(IPersistentRepresentation Persistent
     public long SequenceNr => Persistent.SequenceNr;
 
     /// <exception cref="InvalidDataException">The read journal lacks one of the events.</exception>
-    public static List<SourceEvent> Join(List<IPersistentRepresentation> replayed, IEnumerable<EventEnvelope> queried)
+    public static List<SourceEvent> Join(List<IPersistentRepresentation> replayed, IEnumerable<EventEnvelope> queried, SourceTags tags)
     {
         var envelopes = new Dictionary<long, EventEnvelope>(replayed.Count);
         foreach (var envelope in queried)
@@ -20,7 +20,7 @@ internal readonly record struct SourceEvent(IPersistentRepresentation Persistent
         }
 
         return replayed.ConvertAll(each => envelopes.TryGetValue(each.SequenceNr, out var envelope)
-            ? new SourceEvent(each, envelope.Tags ?? [], envelope.Timestamp == 0 ? each.Timestamp : envelope.Timestamp)
+            ? new SourceEvent(each, tags.Of(envelope), envelope.Timestamp == 0 ? each.Timestamp : envelope.Timestamp)
             : throw new InvalidDataException(
                 $"The source's journal has event {each.SequenceNr} of '{each.PersistenceId}', but its read journal lacks it. {Remedy}"));
     }

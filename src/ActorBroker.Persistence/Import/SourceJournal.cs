@@ -15,6 +15,13 @@ namespace ActorBroker.Persistence.Import;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class SourceJournal
 {
+    private const int TagPageEvents = 1000;
+    private const string SerializersRemedy =
+        "It also reads the events that Filter excludes, so add their serializers to the program, such as that of cluster sharding.";
+
+    /// <summary>The first version of Akka.Persistence.Sql whose queries return tags.</summary>
+    private static readonly Version SqlWithTags = new(1, 5, 27);
+
     /// <summary>Listing the IDs can scan a whole table.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(10);
 
@@ -44,6 +51,13 @@ internal sealed class SourceJournal
 
     public bool HasOrder => _queries is ICurrentAllEventsQuery;
 
+    public bool HasTagQuery => _queries is ICurrentEventsByTagQuery;
+
+    /// <summary>Whether an event that the read journal returns without tags is certain to have none.</summary>
+    public bool IsKnownToReturnTags => _queries is BrokerReadJournal
+        || (_queries.GetType() is { FullName: "Akka.Persistence.Sql.Query.SqlReadJournal" } sql
+            && sql.Assembly.GetName().Version >= SqlWithTags);
+
     public bool HasSnapshots => _snapshots is not null;
 
     public async Task<IReadOnlyList<string>> IdsAsync(CancellationToken ct) => _queries is ICurrentPersistenceIdsQuery ids
@@ -65,6 +79,10 @@ internal sealed class SourceJournal
         }
     }
 
+    /// <summary>Replays no event, as a persistent actor with <c>Recovery.None</c> does.</summary>
+    public async Task<long> HighestSequenceNrAsync(string persistenceId, CancellationToken ct) =>
+        (await ReplayAsync(persistenceId, from: 1, to: 0, max: 0, ct).ConfigureAwait(false)).HighestSequenceNr;
+
     public Task<List<EventEnvelope>> QueryAsync(string persistenceId, long from, long to, CancellationToken ct) =>
         AllAsync(_queries.CurrentEventsByPersistenceId(persistenceId, from, to), ct);
 
@@ -81,24 +99,61 @@ internal sealed class SourceJournal
         return response is LoadSnapshotFailed failed ? throw failed.Cause : ((LoadSnapshotResult)response).Snapshot;
     }
 
-    /// <summary>The events of all entities in the source's order. Requires <see cref="HasOrder"/>.</summary>
-    public async IAsyncEnumerable<EventEnvelope[]> InOrderAsync(int pageEvents, [EnumeratorCancellation] CancellationToken ct)
+    /// <summary>False also for an entity that cannot be read, which the pass will report.</summary>
+    public async Task<bool> ReturnsTaggedEventAsync(string persistenceId, CancellationToken ct)
     {
-        var (query, pages) = ((ICurrentAllEventsQuery)_queries).CurrentAllEvents(Offset.NoOffset())
+        var tagged = _queries.CurrentEventsByPersistenceId(persistenceId, 1, long.MaxValue).Where(each => each.Tags is [_, ..]).Take(1);
+        try
+        {
+            return await AllAsync(tagged, ct).ConfigureAwait(false) is [_];
+        }
+        catch (Exception e) when (!ImportPass.IsEndedBy(e))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The events of all entities in the source's order. Requires <see cref="HasOrder"/>.</summary>
+    public IAsyncEnumerable<EventEnvelope[]> InOrderAsync(int pageEvents, CancellationToken ct) => PagesAsync(
+        ((ICurrentAllEventsQuery)_queries).CurrentAllEvents(Offset.NoOffset()), pageEvents, "all events",
+        $"{SerializersRemedy} An import into several partitions does not use this query.", ct);
+
+    /// <summary>Requires <see cref="HasTagQuery"/>.</summary>
+    public IAsyncEnumerable<EventEnvelope[]> WithTagAsync(string tag, CancellationToken ct) => PagesAsync(
+        ((ICurrentEventsByTagQuery)_queries).CurrentEventsByTag(tag, Offset.NoOffset()), TagPageEvents, $"the tag '{tag}'",
+        SerializersRemedy, ct);
+
+    /// <summary>Runs a query across entities.</summary>
+    private async IAsyncEnumerable<EventEnvelope[]> PagesAsync(
+        Source<EventEnvelope, NotUsed> events, int pageEvents, string subject, string remedy, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var (query, pages) = events
             .ViaMaterialized(KillSwitches.Single<EventEnvelope>(), Keep.Right)
             .Grouped(pageEvents)
             .ToMaterialized(Sink.Queue<IEnumerable<EventEnvelope>>().AddAttributes(Attributes.CreateInputBuffer(1, 1)), Keep.Both)
             .Run(_materializer);
         try
         {
-            while (await WaitAsync(pages.PullAsync(), ct).ConfigureAwait(false) is { HasValue: true } page)
+            while (await NextAsync().ConfigureAwait(false) is { } page)
             {
-                yield return [.. page.Value];
+                yield return page;
             }
         }
         finally
         {
             query.Shutdown();
+        }
+
+        async Task<EventEnvelope[]?> NextAsync()
+        {
+            try
+            {
+                return await WaitAsync(pages.PullAsync(), ct).ConfigureAwait(false) is { HasValue: true } page ? [.. page.Value] : null;
+            }
+            catch (Exception e) when (!ImportPass.IsEndedBy(e))
+            {
+                throw new InvalidDataException($"The source's query for {subject} failed: {e.Message.TrimEnd('.')}. {remedy}", e);
+            }
         }
     }
 
