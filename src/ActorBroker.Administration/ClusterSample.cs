@@ -7,8 +7,8 @@ namespace ActorBroker.Administration;
 /// offsets.</summary>
 /// <param name="Metrics">The metrics of the nodes that reported them.</param>
 /// <param name="Unresponsive">The nodes that are not offline but did not respond, with the error.</param>
-/// <param name="Ends">The known end offsets: of all partitions with a leader if there are no metrics, otherwise at least of those that
-/// groups read.</param>
+/// <param name="Ends">The known end offsets: of all partitions with a leader if there are no metrics, otherwise at least of the topics
+/// that groups read.</param>
 /// <param name="CommittedOffsets">One <c>PositionFigures</c> for each group and partition.</param>
 /// <param name="Timestamp">The clock's timestamp when the metrics arrived.</param>
 internal sealed record ClusterSample(
@@ -22,16 +22,44 @@ internal sealed record ClusterSample(
 {
     private const int GroupsAtOnce = 16;
 
+    /// <summary>The known log start offsets: at least of the partitions in which a group has unread records.</summary>
+    public IReadOnlyDictionary<TopicPartition, long> Starts { get; init; } = new Dictionary<TopicPartition, long>();
+
     /// <summary>The consumer lag in records, or null if the partition's end offset is unknown.</summary>
-    public long? LagOf(PositionFigures position) =>
-        Ends.TryGetValue(position.Partition, out var end) ? Math.Max(0, end - position.Offset) : null;
+    public long? LagOf(PositionFigures position) => ProgressOf(position.Partition, position.Offset).Lag;
+
+    /// <summary>Each group's progress in the topics in which it has a commit.</summary>
+    public ILookup<(string Group, string Topic), PartitionProgress> Progress()
+    {
+        var partitionCounts = State.Topics.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length);
+        var shareGroups = Groups.Where(group => group.ProtocolType == ShareGroupAdmin.ProtocolType).Select(group => group.GroupId)
+            .ToHashSet();
+        return CommittedOffsets.GroupBy(each => each.GroupId)
+            .SelectMany(OfGroup, (group, progress) => (Group: group.Key, Progress: progress))
+            .ToLookup(each => (each.Group, each.Progress.Partition.Topic), each => each.Progress);
+
+        IEnumerable<PartitionProgress> OfGroup(IGrouping<string, PositionFigures> group)
+        {
+            var committed = group.ToDictionary(each => each.Partition, long? (each) => each.Offset);
+
+            // A share group begins at the end of a partition by default, and stores its start before it reads.
+            var partitions = shareGroups.Contains(group.Key)
+                ? committed.Keys
+                : PartitionProgress.WithWholeTopics(committed.Keys, partitionCounts.GetValueOrDefault);
+            return partitions.Select(partition => ProgressOf(partition, committed.GetValueOrDefault(partition)));
+        }
+    }
 
     /// <summary>Nodes that are offline or do not respond. Without a quorum, the metadata marks no node as offline.</summary>
     public IEnumerable<NodeId> Absent =>
         State.Cluster.Nodes.Where(node => node.IsFenced || Unresponsive.ContainsKey(node.Id)).Select(node => node.Id);
 
     /// <summary>The partitions whose leader responds.</summary>
-    public HashSet<TopicPartition> Reachable() => Reachable(State, Unresponsive);
+    public HashSet<TopicPartition> Reachable() =>
+    [
+        .. State.Partitions.Where(each => each.Partition.Leader != NodeId.None && !Unresponsive.ContainsKey(each.Partition.Leader))
+            .Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number)),
+    ];
 
     public static async Task<ClusterSample> ReadAsync(BrokerAdmin admin, CancellationToken ct)
     {
@@ -47,41 +75,37 @@ internal sealed record ClusterSample(
             ? [.. metrics.Values.SelectMany(node => node.Positions).DistinctBy(position => (position.GroupId, position.Partition))]
             : await CommittedOffsetsAsync(admin, groups, ct);
 
-        var ends = EndsOf(metrics.Values);
-        var unknown = Reachable(state, unresponsive);
-        if (metrics.Count > 0) unknown.IntersectWith(positions.Select(position => position.Partition));
-        unknown.ExceptWith(ends.Keys);
-        if (unknown.Count > 0 && await admin.OffsetsAsync(unknown, OffsetSpec.Latest, timeout, ct).OrNullAsync() is { } found)
+        Dictionary<TopicPartition, long> starts = [], ends = [];
+        foreach (var (partition, leader) in PartitionProgress.LeadersOf(metrics.Values))
         {
-            foreach (var (partition, end) in found) ends[partition] = end.Offset.Value;
+            ends[partition] = leader.HighWatermark;
+            if (leader.LogStart is { } start) starts[partition] = start;
         }
 
-        return new ClusterSample(state, metrics, unresponsive, ends, positions, groups, timestamp);
+        var sample = new ClusterSample(state, metrics, unresponsive, ends, positions, groups, timestamp) { Starts = starts };
+        var (reachable, readTopics) = (sample.Reachable(), positions.Select(position => position.Partition.Topic).ToHashSet());
+        await AddMissingAsync(ends, reachable.Where(each => metrics.Count == 0 || readTopics.Contains(each.Topic)), OffsetSpec.Latest);
+        var unfinished = sample.Progress().SelectMany(topic => topic).Where(each => each.Unread != 0).Select(each => each.Partition);
+        await AddMissingAsync(starts, unfinished.Intersect(reachable), OffsetSpec.Earliest);
+        return sample;
+
+        async Task AddMissingAsync(Dictionary<TopicPartition, long> known, IEnumerable<TopicPartition> wanted, OffsetSpec spec)
+        {
+            TopicPartition[] missing = [.. wanted.Except(known.Keys)];
+            if (missing.Length > 0 && await admin.OffsetsAsync(missing, spec, timeout, ct).OrNullAsync() is { } found)
+            {
+                foreach (var (partition, each) in found) known[partition] = each.Offset.Value;
+            }
+        }
     }
 
     /// <summary>The timeout per node, 5 s by default. It is short because the operator may be investigating an unresponsive node.</summary>
     public static TimeSpan TimeoutOf(BrokerAdmin admin) =>
         TimeSpan.FromSeconds(Math.Max(1, admin.Options.RequestTimeout.TotalSeconds / 6));
 
-    private static HashSet<TopicPartition> Reachable(ClusterState state, IReadOnlyDictionary<NodeId, string> unresponsive) =>
-    [
-        .. state.Partitions.Where(each => each.Partition.Leader != NodeId.None && !unresponsive.ContainsKey(each.Partition.Leader))
-            .Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number)),
-    ];
-
-    private static Dictionary<TopicPartition, long> EndsOf(IEnumerable<NodeFigures> nodes)
-    {
-        Dictionary<TopicPartition, long> ends = [];
-        foreach (var topic in nodes.SelectMany(node => node.Topics))
-        {
-            foreach (var replica in topic.Replicas.Where(replica => replica is { IsLeader: true, HighWatermark: >= 0 }))
-            {
-                ends[new TopicPartition(topic.Name, replica.Partition)] = replica.HighWatermark;
-            }
-        }
-
-        return ends;
-    }
+    private PartitionProgress ProgressOf(TopicPartition partition, long? committed) => new(
+        partition, committed, Starts.TryGetValue(partition, out var start) ? start : null,
+        Ends.TryGetValue(partition, out var end) ? end : null);
 
     private static async Task<(NodeId Node, NodeFigures? Metrics, string? Error)> FetchMetricsAsync(
         BrokerAdmin admin, NodeId node, CancellationToken ct)

@@ -18,14 +18,13 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
 
     public async Task<IEnumerable<Finding>> OfCommittedOffsetsAsync()
     {
-        if (_lagging.Length == 0) return [];
-        var starts = await admin.OffsetsAsync([.. _lagging.Select(committed => committed.Partition)], OffsetSpec.Earliest, ct: ct);
-        var empty = sample.Groups.Where(group => group.State == "Empty").Select(group => group.GroupId).ToHashSet();
+        var missed = await MissedRecordsAsync();
+        var (reachable, empty) = (sample.Reachable(), sample.Groups.Where(each => each.State == "Empty").ToLookup(each => each.GroupId));
         List<Finding> findings = [];
-        foreach (var offsets in _lagging.GroupBy(committed => (committed.GroupId, committed.Partition.Topic)))
+        foreach (var partitions in sample.Progress())
         {
-            var (group, topic) = offsets.Key;
-            if (offsets.Sum(committed => Math.Max(0, starts[committed.Partition].Offset.Value - committed.Offset)) is > 0 and var lost)
+            var (group, topic) = partitions.Key;
+            if (missed.GetValueOrDefault(partitions.Key) is > 0 and var lost)
             {
                 findings.Add(
                     new(Warning, "records-missed", group,
@@ -34,13 +33,10 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
             }
             // Retry topics are skipped: their delayed records occupy offsets that no committed offset passes, so they can show lag with
             // nothing to read.
-            else if (empty.Contains(group) && RetryTopics.GroupOf(topic) is null)
+            else if (empty[group].FirstOrDefault() is { } stopped && RetryTopics.GroupOf(topic) is null
+                && OfStoppedGroup(stopped, topic, [.. partitions.Where(each => reachable.Contains(each.Partition))]) is { } finding)
             {
-                findings.Add(
-                    new(Advice, "nobody-reads", group,
-                        $"group {group} has no members, and is {MessageFormat.Count(offsets.Sum(sample.LagOf) ?? 0, "record")} behind in "
-                            + $"{topic}",
-                    "start its consumers; if it is not needed any more", "groups", "delete", group));
+                findings.Add(finding);
             }
         }
 
@@ -139,6 +135,33 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
                 Warning, "dead-letters", topic.Name,
                 $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
                 "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
+    }
+
+    private static Finding? OfStoppedGroup(GroupSummary group, string topic, PartitionProgress[] partitions)
+    {
+        var behind = Array.FindAll(partitions, each => each.Unread > 0);
+        var uncommitted = Array.FindAll(behind, each => each.Committed is null);
+
+        // A group that never had a member belongs to consumers that choose their partitions, and may want no others.
+        var hasSubscribed = group.ProtocolType.Length > 0;
+        if (behind.Length == 0 || (!hasSubscribed && uncommitted.Length == behind.Length)) return null;
+
+        var unread = MessageFormat.Count(behind.Sum(each => each.Unread) ?? 0, "record");
+        var detail = uncommitted.Length == 0 ? ""
+            : $", {uncommitted.Sum(each => each.Unread)} of them in {MessageFormat.Count(uncommitted.Length, "partition")} "
+                + "without a commit";
+        return new(Advice, "nobody-reads", group.GroupId,
+            $"group {group.GroupId} has no members, and is {unread} behind in {topic}{detail}",
+            "start its consumers; if it is not needed any more", "groups", "delete", group.GroupId);
+    }
+
+    /// <summary>The offsets between each group's commits and the log starts.</summary>
+    private async Task<Dictionary<(string Group, string Topic), long>> MissedRecordsAsync()
+    {
+        if (_lagging.Length == 0) return [];
+        var starts = await admin.OffsetsAsync([.. _lagging.Select(committed => committed.Partition)], OffsetSpec.Earliest, ct: ct);
+        return _lagging.GroupBy(committed => (committed.GroupId, committed.Partition.Topic)).ToDictionary(
+            offsets => offsets.Key, offsets => offsets.Sum(each => Math.Max(0, starts[each.Partition].Offset.Value - each.Offset)));
     }
 
     /// <summary>Asking every partition would activate the passivated ones. Lag is the only sign that other brokers give.</summary>

@@ -22,7 +22,7 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
             (summary, group) => group ?? new GroupDescription(summary.GroupId, summary.State, summary.ProtocolType, "", []))
             .Where(group => group.State != Dead).ToList();
         var offsets = await reader.TryEachAsync(groups, (group, ct) => OffsetsAsync(group, published[group.GroupId], ct), Incomplete);
-        var ends = await EndsAsync([.. offsets.SelectMany(each => each ?? []).Select(each => each.Partition)]);
+        var progress = await ProgressAsync(groups, offsets);
         var deadLetters = await reader.TryEachAsync(groups, DeadLetterTopicAsync, Incomplete);
         var names = topics.Select(topic => topic.Name).ToHashSet();
         var topologies = await reader.TryEachAsync(
@@ -31,14 +31,15 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
                 ? await TopologyReader.ReadAsync(await reader.ClientAsync(), group.GroupId, ct)
                 : null,
             "Some topologies could not be read: the topics that they write may be missing.");
-        return [.. groups.Select((group, i) => FactsOf(group, offsets[i] ?? [], ends) with
+        return [.. groups.Select((group, i) => FactsOf(group, offsets[i] ?? [], progress[i]) with
         {
             DeadLetterTopic = deadLetters[i],
             Topology = topologies[i],
         })];
     }
 
-    private static GroupFacts FactsOf(GroupDescription group, GroupOffset[] offsets, Dictionary<TopicPartition, long> ends)
+    private static GroupFacts FactsOf(
+        GroupDescription group, GroupOffset[] offsets, Dictionary<TopicPartition, PartitionProgress> progress)
     {
         (string ClientId, string Topic)[] members =
         [
@@ -50,10 +51,38 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
             .ToDictionary(topic => topic.Key, topic => topic.Aggregate((long?)0, (sum, each) => sum + LagOf(each)));
         foreach (var (_, topic) in members) lags.TryAdd(topic, null);
         var isShare = group.ProtocolType == ShareGroupAdmin.ProtocolType;
-        return new(group.GroupId, isShare, group.State.Length == 0 ? null : group.State, lags) { Members = members };
+        return new(group.GroupId, isShare, group.State.Length == 0 ? null : group.State, lags)
+        {
+            Members = members,
+            Unread = isShare
+                ? lags
+                : progress.Values.GroupBy(each => each.Partition.Topic).ToDictionary(topic => topic.Key, PartitionProgress.UnreadOf),
+        };
 
-        long? LagOf(GroupOffset offset) =>
-            offset.Lag ?? (ends.TryGetValue(offset.Partition, out var end) ? Math.Max(0, end - offset.Offset) : null);
+        long? LagOf(GroupOffset offset) => offset.Lag ?? progress.GetValueOrDefault(offset.Partition).Lag;
+    }
+
+    /// <summary>For each group, its progress in every partition of its topics; none if its offsets could not be read.</summary>
+    private async Task<Dictionary<TopicPartition, PartitionProgress>[]> ProgressAsync(
+        List<GroupDescription> groups, IReadOnlyList<GroupOffset[]?> offsets)
+    {
+        var partitionCounts = topics.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length);
+        var counted = groups.Zip(offsets, CommittedOf).ToArray();
+        var wanted = counted.SelectMany(group => group.Keys).ToHashSet();
+        var ends = await LogOffsetsAsync(wanted, OffsetSpec.Latest, leader => leader.HighWatermark);
+        var starts = await LogOffsetsAsync(wanted, OffsetSpec.Earliest, leader => leader.LogStart);
+        return Array.ConvertAll(counted, group => group.ToDictionary(
+            each => each.Key,
+            each => new PartitionProgress(each.Key, each.Value, starts.GetValueOrDefault(each.Key), ends.GetValueOrDefault(each.Key))));
+
+        Dictionary<TopicPartition, long?> CommittedOf(GroupDescription group, GroupOffset[]? known)
+        {
+            if (known is null) return [];
+            var committed = known.ToDictionary(each => each.Partition, long? (each) => each.Offset);
+            var read = committed.Keys.Concat(group.Members.SelectMany(member => member.Partitions));
+            return PartitionProgress.WithWholeTopics(read, partitionCounts.GetValueOrDefault)
+                .ToDictionary(partition => partition, committed.GetValueOrDefault);
+        }
     }
 
     /// <summary>A listing needs every node. Without one, the groups that the other nodes have reported remain.</summary>
@@ -89,15 +118,13 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
     }
 
     /// <summary>Prefers the nodes' metrics, because a request for offsets activates idle partitions.</summary>
-    private async Task<Dictionary<TopicPartition, long>> EndsAsync(HashSet<TopicPartition> wanted)
+    private async Task<Dictionary<TopicPartition, long?>> LogOffsetsAsync(
+        HashSet<TopicPartition> wanted, OffsetSpec spec, Func<ReplicaFigures, long?> reportedBy)
     {
-        Dictionary<TopicPartition, long> ends = [];
-        foreach (var topic in nodes.SelectMany(node => node.Metrics?.Topics ?? []))
+        Dictionary<TopicPartition, long?> known = [];
+        foreach (var (partition, leader) in PartitionProgress.LeadersOf(nodes.Select(node => node.Metrics).OfType<NodeFigures>()))
         {
-            foreach (var replica in topic.Replicas.Where(replica => replica is { IsLeader: true, HighWatermark: >= 0 }))
-            {
-                ends[new TopicPartition(topic.Name, replica.Partition)] = replica.HighWatermark;
-            }
+            if (reportedBy(leader) is { } offset) known[partition] = offset;
         }
 
         var responsive = nodes.Where(node => node.IsResponsive).Select(node => node.Id).ToHashSet();
@@ -106,16 +133,16 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
             .. from topic in topics
                from partition in topic.Partitions
                let name = new TopicPartition(topic.Name, partition.Number)
-               where wanted.Contains(name) && !ends.ContainsKey(name) && responsive.Contains(partition.Leader)
+               where wanted.Contains(name) && !known.ContainsKey(name) && responsive.Contains(partition.Leader)
                select name,
         ];
         if (unknown.Length > 0
-            && await reader.TryAsync(ct => _admin.OffsetsAsync(unknown, OffsetSpec.Latest, ct: ct), Incomplete) is { } found)
+            && await reader.TryAsync(ct => _admin.OffsetsAsync(unknown, spec, ct: ct), Incomplete) is { } found)
         {
-            foreach (var (partition, end) in found) ends[partition] = end.Offset.Value;
+            foreach (var (partition, each) in found) known[partition] = each.Offset.Value;
         }
 
-        return ends;
+        return known;
     }
 
     private async Task<string?> DeadLetterTopicAsync(GroupDescription group, CancellationToken ct) =>

@@ -150,6 +150,7 @@ internal sealed class LineageBuilder
         {
             var edge = _map.Read(topic, id);
             edge.Lag = group.Lags.GetValueOrDefault(topic);
+            edge.Unread = group.Unread.GetValueOrDefault(topic);
             edge.ReportedRate = group.Topology?.Reads.TryGetValue(topic, out var rate) == true ? rate : null;
             edge.Counted.AddRange(Of(topic, ClientRole.Group).Where(entry => entry.Owner == group.Id));
             edge.Checked.AddRange(reads[topic]);

@@ -22,6 +22,9 @@ internal sealed record LineageFacts(IReadOnlySet<string> Topics, IReadOnlyDictio
 /// <param name="Lags">The topics that the group subscribes to or has offsets in. A lag is null if unknown.</param>
 internal sealed record GroupFacts(string Id, bool IsShare, string? State, IReadOnlyDictionary<string, long?> Lags)
 {
+    /// <summary>By topic; see <see cref="PartitionProgress.Unread"/>.</summary>
+    public IReadOnlyDictionary<string, long?> Unread { get; init; } = new Dictionary<string, long?>();
+
     /// <summary>Each current member's client ID, with each of its topics.</summary>
     public IReadOnlyList<(string ClientId, string Topic)> Members { get; init; } = [];
 

@@ -58,6 +58,9 @@ internal sealed record LineageEdge(string From, string To)
     [Description("Records that the reader or link has yet to process; absent if unknown.")]
     public long? Lag { get; init; }
 
+    [Description("A group's lag without deleted records, and with the partitions in which it has no commit; absent if unknown.")]
+    public long? Unread { get; init; }
+
     [Description("The time since the client's last request; absent if no node has seen one.")]
     public long? IdleSeconds { get; init; }
 

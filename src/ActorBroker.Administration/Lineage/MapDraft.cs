@@ -45,6 +45,7 @@ internal sealed class MapDraft(SchemaVersions schemas)
             // A group's commits count records only.
             ByteRate = bytes > 0 || rate == 0 ? Math.Round(bytes) : null,
             Lag = draft.Lag,
+            Unread = draft.Unread,
             IdleSeconds = entries.Min(each => (long?)each.IdleMs) / 1000,
             Schemas = entries is [var first, ..] ? schemas.Of(first.Topic, entries.SelectMany(each => each.Schemas)) : null,
             Violations = latest is null ? null : new(
@@ -67,6 +68,8 @@ internal sealed class EdgeDraft
     public double? ReportedRate { get; set; }
 
     public long? Lag { get; set; }
+
+    public long? Unread { get; set; }
 
     public string? Reason { get; set; }
 }

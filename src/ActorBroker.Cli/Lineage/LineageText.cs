@@ -34,7 +34,7 @@ internal sealed class LineageText(LineageMap map, Palette palette)
             var schemas = LineageLabels.Of(writes.SelectMany(edge => edge.Schemas ?? []), topic) ?? LineageLabels.Of(topic.Schemas, topic);
             table.Add(
                 topic.Name, LineageLabels.Rate(topic.Rate), Names(writes, edge => edge.From), Names(reads, edge => edge.To),
-                reads.Max(edge => edge.Lag), schemas is null ? null : MessageFormat.Shorten(schemas, 2 * NameLengthMax),
+                reads.Max(edge => edge.Unread ?? edge.Lag), schemas is null ? null : MessageFormat.Shorten(schemas, 2 * NameLengthMax),
                 ViolationsOf(writes));
         }
 
@@ -112,7 +112,7 @@ internal sealed class LineageText(LineageMap map, Palette palette)
             var indent = new string(' ', 2 * Math.Min(depth - 1, IndentMax)) + (depth > IndentMax + 1 ? $"{depth}: " : "");
             table.Add(
                 $"{indent}{LineageLabels.Of(vertex)}{(edge.Reason is null ? "" : $" [{edge.Reason}]")}{note}",
-                ColouredCell.State(vertex.State), LineageLabels.Rate(edge.Rate), edge.Lag,
+                ColouredCell.State(vertex.State), LineageLabels.Rate(edge.Rate), edge.Unread ?? edge.Lag,
                 LineageLabels.Of(edge.Schemas, _vertices[edge.To]), ViolationsOf([edge]),
                 edge.IdleSeconds is { } idle ? $"{LineageLabels.Duration(idle)} ago" : null);
             path.Add(vertex.Id);

@@ -32,7 +32,7 @@ internal static class MermaidChart
             [
                 edge.Reason,
                 edge.Rate is null ? null : $"{LineageLabels.Rate(edge.Rate)}/s",
-                edge.Lag > 0 ? $"lag {edge.Lag}" : null,
+                (edge.Unread ?? edge.Lag) is > 0 and var lag ? $"lag {lag}" : null,
                 LineageLabels.Of(edge.Schemas, vertices[edge.To].Vertex),
                 edge.Violations is { } violations ? MessageFormat.Count(violations.Records, "violation") : null,
             ];

@@ -38,6 +38,7 @@ internal sealed class TopText(Palette palette, int width)
             ["topic"] = row.Topic,
             ["state"] = row.State,
             ["lag"] = row.Lag,
+            ["unread"] = row.Unread,
             ["recordsPerSecond"] = Rounded(row.Rate),
             ["lagChangePerSecond"] = Rounded(row.LagChange),
         }),
@@ -61,7 +62,7 @@ internal sealed class TopText(Palette palette, int width)
             .. Table(new("GROUP", "TOPIC", "STATE", "LAG", "DONE/S", "TREND"), view.Groups, rows[2], row =>
             [
                 Short(row.Group, (nameWidth / 2) + 4), Short(row.Topic, (nameWidth / 2) + 4),
-                ColouredCell.State(row.State), Count(row.Lag), Count(row.Rate), Trend(row),
+                ColouredCell.State(row.State), Count(row.Unread), Count(row.Rate), Trend(row),
             ]),
         ];
     }
@@ -120,12 +121,15 @@ internal sealed class TopText(Palette palette, int width)
     /// lag.</summary>
     private static ColouredCell Trend(GroupRow row) => row switch
     {
-        { Lag: 0 } => new("up to date", TextStyle.Good),
-        { Lag: null } or { Rate: null } or { LagChange: null } => default,
-        _ when row.Lag <= row.Rate * 10 => new("keeps up", TextStyle.Good),
+        { Unread: 0 } => new("up to date", TextStyle.Good),
+        { Unread: null } or { Rate: null } or { LagChange: null } => default,
+        _ when row.Unread <= row.Rate * 10 => new("keeps up", TextStyle.Good),
+
+        // Only partitions without a commit are behind. Their consumer may have begun at the end, so this is no warning.
+        _ when row.Lag <= row.Rate * 10 => new("no commit", TextStyle.Faint),
         _ when RetryTopics.GroupOf(row.Topic) is not null => new("retries wait", TextStyle.Faint),
         { LagChange: > 0 } => new("falls behind", TextStyle.Warning),
-        { LagChange: < 0 } => new($"done in {TimeText(row.Lag.Value / -row.LagChange.Value)}", TextStyle.Plain),
+        { LagChange: < 0 } => new($"done in {TimeText(row.Unread.Value / -row.LagChange.Value)}", TextStyle.Plain),
         { Rate: > 0 } => new("steady", TextStyle.Plain),
         _ => new("stalled", TextStyle.Warning),
     };

@@ -25,7 +25,8 @@ internal sealed record TopicRow(string Name, int Partitions, Traffic Traffic, lo
 /// <param name="Lag">Null if the lag of any partition is unknown.</param>
 /// <param name="Rate">How fast its committed offsets advance, in records per second.</param>
 /// <param name="LagChange">How fast the lag grows, in records per second.</param>
-internal sealed record GroupRow(string Group, string Topic, string? State, long? Lag, double? Rate, double? LagChange);
+/// <param name="Unread">Also counts the partitions without a commit. Null if it is unknown for any partition.</param>
+internal sealed record GroupRow(string Group, string Topic, string? State, long? Lag, double? Rate, double? LagChange, long? Unread);
 
 /// <summary>What <c>top</c> shows: the differences between samples of a cluster. The busiest topics and the groups with the most lag come
 /// first. Pure.</summary>
@@ -94,6 +95,7 @@ internal sealed record TopView(
     private static GroupRow[] GroupsOf(ClusterSample now, ClusterSample? before, double seconds)
     {
         var states = now.Groups.ToDictionary(group => group.GroupId, group => group.State);
+        var progress = now.Progress();
         var old = (seconds > 0 ? before!.CommittedOffsets : []).ToDictionary(position => (position.GroupId, position.Partition));
         return [.. now.CommittedOffsets.GroupBy(position => (position.GroupId, position.Partition.Topic)).Select(positions =>
         {
@@ -105,8 +107,9 @@ internal sealed record TopView(
                 states.GetValueOrDefault(positions.Key.GroupId) is { Length: > 0 } state ? state : null,
                 positions.All(each => now.LagOf(each) is not null) ? positions.Sum(now.LagOf) : null,
                 pairs.Length == 0 ? null : pairs.Sum(pair => Math.Max(0, pair.Now.Offset - pair.Was.Offset)) / seconds,
-                pairs.Length == 0 ? null : pairs.Sum(pair => now.LagOf(pair.Now) - before!.LagOf(pair.Was)) / seconds);
-        }).OrderByDescending(row => row.Lag).ThenBy(row => row.Group, StringComparer.Ordinal)
+                pairs.Length == 0 ? null : pairs.Sum(pair => now.LagOf(pair.Now) - before!.LagOf(pair.Was)) / seconds,
+                PartitionProgress.UnreadOf(progress[positions.Key]));
+        }).OrderByDescending(row => row.Unread ?? row.Lag).ThenBy(row => row.Group, StringComparer.Ordinal)
             .ThenBy(row => row.Topic, StringComparer.Ordinal)];
     }
 }

@@ -66,5 +66,6 @@ public static class MetricsAdmin
             Damage = replica.Damage,
             DamagedRanges = replica.DamagedRanges,
             HasOpenTransaction = replica.HasOpenTransaction,
+            LogStart = replica.LogStartOffset < 0 ? null : replica.LogStartOffset,
         };
 }

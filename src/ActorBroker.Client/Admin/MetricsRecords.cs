@@ -74,6 +74,9 @@ public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool 
 
     /// <summary>Whether a transaction holds back <c>read_committed</c> consumers. False for a passivated or linked replica.</summary>
     public bool HasOpenTransaction { get; init; }
+
+    /// <summary>The log start offset; null if it is unknown, as it is up to release 1.4.0.</summary>
+    internal long? LogStart { get; init; }
 }
 
 /// <summary>A group's committed offset in one partition.</summary>

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorBroker.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.WebConsole.Http;
@@ -21,6 +22,14 @@ internal sealed record GroupRow(
     public Series? Trend { get; init; }
 
     public bool IsShare { get; init; }
+
+    [Description("The lag without deleted records, and with its topics' partitions in which it has no commit; absent if unknown.")]
+    public long? Unread { get; init; }
+
+    [Description("The count of unread records is the last known one.")]
+    public bool IsUnreadStale { get; init; }
+
+    public Series? UnreadTrend { get; init; }
 }
 
 internal sealed record MemberView(string Id, string? Instance, string Client, string Host,
@@ -29,7 +38,16 @@ internal sealed record MemberView(string Id, string? Instance, string Client, st
 internal sealed record GroupPartition(
     string Topic, int Partition, long? Committed, long? End, long? Lag,
     [property: Description("The ID of the assigned member.")] string? Member,
-    Series Trend, [property: Description("The lag is the last known one.")] bool IsStale);
+    Series Trend, [property: Description("The lag is the last known one.")] bool IsStale)
+{
+    [Description("From the committed offset or the log start, whichever is later, to the end; absent if unknown.")]
+    public long? Unread { get; init; }
+
+    [Description("The count of unread records is the last known one.")]
+    public bool IsUnreadStale { get; init; }
+
+    public Series? UnreadTrend { get; init; }
+}
 
 internal sealed record GroupView(
     GroupRow Group, string Assignor, int MemberCount, MemberView[] Members, Page<GroupPartition> Partitions,
@@ -47,25 +65,26 @@ internal static class GroupsApi
     [
         .. ApiCall.Paging,
         new("topic", "Only this topic's groups, with their lag on it."),
-        new("sort", "lag, or name."),
+        new("sort", "lag, unread, or name."),
         new("internal", "Include internal groups, as a topic's list always does.", "boolean"),
     ];
 
     public static async Task<Page<GroupRow>> ListAsync(ApiCall call)
     {
         var (sample, isWanted, topic) = (await call.SampleAsync(), call.Filter(), call.Query("topic"));
-        var byLag = call.Query("sort") is null or "lag";
+        var sort = call.Query("sort") ?? "lag";
         var withInternal = call.Query<bool>("internal") == true;
         var rows = Rows(call, sample, topic).Where(
             row => isWanted(row.Name) && (topic is null ? withInternal || !InternalNames.HasPrefix(row.Name) : row.TopicCount > 0));
         return call.PageOf(
-            rows.OrderByDescending(row => byLag ? row.Lag : 0).ThenBy(row => row.Name, StringComparer.Ordinal),
+            rows.OrderByDescending(row => sort switch { "lag" => row.Lag, "unread" => row.Unread ?? row.Lag, _ => 0 })
+                .ThenBy(row => row.Name, StringComparer.Ordinal),
             row => WithTrend(call, sample, row, topic));
     }
 
     public static async Task<GroupView> DescribeAsync(ApiCall call)
     {
-        var (name, sample, isWanted) = (call["group"], await call.SampleAsync(), call.Filter());
+        var (name, sample, isWanted, sampler) = (call["group"], await call.SampleAsync(), call.Filter(), call.Services.Sampler);
         var group = await FindAsync(call)
             ?? (sample.Lags.Contains(name)
                 ? new GroupDescription(name, "Empty", "", "", [])
@@ -76,14 +95,15 @@ internal static class GroupsApi
         var memberOfPartition = members.SelectMany(member => member.Partitions, (member, partition) => (partition, member.MemberId))
             .DistinctBy(each => each.partition).ToDictionary();
         var lags = LagsOf(call, sample, name).ToDictionary(each => each.Partition, PartitionLag? (each) => each);
-        var partitions = lags.Keys.Union(memberOfPartition.Keys).Where(each => isWanted(each.Topic))
+        var progress = ProgressOf(call, sample, name, topic: null, memberOfPartition.Keys).ToDictionary(each => each.Partition);
+        var partitions = progress.Keys.Union(memberOfPartition.Keys).Where(each => isWanted(each.Topic))
             .OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
-        var (window, brief) = (call.Services.Sampler.Lags.Now(), call.Services.Sampler.Lags.Now(ListedTrendPoints));
+        var (lagWindow, unreadWindow) = (sampler.Lags.Now(ListedTrendPoints), sampler.Unread.Now(ListedTrendPoints));
         var isShare = group.ProtocolType == ShareGroupAdmin.ProtocolType;
         var starts = isShare ? await call.Admin.ShareGroupOffsetsAsync(name, ct: call.Ct) : null;
-        var trend = new Series(window.Times, window.SumOrUnknown(lags.Keys.Select(each => (name, each))));
+        var row = RowOf(call, sample, name, topic: null, memberOfPartition.Keys) with { State = group.State, IsShare = isShare };
         return new GroupView(
-            RowOf(call, sample, name, topic: null) with { State = group.State, Trend = trend, IsShare = isShare },
+            WithTrend(call, sample, row, points: History<string>.PointsMax),
             group.ProtocolName,
             members.Length,
             [.. members.Take(MembersMax).Select(ViewOf)],
@@ -93,7 +113,8 @@ internal static class GroupsApi
         GroupPartition Show(TopicPartition partition)
         {
             var partitionLag = lags.GetValueOrDefault(partition);
-            var (lag, trend) = (partitionLag?.Lag, new Series(brief.Times, brief.SumOrUnknown((name, partition))));
+            var (lag, trend) = (partitionLag?.Lag, TrendOf(lagWindow, name, partition));
+            var (sampled, isUnreadStale) = progress.GetValueOrDefault(partition);
             var (offset, end) = (partitionLag?.Offset, sample.LeaderMetricsOf(partition)?.HighWatermark);
             if (starts?.TryGetValue(partition, out var current) == true)
             {
@@ -103,7 +124,12 @@ internal static class GroupsApi
             }
 
             return new(partition.Topic, partition.Partition, offset, end, lag,
-                memberOfPartition.GetValueOrDefault(partition), trend, partitionLag?.IsStale == true);
+                memberOfPartition.GetValueOrDefault(partition), trend, partitionLag?.IsStale == true)
+            {
+                Unread = isShare ? lag : sampled.Unread,
+                IsUnreadStale = isUnreadStale,
+                UnreadTrend = TrendOf(unreadWindow, name, partition),
+            };
         }
     }
 
@@ -126,19 +152,32 @@ internal static class GroupsApi
     public static IEnumerable<GroupRow> Rows(ApiCall call, Sample sample, string? topic = null) =>
         sample.Groups.Where(call.Caller.CanDescribeGroup).Select(name => RowOf(call, sample, name, topic));
 
-    public static GroupRow WithTrend(ApiCall call, Sample sample, GroupRow row, string? topic = null)
+    public static GroupRow WithTrend(ApiCall call, Sample sample, GroupRow row, string? topic = null, int points = ListedTrendPoints)
     {
-        var window = call.Services.Sampler.Lags.Now(ListedTrendPoints);
-        var partitions = LagsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition));
-        return row with { Trend = new Series(window.Times, window.SumOrUnknown(partitions)) };
+        var (name, sampler) = (row.Name, call.Services.Sampler);
+        return row with
+        {
+            Trend = TrendOf(sampler.Lags.Now(points), name, LagsOf(call, sample, name, topic).Select(each => each.Partition)),
+            UnreadTrend = TrendOf(sampler.Unread.Now(points), name, ProgressOf(call, sample, name, topic).Select(each => each.Partition)),
+        };
     }
 
-    private static IEnumerable<PartitionLag> LagsOf(ApiCall call, Sample sample, string group, string? topic = null) =>
-        sample.Lags[group].Where(
-            each => (topic is null || each.Partition.Topic == topic) && call.Caller.CanDescribeTopic(each.Partition.Topic));
+    private static Series TrendOf(History<(string, TopicPartition)>.Window window, string group, params IEnumerable<TopicPartition> of) =>
+        new(window.Times, window.SumOrUnknown(of.Select(partition => (group, partition))));
 
-    private static GroupRow RowOf(ApiCall call, Sample sample, string name, string? topic)
+    private static IEnumerable<PartitionLag> LagsOf(ApiCall call, Sample sample, string group, string? topic = null) =>
+        sample.Lags[group].Where(each => IsShown(call, each.Partition, topic));
+
+    private static IEnumerable<SampledProgress> ProgressOf(
+        ApiCall call, Sample sample, string group, string? topic, params IEnumerable<TopicPartition> assigned) =>
+        sample.ProgressOf(group, assigned).Where(each => IsShown(call, each.Partition, topic));
+
+    private static bool IsShown(ApiCall call, TopicPartition partition, string? topic) =>
+        (topic is null || partition.Topic == topic) && call.Caller.CanDescribeTopic(partition.Topic);
+
+    private static GroupRow RowOf(ApiCall call, Sample sample, string name, string? topic, params IEnumerable<TopicPartition> assigned)
     {
+        SampledProgress[] progress = [.. ProgressOf(call, sample, name, topic, assigned)];
         PartitionLag[] lags = [.. LagsOf(call, sample, name, topic)];
         string[] topics = [.. lags.Select(each => each.Partition.Topic).Distinct().Order(StringComparer.Ordinal)];
         var isKnown = lags.Length == 0 ? sample.KnowsAllGroups : lags.All(each => each.Lag is not null);
@@ -146,6 +185,8 @@ internal static class GroupsApi
         return new GroupRow(name, sample.States.GetValueOrDefault(name), [.. topics.Take(NamedMax)], topics.Length, lag, isStale)
         {
             IsShare = sample.ShareGroups.Contains(name),
+            Unread = lags.Length > 0 || sample.KnowsAllGroups ? PartitionProgress.UnreadOf(progress.Select(each => each.Progress)) : null,
+            IsUnreadStale = isStale || progress.Any(each => each.IsStale),
         };
     }
 

@@ -71,8 +71,8 @@ internal static class OverviewApi
             userTopics.All(row => row.Bytes is not null) ? userTopics.Sum(row => row.Bytes) : null,
             RateHistory.Of(
                 call, visibleTopics.Length == image.Topics.Count ? [Sampler.AllTopics] : [.. userTopics.Select(row => row.Name)]),
-            [.. groups.Where(group => group.Lag > 0 || group.IsStale).OrderByDescending(group => group.Lag).Take(3)
-                .Select(group => GroupsApi.WithTrend(call, sample, group))],
+            [.. groups.Where(group => (group.Unread ?? group.Lag) > 0 || group.IsStale)
+                .OrderByDescending(group => group.Unread ?? group.Lag).Take(3).Select(group => GroupsApi.WithTrend(call, sample, group))],
             [.. userTopics.Where(row => row.Rates.GetValueOrDefault() != default)
                 .OrderByDescending(row => row.Rates?.BytesIn + row.Rates?.BytesOut).Take(3)],
             nodes,

@@ -1,3 +1,4 @@
+using ActorBroker.Administration;
 using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
@@ -16,6 +17,12 @@ internal readonly record struct Rates(double RecordsIn, double BytesIn, double R
 /// <param name="Rates">Without internal topics; null until the node has responded twice.</param>
 /// <param name="Fenced">The number of its replicas that are offline after a storage error.</param>
 internal sealed record NodeSample(NodeFigures Metrics, Rates? Rates, long Bytes, int Fenced);
+
+/// <param name="IsStale">The leader or the coordinator is unavailable, so the offsets are the last known ones.</param>
+internal readonly record struct SampledProgress(PartitionProgress Progress, bool IsStale)
+{
+    public TopicPartition Partition => Progress.Partition;
+}
 
 /// <summary>The metrics of all nodes at one moment. Immutable.</summary>
 internal sealed class Sample
@@ -106,6 +113,26 @@ internal sealed class Sample
 
     /// <returns>The leader's metrics of the partition, or null if no leader reported them.</returns>
     public ReplicaFigures? LeaderMetricsOf(TopicPartition partition) => _leaders.TryGetValue(partition, out var metrics) ? metrics : null;
+
+    /// <summary>A group's progress in the topics in which it has a commit or a member. A partition without a leader keeps its last known
+    /// offsets.</summary>
+    /// <param name="assigned">Its members' partitions, which a sample does not have.</param>
+    public IEnumerable<SampledProgress> ProgressOf(string group, params IEnumerable<TopicPartition> assigned)
+    {
+        var committed = Lags[group].ToDictionary(each => each.Partition, PartitionLag? (each) => each);
+
+        // A share group begins at the end of a partition by default, and stores its start before it reads.
+        var partitions = ShareGroups.Contains(group)
+            ? committed.Keys
+            : PartitionProgress.WithWholeTopics(committed.Keys.Concat(assigned), topic => _image.Topic(topic)?.Partitions.Count() ?? 0);
+        foreach (var partition in partitions)
+        {
+            var (lag, current) = (committed.GetValueOrDefault(partition), LeaderMetricsOf(partition));
+            var leader = current ?? (_lastKnownLeaderMetrics.TryGetValue(partition, out var last) ? last : null);
+            yield return new(
+                new(partition, lag?.Offset, leader?.LogStart, leader?.HighWatermark), IsStale: current is null || lag?.IsStale == true);
+        }
+    }
 
     public long BytesAt(TopicPartition partition, NodeId node) => _replicaBytes.GetValueOrDefault((partition, node));
 

@@ -52,6 +52,8 @@ internal sealed class Sampler
 
     public History<(string Group, TopicPartition Partition)> Lags { get; } = new(SeriesMax);
 
+    public History<(string Group, TopicPartition Partition)> Unread { get; } = new(SeriesMax);
+
     public Task Ended { get; }
 
     private TimeProvider Clock => _host.Clock;
@@ -144,7 +146,11 @@ internal sealed class Sampler
         var now = Clock.GetUtcNow();
         var lags = sample.Lags.SelectMany(group => group)
             .Select(each => ((each.GroupId, each.Partition), each is { IsStale: false, Lag: { } lag } ? lag : double.NaN));
-        Lags.Add(now, lags, isNew: key => before?.Lags.Contains(key.Group) != true);
+        var unread = sample.Lags.SelectMany(
+            group => sample.ProgressOf(group.Key),
+            (group, each) => ((group.Key, each.Partition), each is { IsStale: false, Progress.Unread: { } count } ? count : double.NaN));
+        Lags.Add(now, lags, IsNew);
+        Unread.Add(now, unread, IsNew);
         if (before is null) return;
         if (!sample.HasAllRates)
         {
@@ -162,6 +168,8 @@ internal sealed class Sampler
             ((topic.Key, Measure.RecordsOut), topic.Value.RecordsOut),
             ((topic.Key, Measure.BytesOut), topic.Value.BytesOut),
         }));
+
+        bool IsNew((string Group, TopicPartition Partition) key) => before?.Lags.Contains(key.Group) != true;
     }
 
     /// <param name="At">The clock's timestamp when the requests were sent.</param>

@@ -4,18 +4,20 @@ import { h, update } from './dom.js';
 import { count, none, number, shorten } from './format.js';
 import { actionDialog, check } from './forms.js';
 import { resetOffsets } from './reset.js';
-import { badge, button, card, empty, facts, filterField, groupLink, heading, known, lagOf, listed, live, muted, pager, table, topicLink } from './widgets.js';
+import { badge, button, card, empty, facts, filterField, groupLink, heading, known, listed, live, muted, pager, table, topicLink, unreadOf } from './widgets.js';
 
 const stateOf = ({ state }) => state === 'Stable' ? badge('stable', 'ok')
   : state === 'Empty' ? badge('no members')
   : state ? badge('rebalancing', 'warning')
   : badge('unknown');
 
+export const groupQuery = view => ({ ...view.query, sort: view.query.sort ?? 'unread' });
+
 export const groupsPage = view => [
   heading(view, 'Groups'),
   h('div.toolbar', filterField(view, 'Filter groups'),
     check('Internal groups', { checked: !!view.query.internal, onchange: event => view.change({ internal: event.target.checked, skip: null }) })),
-  live(view, () => get('groups', view.query, view.signal), page => card(null,
+  live(view, () => get('groups', groupQuery(view), view.signal), page => card(null,
     page.total ? groupTable(view, page) : empty(view.query.filter ? 'No matching groups.' : 'No consumer groups yet.'),
     pager(view, page))),
 ];
@@ -26,9 +28,9 @@ export const groupTable = (view, page) => table('Groups', [
   { title: 'Group', sort: 'name', style: 'third', cell: group => [groupLink(group.name), group.isShare && [' ', badge('share group')]] },
   { title: 'State', cell: stateOf },
   { title: 'Topics', style: 'third wide', cell: topicsOf },
-  { title: 'Trend', style: 'wide', cell: group => spark(group.trend, number) },
-  { title: 'Lag', sort: 'lag', style: 'number', cell: lagOf },
-], page.items, { by: view.query.sort ?? 'lag', change: sort => view.change({ sort, skip: null }) });
+  { title: 'Trend', style: 'wide', cell: group => spark(group.unreadTrend, number) },
+  { title: 'Lag', sort: 'unread', style: 'number', cell: unreadOf },
+], page.items, { by: groupQuery(view).sort, change: sort => view.change({ sort, skip: null }) });
 
 export function groupPage(view, name) {
   const actions = h('div.actions');
@@ -42,7 +44,7 @@ export function groupPage(view, name) {
         may.includes('read') && button('Reset offsets', () => resetOffsets(view, group), 'primary'));
       return [
         facts(['State', stateOf(group)], ['Members', number(data.memberCount)], ['Topics', number(group.topicCount)], data.isShare ? ['Type', 'share group'] : ['Assignor', shorten(data.assignor, 40) || none]),
-        chart('Lag', group.trend, number, { now: lagOf(group), tone: 'tall' }),
+        chart('Lag', group.unreadTrend, number, { now: unreadOf(group), tone: 'tall' }),
         partitions(view, data),
         members(data),
       ];
@@ -61,10 +63,10 @@ function partitions(view, data) {
   return card('Partitions', !data.partitions.total ? empty('It has no partitions, and no offsets.') : table('Partitions', [
     { title: 'Partition', style: 'grow', cell: each => h('a', { href: waiting(each), title: 'Records from the committed offset' }, `${each.topic}-${each.partition}`) },
     { title: 'Read by', style: 'wide whole', cell: readerOf },
-    { title: data.isShare ? 'Start' : 'Committed', style: 'number wide', cell: each => number(each.committed) },
+    { title: data.isShare ? 'Start' : 'Committed', style: 'number wide', cell: each => each.committed == null && !data.isShare ? muted('no commit') : number(each.committed) },
     { title: 'End', style: 'number wide', cell: each => known(each.end, number) },
-    { title: 'Trend', cell: each => spark(each.trend, number) },
-    { title: 'Lag', style: 'number', cell: each => each.committed == null ? none : lagOf(each) },
+    { title: 'Trend', cell: each => spark(each.unreadTrend, number) },
+    { title: 'Lag', style: 'number', cell: each => data.isShare && each.committed == null ? none : unreadOf(each) },
   ], data.partitions.items), pager(view, data.partitions));
 }
 

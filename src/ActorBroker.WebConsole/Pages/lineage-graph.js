@@ -25,7 +25,8 @@ function widthOf(text, font) {
 
 function labelOf(edge) {
   const above = edge.rate > 0 && slowRate(edge.rate);
-  const below = edge.violations ? `${compact(edge.violations.records)} invalid` : edge.lag > 0 && `lag ${compact(edge.lag)}`;
+  const lag = edge.unread ?? edge.lag;
+  const below = edge.violations ? `${compact(edge.violations.records)} invalid` : lag > 0 && `lag ${compact(lag)}`;
 
   // In steps, so that the boxes do not move with each change of a number.
   return { above, below, width: 16 * Math.ceil(Math.max(widthOf(above, '600 11px'), widthOf(below, '600 11px')) / 16) };

@@ -24,7 +24,8 @@ const pages = {
 const ago = seconds => seconds < 10 ? 'just now' : `${duration(1000 * seconds)} ago`;
 const nameOf = (vertex, length = 200) => (vertex.kind === 'table' ? 'table ' : '') + (shorten(vertex.name, length) || '(no name)');
 const linkTo = (vertex, length) => pages[vertex.kind] && vertex.name ? h('a', { href: href(pages[vertex.kind](vertex.name)) }, nameOf(vertex, length)) : nameOf(vertex, length);
-const byImportance = (a, b) => !!b.violations - !!a.violations || (b.rate ?? 0) - (a.rate ?? 0) || (b.lag ?? 0) - (a.lag ?? 0);
+const lagOf = edge => edge.unread ?? edge.lag;
+const byImportance = (a, b) => !!b.violations - !!a.violations || (b.rate ?? 0) - (a.rate ?? 0) || (lagOf(b) ?? 0) - (lagOf(a) ?? 0);
 const violationsOf = edges => edges.reduce((sum, edge) => sum + (edge.violations?.records ?? 0), 0);
 
 function captionOf({ kind, type, name, user, schemas, caption }) {
@@ -113,7 +114,7 @@ function overview(view, map) {
       { title: 'Schemas', style: 'wide', cell: ({ topic, writes }) => schemasOf(topic, writes) },
       { title: 'Violations', style: 'number', cell: ({ writes }) => violationsOf(writes) ? badge(number(violationsOf(writes)), 'error') : muted(none) },
       { title: 'In', style: 'number', cell: ({ topic }) => known(topic.rate, slowRate) },
-      { title: 'Lag', style: 'number wide', cell: ({ reads }) => number(reads.reduce((max, { lag }) => lag == null ? max : Math.max(max, lag), null)) },
+      { title: 'Lag', style: 'number wide', cell: ({ reads }) => number(reads.map(lagOf).reduce((max, lag) => lag == null ? max : Math.max(max, lag), null)) },
     ], page.items), pager(view, page)),
     footnoteOf(map),
   ];
@@ -219,6 +220,6 @@ const columnsOf = (map, side, relation) => [
     cell: ({ edge: { violations } }) => violations ? [badge(number(violations.records), 'error'), h('small.below', `${number(violations.rejected)} rejected`)] : muted(none),
   },
   { title: 'Rate', style: 'number', cell: ({ edge }) => slowRate(edge.rate) },
-  { title: 'Lag', style: 'number', cell: ({ edge }) => number(edge.lag) },
+  { title: 'Lag', style: 'number', cell: ({ edge }) => number(lagOf(edge)) },
   { title: 'Last seen', style: 'number wide', cell: ({ edge }) => edge.idleSeconds == null ? none : ago(edge.idleSeconds) },
 ];

@@ -4,7 +4,7 @@ import { h } from './dom.js';
 import { byteRate, count, number, rate, size } from './format.js';
 import { banner, loadHealth } from './health.js';
 import { diskOf, stateOf } from './nodes.js';
-import { card, empty, groupLink, heading, known, lagOf, live, muted, table, topicLink } from './widgets.js';
+import { card, empty, groupLink, heading, known, live, muted, table, topicLink, unreadOf } from './widgets.js';
 
 export const overviewPage = view => [
   heading(view, 'Overview'),
@@ -27,8 +27,8 @@ const lags = ({ worstLags, groups, knowsAllGroups }) => card('Worst lags', !wors
   ? empty(!knowsAllGroups ? 'Unknown: a group coordinator is unavailable.' : groups ? 'No group is behind.' : 'No consumer groups yet.')
   : table('Worst lags', [
     { title: 'Group', style: 'grow', cell: group => groupLink(group.name) },
-    { title: 'Trend', cell: group => spark(group.trend, number) },
-    { title: 'Lag', style: 'number', cell: lagOf },
+    { title: 'Trend', cell: group => spark(group.unreadTrend, number) },
+    { title: 'Lag', style: 'number', cell: unreadOf },
   ], worstLags));
 
 const busiest = overview => card('Busiest topics', !overview.busiest.length

@@ -3,7 +3,7 @@ import { rateCharts } from './charts.js';
 import { h, update } from './dom.js';
 import { number, rate, size } from './format.js';
 import { actionDialog, field, input } from './forms.js';
-import { groupTable } from './groups.js';
+import { groupQuery, groupTable } from './groups.js';
 import { tableTab } from './iceberg.js';
 import { keysTab } from './keys.js';
 import { violationCounter } from './lineage.js';
@@ -86,7 +86,7 @@ function partitionsTab(view, topic) {
 }
 
 function groupsTab(view, topic) {
-  return live(view, () => get('groups', { ...view.query, topic: topic.name }, view.signal), page => card(null,
+  return live(view, () => get('groups', { ...groupQuery(view), topic: topic.name }, view.signal), page => card(null,
     page.total ? groupTable(view, page) : empty('No group has committed offsets in this topic.'),
     pager(view, page)));
 }

@@ -35,6 +35,9 @@ export const lagOf = ({ lag, isStale }) => [
   known(lag, number),
 ];
 
+/** The lag of a group or of one of its partitions, which also counts where there is no commit. */
+export const unreadOf = ({ unread, isUnreadStale }) => lagOf({ lag: unread, isStale: isUnreadStale });
+
 /** links: [title, page, isCurrent]. */
 export const tabBar = (label, links) => h('nav.tabs', { 'aria-label': label },
   links.map(([title, page, isCurrent]) => h('a', { href: href(page), 'aria-current': isCurrent && 'page' }, title)));

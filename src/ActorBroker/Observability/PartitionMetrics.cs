@@ -17,6 +17,13 @@ internal sealed class PartitionMetrics(TopicTraffic traffic)
 
     public TopicTraffic Traffic => traffic;
 
+    /// <summary>The log start offset, which includes the records in the object store; −1 until it is known.</summary>
+    public long Start
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = -1;
+
     public long End => Volatile.Read(ref _end);
 
     public long HighWatermark => Volatile.Read(ref _highWatermark);

@@ -113,6 +113,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     public bool TryPassivate(PassivatedLog log)
     {
         Metrics.Update(log.End, log.End, log.Bytes);    // all of it is committed
+        Metrics.Start = log.TieredLogStart.Value;
         while (Volatile.Read(ref _state) is Waiting waiting && (waiting.Count == 0 || waiting.Passivated is not null))
         {
             if (Interlocked.CompareExchange(ref _state, new Waiting(log, null, null, null), waiting) == waiting)

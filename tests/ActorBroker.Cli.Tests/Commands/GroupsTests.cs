@@ -109,8 +109,8 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
             (await broker.RunAsync("groups", "describe", group, "--json")).Ok().Json.Single().GetProperty("members").EnumerateArray())
                 .GetProperty("member");
         Assert.Equal("TOPIC PARTITION COMMITTED END LAG MEMBER CLIENT HOST", rows[1]);
-        Assert.StartsWith($"{topic} 0 - 0 - {member} reader ", rows[2], StringComparison.Ordinal);
-        Assert.StartsWith($"{topic} 1 - 1 - {member} reader ", rows[3], StringComparison.Ordinal);
+        Assert.StartsWith($"{topic} 0 no commit 0 0 {member} reader ", rows[2], StringComparison.Ordinal);
+        Assert.StartsWith($"{topic} 1 no commit 1 1 {member} reader ", rows[3], StringComparison.Ordinal);
 
         string[] reset = ["groups", "reset-offsets", group, "--topic", topic, "--to", "end"];
         Assert.EndsWith(

@@ -37,6 +37,28 @@ public sealed class TopViewTests
             lines);
     }
 
+    [Theory]
+    [InlineData(100, "billing  orders      -  500       0  no commit")]
+    [InlineData(90, "billing  orders      -  510       0  stalled")]
+    public void A_partition_without_a_commit_counts_but_is_no_warning_by_itself(long read, string line)
+    {
+        var (before, now) = (WithSecondPartition(At(0, written: 100, read)), WithSecondPartition(At(2, written: 100, read)));
+
+        Assert.Equal(line, new TopText(default, 80).Lines(TopView.Of(now, before, before, TimeProvider.System), [], 100).Last());
+
+        static ClusterSample WithSecondPartition(ClusterSample sample)
+        {
+            var (topic, second) = (ClusterSamples.Topic("orders"), new TopicPartition("orders", 1));
+            topic = topic with { Partitions = topic.Partitions.Add(topic.Partitions[0] with { Number = 1 }) };
+            return sample with
+            {
+                State = sample.State with { Topics = [topic] },
+                Starts = new Dictionary<TopicPartition, long> { [second] = 200 },
+                Ends = new Dictionary<TopicPartition, long>(sample.Ends) { [second] = 700 },
+            };
+        }
+    }
+
     [Fact]
     public void Internal_topics_and_their_partitions_are_not_counted()
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
@@ -10,12 +11,11 @@ namespace ActorBroker.Cli.Commands.Groups;
 /// <summary><c>groups describe GROUP</c></summary>
 internal static class GroupsDescribeCommand
 {
-    /// <param name="Committed">Null if no offset is committed.</param>
-    /// <param name="End">Null if the topic was deleted, or the partition does not respond.</param>
     /// <param name="Member">The member that the partition is assigned to, or null.</param>
-    private sealed record Progress(string Topic, int Partition, long? Committed, long? End, GroupMember? Member)
+    private sealed record Row(PartitionProgress Progress, GroupMember? Member)
     {
-        public long? Lag => End - Committed is { } lag ? Math.Max(0, lag) : null;
+        /// <summary>Otherwise it is only listed because the group reads other partitions of its topic.</summary>
+        public bool HasCommitOrMember => Progress.Committed is not null || Member is not null;
     }
 
     public static Command Create(CliIo io)
@@ -37,62 +37,70 @@ internal static class GroupsDescribeCommand
                 throw new CliException($"group '{group.GroupId}' does not exist: see `actorbroker groups list`");
             }
 
-            var progress = await ProgressAsync(context, group, committed);
-            if (context.IsJson) context.Json.Write(ToJson(group, progress));
-            else WriteText(context.Output, group, progress);
+            var rows = await RowsAsync(context, group, committed);
+            if (context.IsJson) context.Json.Write(ToJson(group, rows));
+            else WriteText(context.Output, group, rows);
         });
     }
 
-    private static async Task<IReadOnlyList<Progress>> ProgressAsync(
+    private static async Task<IReadOnlyList<Row>> RowsAsync(
         CommandContext context, GroupDescription group, IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
     {
         var readers = group.Members.SelectMany(member => member.Partitions, (member, partition) => (member, partition))
             .ToLookup(each => each.partition, each => each.member);
-        var progress = new List<Progress>();
+        List<Row> rows = [];
         foreach (var topic in committed.Keys.Union(readers.Select(each => each.Key)).GroupBy(partition => partition.Topic)
             .OrderBy(topic => topic.Key, StringComparer.Ordinal))
         {
-            var partitions = topic.Select(partition => partition.Partition).Order().ToArray();
-            IReadOnlyDictionary<int, long> ends = new Dictionary<int, long>();
-            try
+            var (count, starts, ends) = await LogOffsetsAsync(context, topic.Key);
+            foreach (var partition in PartitionProgress.WithWholeTopics(topic, _ => count).OrderBy(each => each.Partition))
             {
-                var led = (await context.Admin.DescribeTopicsAsync([topic.Key], ct: context.Cancellation))[0].PartitionsWithLeader();
-                ends = await context.Admin.AvailableOffsetsAsync(
-                    topic.Key, [.. partitions.Intersect(led)], OffsetSpec.Latest, context.Cancellation);
+                var progress = new PartitionProgress(
+                    partition,
+                    committed.TryGetValue(partition, out var offset) ? offset.Offset.Value : null,
+                    starts.TryGetValue(partition.Partition, out var start) ? start : null,
+                    ends.TryGetValue(partition.Partition, out var end) ? end : null);
+                rows.Add(new(progress, readers[partition].FirstOrDefault()));
             }
-            catch (UnknownTopicOrPartitionException failure)
-            {
-                await context.Io.WarnAsync($"{ErrorText.Of(failure)}");   // deleted since: the commits outlive the topic
-            }
-
-            progress.AddRange(
-                partitions.Select(number => (Number: number, Name: new TopicPartition(topic.Key, number))).Select(partition => new Progress(
-                topic.Key,
-                partition.Number,
-                committed.TryGetValue(partition.Name, out var offset) ? offset.Offset.Value : null,
-                ends.TryGetValue(partition.Number, out var end) ? end : null,
-                readers[partition.Name].FirstOrDefault())));
         }
 
-        return progress;
+        return rows;
     }
 
-    private static void WriteText(ByteOutput output, GroupDescription group, IReadOnlyList<Progress> progress)
+    /// <summary>The offsets of the partitions that respond.</summary>
+    private static async Task<(int PartitionCount, IReadOnlyDictionary<int, long> Starts, IReadOnlyDictionary<int, long> Ends)>
+        LogOffsetsAsync(CommandContext context, string topic)
+    {
+        var (admin, ct) = (context.Admin, context.Cancellation);
+        try
+        {
+            var described = (await admin.DescribeTopicsAsync([topic], ct: ct))[0];
+            var ends = await admin.AvailableOffsetsAsync(topic, [.. described.PartitionsWithLeader()], OffsetSpec.Latest, ct);
+            return (described.Partitions.Length, await admin.AvailableOffsetsAsync(topic, [.. ends.Keys], OffsetSpec.Earliest, ct), ends);
+        }
+        catch (UnknownTopicOrPartitionException failure)
+        {
+            await context.Io.WarnAsync($"{ErrorText.Of(failure)}");   // deleted since: the commits outlive the topic
+            return (0, new Dictionary<int, long>(), new Dictionary<int, long>());
+        }
+    }
+
+    private static void WriteText(ByteOutput output, GroupDescription group, IReadOnlyList<Row> rows)
     {
         var assignor = group.ProtocolName.Length > 0 ? $", assignor {group.ProtocolName}" : "";
         output.WriteLine($"group {group.GroupId}: {group.State}, {MessageFormat.Count(group.Members.Length, "member")}{assignor}");
-        if (progress.Count + group.Members.Length == 0) return;
+        if (rows.Count + group.Members.Length == 0) return;
         output.WriteLine();
         var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER", "CLIENT", "HOST");
-        foreach (var at in progress)
+        foreach (var (at, member) in rows)
         {
             table.Add(
-                at.Topic, at.Partition, at.Committed, at.End, new ColouredCell(at.Lag, at.Lag > 0 ? TextStyle.Warning : TextStyle.Plain),
-                Name(at.Member),
-                at.Member?.ClientId, at.Member?.ClientHost);
+                at.Partition.Topic, at.Partition.Partition, (object?)at.Committed ?? "no commit", at.End,
+                new ColouredCell(at.Unread, at.Unread > 0 ? TextStyle.Warning : TextStyle.Plain),
+                Name(member), member?.ClientId, member?.ClientHost);
         }
 
-        foreach (var idle in group.Members.Except(progress.Select(at => at.Member)))
+        foreach (var idle in group.Members.Except(rows.Select(row => row.Member)))
         {
             table.Add(null, null, null, null, null, Name(idle), idle!.ClientId, idle.ClientHost);
         }
@@ -104,7 +112,7 @@ internal static class GroupsDescribeCommand
     private static string? Name(GroupMember? member) =>
         member is { InstanceId.Length: > 0 } ? $"{member.InstanceId} (static)" : member?.MemberId;
 
-    private static JsonObject ToJson(GroupDescription group, IReadOnlyList<Progress> progress) => new()
+    private static JsonObject ToJson(GroupDescription group, IReadOnlyList<Row> rows) => new()
     {
         ["group"] = group.GroupId,
         ["state"] = group.State,
@@ -117,15 +125,19 @@ internal static class GroupsDescribeCommand
                 ["client"] = member.ClientId,
                 ["host"] = member.ClientHost,
             }),
-        ["offsets"] = progress.ToJson(
-            at => new JsonObject
-            {
-                ["topic"] = at.Topic,
-                ["partition"] = at.Partition,
-                ["committed"] = at.Committed,
-                ["end"] = at.End,
-                ["lag"] = at.Lag,
-                ["member"] = at.Member?.MemberId,
-            }),
+        ["unread"] = PartitionProgress.UnreadOf(rows.Select(row => row.Progress)),
+        ["offsets"] = rows.Where(row => row.HasCommitOrMember).ToJson(ToJson),
+        ["otherPartitions"] = rows.Where(row => !row.HasCommitOrMember).ToJson(ToJson),
+    };
+
+    private static JsonObject ToJson(Row row) => new()
+    {
+        ["topic"] = row.Progress.Partition.Topic,
+        ["partition"] = row.Progress.Partition.Partition,
+        ["committed"] = row.Progress.Committed,
+        ["end"] = row.Progress.End,
+        ["lag"] = row.Progress.Lag,
+        ["unread"] = row.Progress.Unread,
+        ["member"] = row.Member?.MemberId,
     };
 }

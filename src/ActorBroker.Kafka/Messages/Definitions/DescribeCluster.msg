@@ -56,6 +56,7 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
         Damage string 0+ null=0+ tag=5:0+ default=null
         DamagedRanges int32 0+ tag=6:0+ default=0
         HasOpenTransaction bool 0+ tag=7:0+ default=false
+        LogStartOffset int64 0+ tag=8:0+ default=-1
     Positions []PositionData 0+
       GroupId string 0+
       Topic string 0+

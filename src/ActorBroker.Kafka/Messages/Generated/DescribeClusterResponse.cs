@@ -682,6 +682,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public bool HasOpenTransaction { get; set; }
 
+        public long LogStartOffset { get; set; } = -1;
+
         public static ReplicaData Read(ref WireReader reader, short version)
         {
             var message = new ReplicaData();
@@ -732,6 +734,10 @@ public sealed class DescribeClusterResponse : IResponse
                         break;
                     case 7:
                         message.HasOpenTransaction = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
+                    case 8:
+                        message.LogStartOffset = reader.ReadInt64();
                         reader.ExpectAt(end);
                         break;
                     default:
@@ -792,6 +798,11 @@ public sealed class DescribeClusterResponse : IResponse
             }
 
             if (HasOpenTransaction)
+            {
+                tags++;
+            }
+
+            if (LogStartOffset != -1)
             {
                 tags++;
             }
@@ -858,6 +869,14 @@ public sealed class DescribeClusterResponse : IResponse
                 writer.WriteTag(7, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteBool(state.Message.HasOpenTransaction);
+                });
+            }
+
+            if (LogStartOffset != -1)
+            {
+                writer.WriteTag(8, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.LogStartOffset);
                 });
             }
 

@@ -126,6 +126,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
                 PartitionIndex = name.Partition,
                 IsLeader = route.Role == PartitionRole.Leader,
                 IsFenced = route.IsOffline,
+                LogStartOffset = route.Metrics?.Start ?? -1,
                 HighWatermark = route.Metrics?.HighWatermark ?? -1,
                 Bytes = route.Metrics?.Bytes ?? 0,
                 Waiting = route.Metrics?.Waiting ?? 0,
