@@ -9,7 +9,8 @@ namespace ActorBroker.Persistence.Import;
 /// <summary>Brings an entity up to date with the source: its events, then its snapshots, then its deletions.</summary>
 /// <param name="isOrdered">Whether <see cref="OrderedCopy"/> copies the events.</param>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class EntityCopy(SourceJournal source, SourceTags tags, EventLog log, SnapshotLog snapshots, ImportPass pass, bool isOrdered)
+internal sealed class EntityCopy(
+    SourceJournal source, SourceTags tags, EventLog log, SnapshotLog snapshots, ImportPass pass, bool isOrdered)
 {
     public async Task RunAsync(string id, CancellationToken ct)
     {

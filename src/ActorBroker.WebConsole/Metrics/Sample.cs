@@ -124,7 +124,7 @@ internal sealed class Sample
         // A share group begins at the end of a partition by default, and stores its start before it reads.
         var partitions = ShareGroups.Contains(group)
             ? committed.Keys
-            : PartitionProgress.WithWholeTopics(committed.Keys.Concat(assigned), topic => _image.Topic(topic)?.Partitions.Count() ?? 0);
+            : PartitionProgress.WithWholeTopics(committed.Keys.Concat(assigned), topic => _image.Topic(topic)?.Partitions.Length ?? 0);
         foreach (var partition in partitions)
         {
             var (lag, current) = (committed.GetValueOrDefault(partition), LeaderMetricsOf(partition));
