@@ -55,7 +55,7 @@ public static class BrokerStreams
     /// records downstream keep their locks for up to 30 s; when the stream fails, they are released.</summary>
     public static Source<ShareRecord<TKey, TValue>, SourceControl> ShareSource<TKey, TValue>(
         this BrokerClient client, ShareConsumerOptions<TKey, TValue> options) =>
-        Source.FromGraph(new ShareStage<TKey, TValue>(() => client.CreateShareConsumer(options), DrainTimeout));
+        Source.FromGraph(new ShareStage<TKey, TValue>(() => client.CreateShareConsumer(options), DrainTimeout, client.Cluster.Clock));
 
     /// <summary>Produces records, and emits each pass-through value in order once its record is acknowledged.</summary>
     /// <param name="options">Overrides of the configuration, or null.</param>
@@ -122,7 +122,7 @@ public static class BrokerStreams
     {
         var consumer = client.CreateConsumer(options);
         begin(consumer);
-        var lease = new ConsumerLease(consumer.CommitAsync, () => consumer.CloseAsync(), timeout, TimeProvider.System)
+        var lease = new ConsumerLease(consumer.CommitAsync, () => consumer.CloseAsync(), timeout, client.Cluster.Clock)
         {
             IsPartitioned = isPartitioned,
         };

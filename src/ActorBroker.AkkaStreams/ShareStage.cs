@@ -7,7 +7,7 @@ namespace ActorBroker.Streams;
 /// <summary>
 /// A source of a share consumer's records. The consumer outlives the stage, until the records downstream are acknowledged.
 /// </summary>
-internal sealed class ShareStage<TKey, TValue>(Func<ShareConsumer<TKey, TValue>> open, TimeSpan drainTimeout)
+internal sealed class ShareStage<TKey, TValue>(Func<ShareConsumer<TKey, TValue>> open, TimeSpan drainTimeout, TimeProvider clock)
     : GraphStageWithMaterializedValue<SourceShape<ShareRecord<TKey, TValue>>, SourceControl>
 {
     public override SourceShape<ShareRecord<TKey, TValue>> Shape { get; } = new(new Outlet<ShareRecord<TKey, TValue>>("records"));
@@ -15,13 +15,14 @@ internal sealed class ShareStage<TKey, TValue>(Func<ShareConsumer<TKey, TValue>>
     public override ILogicAndMaterializedValue<SourceControl> CreateLogicAndMaterializedValue(Attributes inheritedAttributes)
     {
         var control = new SourceControl();
-        return new LogicAndMaterializedValue<SourceControl>(new Logic(Shape, open, drainTimeout, control), control);
+        return new LogicAndMaterializedValue<SourceControl>(new Logic(Shape, open, drainTimeout, clock, control), control);
     }
 
     private sealed class Logic : OutGraphStageLogic
     {
         private readonly Outlet<ShareRecord<TKey, TValue>> _out;
         private readonly Func<ShareConsumer<TKey, TValue>> _open;
+        private readonly TimeProvider _clock;
         private readonly SourceControl _control;
         private readonly Action _onReceived;
         private TimeSpan _drainTimeout;
@@ -29,10 +30,11 @@ internal sealed class ShareStage<TKey, TValue>(Func<ShareConsumer<TKey, TValue>>
         private Task<ShareRecord<TKey, TValue>?>? _receiving;
 
         public Logic(
-            SourceShape<ShareRecord<TKey, TValue>> shape, Func<ShareConsumer<TKey, TValue>> open, TimeSpan drain, SourceControl control)
+            SourceShape<ShareRecord<TKey, TValue>> shape, Func<ShareConsumer<TKey, TValue>> open, TimeSpan drain, TimeProvider clock,
+            SourceControl control)
             : base(shape)
         {
-            (_out, _open, _drainTimeout, _control) = (shape.Outlet, open, drain, control);
+            (_out, _open, _drainTimeout, _clock, _control) = (shape.Outlet, open, drain, clock, control);
             _onReceived = GetAsyncCallback(OnReceived);
             SetHandler(_out, this);
         }
@@ -109,7 +111,7 @@ internal sealed class ShareStage<TKey, TValue>(Func<ShareConsumer<TKey, TValue>>
                 unpushed.Release();
             }
 
-            await drained.WaitAsync(_drainTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await drained.WaitAsync(_drainTimeout, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var isDrained = drained.IsCompleted;
             if (_drainTimeout == TimeSpan.Zero)
             {

@@ -21,12 +21,14 @@ internal sealed class EventQueries
     private readonly EventLog _log;
     private readonly EventAdapters _adapters;
     private readonly TimeSpan _refreshInterval;
+    private readonly TimeProvider _clock;
 
     public EventQueries(ExtendedActorSystem system, Config config)
     {
         var (plugin, persistence) = (config.GetString("write-plugin"), Akka.Persistence.Persistence.Instance.Apply(system));
         var all = system.Settings.Config;
         _warnings = Logging.GetLogger(system, typeof(EventQueries));
+        _clock = BrokerClient.Get(system).Admin.Options.Clock;
         _adapters = persistence.AdaptersFor(plugin);
         _log = new EventLog(system, all.GetConfig(plugin).WithFallback(all.GetConfig("akka.persistence.journal-plugin-fallback")));
         _refreshInterval = config.GetTimeSpan("refresh-interval", allowInfinite: false);
@@ -61,7 +63,7 @@ internal sealed class EventQueries
                 }
                 else if (isLive)
                 {
-                    await Task.Delay(_refreshInterval, TimeProvider.System, ct).ConfigureAwait(false);
+                    await Task.Delay(_refreshInterval, _clock, ct).ConfigureAwait(false);
                 }
 
                 if (!isLive)
@@ -148,7 +150,7 @@ internal sealed class EventQueries
                 yield return items.Current;
             }
 
-            await Task.Delay(RetryInterval, TimeProvider.System, ct).ConfigureAwait(false);
+            await Task.Delay(RetryInterval, _clock, ct).ConfigureAwait(false);
         }
     }
 

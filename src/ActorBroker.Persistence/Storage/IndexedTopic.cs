@@ -145,7 +145,7 @@ internal sealed class IndexedTopic(BrokerClient client, string name, int partiti
         {
             try
             {
-                return await next.WaitAsync(client.Settings.RequestTimeout, ct).ConfigureAwait(false);
+                return await next.WaitAsync(client.Settings.RequestTimeout, client.Admin.Options.Clock, ct).ConfigureAwait(false);
             }
             catch (TimeoutException) when (!next.IsFaulted)
             {
