@@ -13,8 +13,8 @@ internal static class Program
 
     private static string Usage => $"""
         usage: ActorBroker.Simulation [OPTION VALUE]... [--then [OPTION VALUE]...]...
-          --scenario  a generator: settings, files, upgrade,
-          undo, erase or swarm. All workloads under random faults: faults (the default) or tiered.
+          --scenario  a generator: settings, files, upgrade, undo, erase, applications or swarm.
+                      All workloads under random faults: faults (the default) or tiered.
                       On 3 nodes or more also {string.Join(", ", Scenarios.Keys)}
           --script    runs the scripts in this file instead
           --seed      of the first run (1, or a script's own); each further run has the next
@@ -123,6 +123,7 @@ internal static class Program
             "upgrade" => runner.RunGenerated(UpgradeGenerator.Generate),
             "erase" => runner.RunGenerated(seed => [ErasureGenerator.Generate(seed)]),
             "undo" => runner.RunGenerated(seed => [UndoGenerator.Generate(seed)]),
+            "applications" => runner.RunGenerated(seed => [ApplicationGenerator.Generate(seed)]),
             "swarm" => runner.RunGenerated(seed => [SwarmGenerator.Generate(seed)], new PairCoverage()),
             "faults" or "tiered" => runner.RunFullLoad(isTiered: options.Scenario == "tiered"),
             var name => runner.RunScenario(Scenarios.GetValueOrDefault(name) ?? throw options.Invalid("--scenario", "listed by --help")),

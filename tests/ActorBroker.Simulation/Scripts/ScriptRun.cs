@@ -76,7 +76,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         var served = Observe(run.Cluster.Bug);
         var (verbs, writers, readers) = (new Verbs(run), new Writers(run), new Readers(run));
         var (topics, workloads, faults) = (new TopicSteps(run, readers.Tables), new WorkloadSteps(run), new FaultSteps(run, served));
-        var state = new ClientState(run);
+        var (state, applications) = (new ClientState(run), new ApplicationSteps(run, faults));
         var check = new ClusterCheck(run, _verdict = new Verdict(run), writers, readers)
         {
             Faults = faults,
@@ -90,6 +90,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         topics.AddTo(verbs);
         writers.AddTo(verbs);
         workloads.AddTo(verbs);
+        applications.AddTo(verbs);
         faults.AddTo(verbs);
         check.Undo.AddTo(verbs);
         check.Erasures.AddTo(verbs);
@@ -116,7 +117,11 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         }
 
         _world.AddTrace("fault", "the script has ended");
-        await (_verdict.EndsRun || !EndsWithCheck ? Task.CompletedTask : check.RunAsync(workloads));
+        if (!_verdict.EndsRun && EndsWithCheck)
+        {
+            await applications.StopAndCheckAsync();
+            await check.RunAsync(workloads);
+        }
     }
 
     private ServedBatchChecker Observe(InjectedBug bug)

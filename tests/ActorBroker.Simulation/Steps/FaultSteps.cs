@@ -81,7 +81,7 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
         node.IsKeptDown = true;
     }
 
-    private void Start(Node node)
+    public void Start(Node node)
     {
         node.IsKeptDown = false;
         node.Start();
