@@ -16,6 +16,9 @@ internal sealed class SourceTags
 
     private SourceTags(ConcurrentDictionary<string, long>? knownTo) => _knownTo = knownTo;
 
+    /// <summary>For a source whose events come with all their tags.</summary>
+    public static SourceTags WithTheirEvents { get; } = new(knownTo: null);
+
     /// <param name="declared">See <see cref="JournalImport.Tags"/>.</param>
     /// <exception cref="InvalidDataException">The import could lose tags.</exception>
     public static async Task<SourceTags> ReadAsync(
@@ -28,7 +31,7 @@ internal sealed class SourceTags
 
         return declared?.Distinct(StringComparer.Ordinal).ToArray() is [_, ..] names
             ? await QueryAsync(source, names, pass, ct).ConfigureAwait(false)
-            : new SourceTags(knownTo: null);
+            : WithTheirEvents;
     }
 
     /// <summary>The sequence number up to which the tags of an entity's events are known.</summary>

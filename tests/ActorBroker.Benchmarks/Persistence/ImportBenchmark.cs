@@ -71,7 +71,7 @@ internal static class ImportBenchmark
             async id => (await source.QueryAsync(id, 1, long.MaxValue, end)).Count));
         var read = await RateAsync("reading all that is imported", events, () => ReadAsync(async id =>
         {
-            var entity = await SourceEntity.OpenAsync(source, id, readsAll: true, end);
+            var entity = await SourceEntity.OpenAsync(source, SourceTags.WithTheirEvents, id, readsAll: true, end);
             var count = 0;
             await foreach (var snapshot in entity.SnapshotsAsync(end)) GC.KeepAlive(snapshot);
             await foreach (var page in entity.EventsAfterAsync(0, end)) count += page.Count;
