@@ -207,6 +207,10 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         Sender.Tell(new LeftGroup(command.Id, GroupError.None, outcomes));
     }
 
+    /// <param name="topicId">The topic that the client has read, or empty. Another may have its name by now.</param>
+    private static bool Exists(TopicPartition partition, Guid topicId, ClusterImage image) =>
+        image.Partition(partition) is not null && (topicId == Guid.Empty || image.Topic(partition.Topic)!.Id == topicId);
+
     private void OnCommit(CommitOffsets command)
     {
         var group = _store.FindGroup(command.GroupId);
@@ -217,9 +221,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             : command.UnknownGroupError;
         var image = _metadata.Current;
         var outcomes = command.Offsets
-            .Select(
-                offset => image.Partition(offset.Partition) is null ? GroupError.UnknownPartition : error != GroupError.None ? error
-                    : CheckMetadata(offset.Offset))
+            .Select(offset => !Exists(offset.Partition, offset.Offset.TopicId, image) ? GroupError.UnknownPartition
+                : error != GroupError.None ? error
+                : CheckMetadata(offset.Offset))
             .ToImmutableArray();
         var accepted = command.Offsets.Where((_, i) => outcomes[i] == GroupError.None)
             .Select(offset => (

@@ -126,6 +126,12 @@ internal static class KafkaCases
             new Needs("Write Topic t, AlterConfigs Topic t")),
         new(new ProduceRequest { Acks = -1, TopicData = [new() { Name = "t", PartitionData = [new() { RequiresKeyIndex = true }] }] }, 9,
             new Needs("Write Topic t"), "CurrentVersion"),
+        new(new TxnOffsetCommitRequest
+        {
+            TransactionalId = "x",
+            GroupId = "g",
+            Topics = [new() { Name = "t", ReadTopicId = Guid.AllBitsSet, Partitions = [new()] }],
+        }, 3, new Needs("Write TransactionalId x, Read Group g, Read Topic t")),
         new(new FetchRequest { DelayedRecords = 1, Topics = [new() { Topic = "t", Partitions = [new()] }] }, 12,
             new Needs("Read Topic t, DescribeConfigs Cluster")),
         new(new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { KeyLookup = new() }] }] }, 6,

@@ -13,6 +13,7 @@ request TxnOffsetCommitRequest key=28 versions=0-5 flexible=3+
       CommittedOffset int64 0+
       CommittedLeaderEpoch int32 2+ default=-1
       CommittedMetadata string 0+ null=0+
+    ReadTopicId uuid 3+ tag=1000:3+
 
 response TxnOffsetCommitResponse key=28 versions=0-5 flexible=3+
   ThrottleTimeMs int32 0+

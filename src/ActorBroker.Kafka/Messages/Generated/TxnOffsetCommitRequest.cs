@@ -142,6 +142,8 @@ public sealed class TxnOffsetCommitRequest : IRequest
 
         public List<TxnOffsetCommitRequestPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
+        public Guid ReadTopicId { get; set; }
+
         public static TxnOffsetCommitRequestTopic Read(ref WireReader reader, short version)
         {
             var message = new TxnOffsetCommitRequestTopic();
@@ -167,7 +169,22 @@ public sealed class TxnOffsetCommitRequest : IRequest
 
             if (version >= 3)
             {
-                reader.SkipTags();
+                var tags = reader.ReadTagCount();
+                var tag = -1;
+                for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+                {
+                    tag = reader.ReadTag(tag, out var end);
+                    switch (tag)
+                    {
+                        case 1000 when version >= 3:
+                            message.ReadTopicId = reader.ReadUuid();
+                            reader.ExpectAt(end);
+                            break;
+                        default:
+                            reader.SkipTo(end);
+                            break;
+                    }
+                }
             }
 
             return message;
@@ -185,7 +202,21 @@ public sealed class TxnOffsetCommitRequest : IRequest
 
             if (version >= 3)
             {
-                writer.WriteUnsignedVarInt(0);
+                var tags = 0u;
+                if (version >= 3 && ReadTopicId != Guid.Empty)
+                {
+                    tags++;
+                }
+
+                writer.WriteUnsignedVarInt(tags);
+                if (version >= 3 && ReadTopicId != Guid.Empty)
+                {
+                    writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                    {
+                        inner.WriteUuid(state.Message.ReadTopicId);
+                    });
+                }
+
             }
 
         }

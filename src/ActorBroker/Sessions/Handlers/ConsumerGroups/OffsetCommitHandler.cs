@@ -31,7 +31,8 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
         {
             var (name, epoch) = (new TopicPartition(topic.Name, partition.PartitionIndex), new LeaderEpoch(partition.CommittedLeaderEpoch));
             var kept = isMember || IsCurrentEpoch(request.Node, name, epoch) ? epoch : LeaderEpoch.None;
-            return (name, new CommittedOffset(new(partition.CommittedOffset), kept, partition.CommittedMetadata ?? "", now, expiresAt));
+            var metadata = partition.CommittedMetadata ?? "";
+            return (name, new CommittedOffset(new(partition.CommittedOffset), kept, metadata, now, expiresAt, topic.TopicId));
         }).ToImmutableArray();
         new GroupOperation<OffsetsCommitted>(
             request,

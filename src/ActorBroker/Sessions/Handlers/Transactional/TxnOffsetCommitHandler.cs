@@ -22,7 +22,7 @@ internal sealed class TxnOffsetCommitHandler() : RequestHandler<TxnOffsetCommitR
             new TopicPartition(topic.Name, partition.PartitionIndex),
             new CommittedOffset(
                 new Offset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), partition.CommittedMetadata ?? "",
-                now)))).ToImmutableArray();
+                now, TopicId: topic.ReadTopicId)))).ToImmutableArray();
         new GroupOperation<OffsetsCommitted>(
             request,
             committed =>
