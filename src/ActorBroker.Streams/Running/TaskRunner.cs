@@ -65,13 +65,15 @@ internal sealed class TaskRunner(
 
     private void ProcessNext(StreamTask task, Inbox inbox)
     {
-        var (record, flowing) = (inbox.Records.Dequeue(), task.FlowCount);
+        // A record that fails stays in its inbox. An empty inbox would let the commit go on to the consumer's position, past that record.
+        var (record, flowing) = (inbox.Records.Peek(), task.FlowCount);
         var startedAt = TopologyMeter.Messaging.MeasuresProcessing ? clock.GetTimestamp() : (long?)null;
         using (watchdog.Begin(task))
         {
             task.Process(record);
         }
 
+        inbox.Records.Dequeue();
         if (startedAt is { } timestamp)
         {
             var (topic, partition) = (record.From.Topic, record.From.Partition);
