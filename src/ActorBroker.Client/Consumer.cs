@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Retrying;
 using ActorBroker.Client.Telemetry;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;
@@ -167,12 +168,13 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         return CommitAfterForwardingAsync(null);
     }
 
-    /// <summary>Commits the given offsets, each that of the next record to read.</summary>
+    /// <summary>Commits the given offsets, each that of the next record to read. Those of a topic that this consumer has read, and
+    /// that has been deleted since, are ignored.</summary>
     /// <exception cref="GroupException">The coordinator rejected the commit.</exception>
     public Task CommitAsync(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
     {
         RequireGroup();
-        return CommitAfterForwardingAsync([.. offsets.Select(pair => (pair.Key, pair.Value))]);
+        return CommitAfterForwardingAsync(ToCommit(offsets));
     }
 
     /// <inheritdoc cref="CommitAsync()"/>
@@ -271,10 +273,16 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     internal Task CommitAsync(IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets)
     {
         var done = NewCompletion();
-        var metadata = offsets.ToDictionary(pair => pair.Key, pair => pair.Value.Metadata);
-        return Await(
-            new CommitCommand([.. offsets.Select(pair => (pair.Key, pair.Value.Offset))], done) { Metadata = metadata }, done.Task);
+        var all = offsets.Select(pair => _shared.Topics.ToCommit(pair.Key, pair.Value.Offset, pair.Value.Metadata));
+        return Await(new CommitCommand([.. all], done), done.Task);
     }
+
+    /// <summary>Commits offsets for callers that know the assignment of each.</summary>
+    internal Task CommitAssignedAsync(ImmutableArray<GroupOffset> offsets) => CommitAfterForwardingAsync(offsets);
+
+    /// <summary>Reads a paused assignment again from an offset, unless it has ended meanwhile.</summary>
+    internal void Restart(AssignedPartition partition, Offset from) =>
+        _engine.Tell(new RestartCommand(partition, from), ActorRefs.NoSender);
 
     /// <summary>Returns the offsets after all delivered records, and the group identity, for a transactional commit.</summary>
     /// <exception cref="InvalidOperationException">The consumer has no group, or commits automatically.</exception>
@@ -288,7 +296,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             .Select(partition => (Of: partition, Position: partition.Send())).Where(each => each.Position is not null).ToArray();
         var wasLost = _shared.HasLost || (_mode == (int)Mode.Subscribed && member == GroupIdentity.None);
         return new GroupProgress(
-            _settings.GroupId, _settings.InstanceId, member, [.. positions.Select(each => (each.Of.Partition, each.Position!.Value))])
+            _settings.GroupId, _settings.InstanceId, member, [.. positions.Select(each => each.Of.ToCommit(each.Position!.Value))])
         {
             IsLost = () => wasLost || Array.Exists(positions, each => each.Of.IsRevoked),
         };
@@ -301,20 +309,20 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         RequireManualCommits();
         var member = _shared.Member;
         var wasLost = _mode == (int)Mode.Subscribed && member == GroupIdentity.None;
-        (TopicPartition Partition, Offset Next)[] positions = [.. offsets.Select(each => (each.Key, each.Value))];
-        return new GroupProgress(_settings.GroupId, _settings.InstanceId, member, [.. positions])
+        var positions = ToCommit(offsets);
+        return new GroupProgress(_settings.GroupId, _settings.InstanceId, member, positions)
         {
-            IsLost = () => wasLost || Array.Exists(positions, each => !_shared.Assigned.ContainsKey(each.Partition)),
+            IsLost = () => wasLost || positions.Any(each => !_shared.Assigned.ContainsKey(each.Partition)),
         };
     }
 
     /// <summary>An alternative to enumeration, for callers that decode batches and advance the positions themselves.</summary>
     internal ChunkSource Chunks(CancellationToken ct) => new(_engine, _shared, ct);
 
-    internal ConsumerEnumerator<TKey, TValue> Enumerate(CancellationToken cancellationToken)
+    internal ConsumerEnumerator<TKey, TValue> Enumerate(CancellationToken cancellationToken, bool maySkip = false)
     {
         BeginEnumeration();
-        var cursor = new RecordCursor<TKey, TValue>(_decoder, _forwarder?.Topic, cancellationToken);
+        var cursor = new RecordCursor<TKey, TValue>(_decoder, _forwarder?.Topic, cancellationToken) { MaySkip = maySkip };
         return new ConsumerEnumerator<TKey, TValue>(
             _engine, _shared, cursor, _settings.Delivery, _forwarder, EndEnumeration, cancellationToken);
     }
@@ -353,10 +361,13 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 
     private static TaskCompletionSource NewCompletion() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private ImmutableArray<GroupOffset> ToCommit(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets) =>
+        [.. offsets.Select(pair => _shared.Topics.ToCommit(pair.Key, pair.Value))];
+
     /// <summary>Forwards failed records, then commits. If no record has failed, the commit is sent to the <c>ConsumerEngineActor</c>
     /// synchronously.</summary>
     /// <param name="offsets">Null for the offsets after all delivered records.</param>
-    private async Task CommitAfterForwardingAsync(ImmutableArray<(TopicPartition Partition, Offset Next)>? offsets)
+    private async Task CommitAfterForwardingAsync(ImmutableArray<GroupOffset>? offsets)
     {
         foreach (var partition in _shared.Assigned.Values)
         {
@@ -365,7 +376,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
                 if (offsets is null) partition.MarkDeliveredAsProcessed();
             }
             else if (partition.LastReceipt is { } last
-                && offsets?.Any(each => each.Partition == partition.Partition && each.Next > last.Record.Offset) != false)
+                && offsets?.Any(each => each.Partition == partition.Partition && each.Offset > last.Record.Offset) != false)
             {
                 await _forwarder.AwaitResultAsync(last, CancellationToken.None).ConfigureAwait(false);
                 if (offsets is null) partition.MoveTo(last.Record.Offset + 1);

@@ -21,6 +21,9 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
     /// <summary>Lets a consumer re-read records at the isolation level at which it first read them.</summary>
     internal IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadCommitted;
 
+    /// <summary>Lets a consumer re-read records from the topic in which it first read them. Empty reads by name.</summary>
+    internal Guid TopicId { get; init; }
+
     /// <summary>Reads what a read_committed consumer would see: no markers, and no records of aborted or open transactions.</summary>
     /// <param name="from">Records before it are cut off the first batch.</param>
     /// <param name="bytesMax">A soft limit: a single batch may be larger.</param>
@@ -48,6 +51,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
                     new()
                     {
                         Topic = partition.Topic,
+                        TopicId = TopicId,
                         Partitions =
                             [new()
                             {

@@ -23,6 +23,20 @@ internal sealed record ClusterView(
     /// <summary><see cref="LeaderEpoch.None"/> when the partition is unknown.</summary>
     public LeaderEpoch EpochOf(TopicPartition partition) => Find(partition)?.Epoch ?? LeaderEpoch.None;
 
+    /// <summary>Empty if the topic is unknown, or the broker has no topic IDs.</summary>
+    public Guid IdOf(string topic) => Topics.TryGetValue(topic, out var known) && known.Error == SessionError.None ? known.Id : Guid.Empty;
+
+    /// <summary>Whether another topic has the name of the one with this ID.</summary>
+    public bool IsRecreated(string topic, Guid id) =>
+        id != Guid.Empty && IdOf(topic) is var current && current != Guid.Empty && current != id;
+
+    /// <summary>Whether a broker has said that no topic has this name.</summary>
+    public bool IsMissing(string topic) => Topics.GetValueOrDefault(topic) is { Error: SessionError.UnknownTopicOrPartition };
+
+    /// <summary>Whether a broker has said that the partition, or its topic, does not exist.</summary>
+    public bool Lacks(TopicPartition partition) => IsMissing(partition.Topic)
+        || (Topics.GetValueOrDefault(partition.Topic) is { Error: SessionError.None } && Find(partition) is null);
+
     /// <summary>Null if the partition is unknown.</summary>
     public ClusterPartition? Find(TopicPartition partition)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Retrying;
+using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -15,6 +16,7 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     private long _sentEnd = -1;
     private long _highWatermark = -1;
     private volatile bool _isRevoked;
+    private volatile bool _isReleased;
     private volatile bool _isPositionInvalid;
     private volatile bool _isPaused;
     private volatile Receipt? _lastReceipt;
@@ -28,6 +30,15 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
 
     /// <summary>Whether it was revoked or replaced, so that no more records are delivered. Never reset.</summary>
     public bool IsRevoked => _isRevoked;
+
+    /// <summary>Whether its revocation is complete, or it was replaced, so that its offsets must not be committed. Never reset.</summary>
+    public bool IsReleased => _isReleased;
+
+    /// <summary>The topic to which its offsets belong. Set before the first fetch, and empty if the broker has no topic IDs.</summary>
+    public Guid TopicId { get; set; }
+
+    /// <summary>The offset after all that was delivered or skipped.</summary>
+    public Offset ReadEnd => new(Math.Max(Volatile.Read(ref _position), Volatile.Read(ref _deliveredEnd)));
 
     public bool IsPaused
     {
@@ -91,7 +102,11 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
         }
     }
 
+    public GroupOffset ToCommit(Offset next) => new(Partition, next, LeaderEpoch.None, "") { TopicId = TopicId };
+
     public void MarkRevoked() => _isRevoked = true;
+
+    public void MarkReleased() => (_isRevoked, _isReleased) = (true, true);
 
     /// <summary>Discards the position after a seek on a revoked partition, so that the delivered records are not committed as
     /// processed.</summary>
@@ -110,6 +125,15 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
 
     /// <summary>The offset at which the next fetch stream starts.</summary>
     public Offset NextFetch { get; set; } = Offset.None;
+
+    /// <summary>Whether it has records left to fetch, and no stream for them.</summary>
+    public bool NeedsStream => !IsRevoked && !IsFaulted && Stream == 0 && NextFetch != Offset.None && !(NextFetch >= End);
+
+    /// <summary>Whether a broker has served it with its <see cref="TopicId"/>.</summary>
+    public bool IsTopicConfirmed { get; set; }
+
+    /// <summary>Whether the application is told that its topic is gone, so that a seek means the next topic of that name.</summary>
+    public bool IsTopicDeleted { get; set; }
 
     /// <summary>The last offset committed.</summary>
     public Offset Committed { get; set; } = Offset.None;

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;
@@ -34,14 +35,14 @@ internal sealed class BatchEnumerator<TKey, TValue>(
         get
         {
             var member = shared.Member;    // read first: partitions still assigned afterwards belong to this generation
-            var positions = new Dictionary<TopicPartition, Offset>();
+            var positions = new Dictionary<TopicPartition, GroupOffset>();
             foreach (var (chunk, next, _) in _parts.Where(part => part.Next is not null))
             {
-                positions[chunk.Of.Partition] = next!.Value;
+                positions[chunk.Of.Partition] = chunk.Of.ToCommit(next!.Value);
             }
 
             AssignedPartition[] of = [.. _parts.Select(part => part.Chunk.Of).Distinct()];
-            return new GroupProgress(settings.GroupId, settings.InstanceId, member, [.. positions.Select(each => (each.Key, each.Value))])
+            return new GroupProgress(settings.GroupId, settings.InstanceId, member, [.. positions.Values])
             {
                 IsLost = () => Array.Exists(of, partition => partition.IsRevoked),
             };

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Wire;
 using ActorBroker.Log;
-using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Event;
 
@@ -14,7 +13,8 @@ internal sealed record GroupIdentity(int Generation, string MemberId)
     public static readonly GroupIdentity None = new(-1, "");
 }
 
-/// <summary>Sends commits one after the other, so that an older one never overtakes a newer one.</summary>
+/// <summary>Sends commits one after the other, so that an older one never overtakes a newer one. The offsets of a deleted
+/// topic are dropped, as the broker drops those that it has stored.</summary>
 /// <remarks>Runs inside the <c>ConsumerEngineActor</c>, as do its callbacks.</remarks>
 internal sealed class CommitQueue(
     ClusterAccess cluster, ConsumerSettings settings, ConsumerSharedState shared, IActorRef self, CancellationToken ended)
@@ -28,11 +28,9 @@ internal sealed class CommitQueue(
 
     /// <param name="offsets">If empty, <paramref name="done"/> is called once all earlier commits have completed.</param>
     /// <param name="done">Called with the error, or null on success.</param>
-    public void Add(
-        ImmutableArray<(TopicPartition Partition, Offset Offset)> offsets, Action<BrokerException?> done,
-        IReadOnlyDictionary<TopicPartition, string>? metadata = null)
+    public void Add(ImmutableArray<GroupOffset> offsets, Action<BrokerException?> done)
     {
-        _jobs.Enqueue(new Job(offsets, done, metadata));
+        _jobs.Enqueue(new Job(offsets, done));
         SendNext();
     }
 
@@ -44,7 +42,7 @@ internal sealed class CommitQueue(
         ImmutableArray<(AssignedPartition Of, Offset Position)> moved = [.. partitions
             .Where(partition => partition.Position is { } position && (includesUnchanged || position != partition.Committed))
             .Select(partition => (partition, partition.Position!.Value))];
-        Add([.. moved.Select(one => (one.Of.Partition, one.Position))], error =>
+        Add([.. moved.Select(one => one.Of.ToCommit(one.Position))], error =>
         {
             foreach (var (partition, position) in error is null ? moved : [])
             {
@@ -106,40 +104,35 @@ internal sealed class CommitQueue(
         }
     }
 
-    private void Send(Job job)
-    {
-        var member = shared.Member;
-        var request = new CommitGroupOffsets(
-            settings.GroupId,
-            member.Generation,
-            member.MemberId,
-            member.Generation < 0 ? "" : settings.InstanceId,
-            [.. job.Offsets.Select(
-                one => new GroupOffset(one.Partition, one.Offset, LeaderEpoch.None, job.Metadata?[one.Partition] ?? ""))]);
-        cluster.AskAnyAsync<GroupOffsetsCommitted>(request, cluster.Settings.RequestTimeout, ended)
-            .PipeTo(self, self, reply => new CommitDone(ErrorOf(request, reply)), error => new CommitDone(AsBrokerError(error)));
-    }
+    private void Send(Job job) => SendAsync(job.Offsets, shared.Member)
+        .PipeTo(self, self, refusal => new CommitDone(refusal), error => new CommitDone(AsBrokerError(error)));
 
-    private static GroupException? ErrorOf(CommitGroupOffsets request, GroupOffsetsCommitted reply)
+    /// <returns>The first refusal, or null.</returns>
+    private async Task<GroupException?> SendAsync(ImmutableArray<GroupOffset> all, GroupIdentity member)
     {
-        for (var i = 0; i < Math.Min(reply.Outcomes.Length, request.Offsets.Length); i++)
+        var offsets = all.OfCurrentTopics(cluster.View);
+        if (offsets.IsEmpty)
         {
-            if (reply.Outcomes[i] is var error && error != SessionError.None)
-            {
-                return new GroupException(error, $"Group {request.GroupId} rejected offset {request.Offsets[i].Offset} "
-                    + $"of {request.Offsets[i].Partition}: {SessionErrors.ForConsumer(error)}.");
-            }
+            return null;
         }
 
-        return null;
+        var request = new CommitGroupOffsets(
+            settings.GroupId, member.Generation, member.MemberId, member.Generation < 0 ? "" : settings.InstanceId, offsets);
+        var reply = await cluster.AskAnyAsync<GroupOffsetsCommitted>(request, cluster.Settings.RequestTimeout, ended).ConfigureAwait(false);
+        if (await offsets.FindRefusedAsync(index => reply.Outcomes[index], cluster, ended).ConfigureAwait(false) is not { } refused)
+        {
+            return null;
+        }
+
+        var (offset, error) = (offsets[refused], reply.Outcomes[refused]);
+        return new GroupException(
+            error, $"Group {settings.GroupId} rejected offset {offset.Offset} of {offset.Partition}: {SessionErrors.ForConsumer(error)}.");
     }
 
     private static BrokerException AsBrokerError(Exception error) => error as BrokerException
         ?? new BrokerException(SessionError.None, false, $"The commit failed: {error.Message}", error);
 
-    private sealed record Job(
-        ImmutableArray<(TopicPartition Partition, Offset Offset)> Offsets, Action<BrokerException?> Done,
-        IReadOnlyDictionary<TopicPartition, string>? Metadata);
+    private sealed record Job(ImmutableArray<GroupOffset> Offsets, Action<BrokerException?> Done);
 }
 
 /// <summary>The commit in flight has completed.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Wire;
-using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Event;
@@ -38,7 +37,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         _shared = shared;
         _cluster = cluster;
         _settings = settings;
-        _resolver = new StartOffsetResolver(admin, settings);
+        _resolver = new StartOffsetResolver(cluster, admin, settings, shared.Topics);
         _commits = new CommitQueue(cluster, settings, shared, Self, _ended.Token);
         _group = new GroupMemberHandle(cluster, settings, shared, Context);
         var readyQueue = new ReadyPartitionQueue();
@@ -82,7 +81,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     protected override void PreStart()
     {
-        _streams = new StreamTable(_cluster, _settings.IsolationLevel, ReadyQueue, Context, Timers, _ended.Token);
+        _streams = new StreamTable(_cluster, _shared.Topics, _settings.IsolationLevel, ReadyQueue, Context, Timers, _ended.Token);
         _partitions = new PartitionTable(
             _shared, _settings, _resolver, _streams, _dispatcher, Context, Timers, _cluster.Settings.MetadataBackoff.Max, _ended.Token);
         if (_settings.HasGroup && !IsAtMostOnce && _settings.CommitInterval is { } interval)
@@ -127,6 +126,10 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
                 break;
             case SeekCommand seek:
                 OnSeek(seek);
+                break;
+            case RestartCommand { Of.IsRevoked: false } restart:
+                _partitions.Replace(restart.Of, Start.At(restart.From)).IsPaused = false;
+                _partitions.Resolve();
                 break;
             case ResumeCommand resume:
                 OnResume(resume);
@@ -229,7 +232,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
             }
             else
             {
-                _commits.Add([(chunk.Of.Partition, chunk.Next)], error => OnCommittedAhead(chunk, error));
+                _commits.Add([chunk.Of.ToCommit(chunk.Next)], error => OnCommittedAhead(chunk, error));
             }
         }
     }
@@ -280,7 +283,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
             return;
         }
 
-        var isFatal = IsFatal(ended.Error);
+        var isFatal = IsFatal(partition, ended.Error);
         _streams.OnEnded(partition, ended, willReopen: !isFatal && ended.Error != SessionError.OffsetOutOfRange);
         if (ended.Error == SessionError.OffsetOutOfRange)
         {
@@ -299,29 +302,20 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     private void OnMetadataRefreshed(MetadataRefreshed renewed)
     {
-        _streams.OnMetadataRefreshed(renewed, _partitions.All);
-        if (renewed.Error is null && !_group.IsSubscribed)
+        if (renewed.Error is null)
         {
-            foreach (var partition in _partitions.All.Where(IsTopicDeleted).ToArray())
-            {
-                _partitions.Fault(
-                    partition,
-                    new UnknownTopicOrPartitionException($"{partition.Partition} cannot be read: there is no such topic any more."));
-            }
-
+            _partitions.EndDeletedTopics(_cluster.View, _group);
             Serve();
         }
+
+        _streams.OnMetadataRefreshed(renewed, _partitions.All);
     }
 
-    private bool IsTopicDeleted(AssignedPartition partition) =>
-        partition is { Stream: 0, IsFaulted: false } && partition.NextFetch != Offset.None
-        && _cluster.View.Topics.TryGetValue(partition.Partition.Topic, out var topic)
-        && topic.Error == SessionError.UnknownTopicOrPartition;
-
     /// <summary>Whether reopening the stream would fail in the same way.</summary>
-    private bool IsFatal(SessionError error) => error switch
+    private bool IsFatal(AssignedPartition partition, SessionError error) => error switch
     {
-        SessionError.UnknownTopicOrPartition => !_group.IsSubscribed,
+        // For a topic ID, the metadata tells whether another topic has taken its place.
+        SessionError.UnknownTopicOrPartition => !_group.IsSubscribed && partition.TopicId == Guid.Empty,
         SessionError.Unknown or SessionError.None or SessionError.CreditExceeded or SessionError.OffsetOutOfRange => false,
         _ => !SessionErrors.IsRetriable(error),
     };
@@ -366,7 +360,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     {
         if (commit.Offsets is { } offsets)
         {
-            _commits.Add(offsets, error => CompleteCommit(commit.Done, error), commit.Metadata);
+            _commits.Add(offsets, error => CompleteCommit(commit.Done, error));
         }
         else
         {

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Retrying;
+using ActorBroker.Log;
 using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
@@ -23,6 +24,19 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
     public AssignedPartition? CurrentOf => cursor.Chunk?.Of;
 
     public ValueTask<bool> MoveNextAsync() => forwarder is null ? Next() : NextAfterForwarding(forwarder);
+
+    /// <summary>After a <see cref="RecordFormatException"/>, counts its record as processed.</summary>
+    /// <returns>The record's offset in <see cref="CurrentOf"/>; null if there is none to skip.</returns>
+    public Offset? SkipUnreadable()
+    {
+        var skipped = cursor.SkipUnreadable();
+        if (skipped is { } offset)
+        {
+            CurrentOf!.MoveTo(offset + 1);
+        }
+
+        return skipped;
+    }
 
     public ValueTask DisposeAsync()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Event;
@@ -18,16 +19,14 @@ internal sealed record SubscribeCommand(ImmutableArray<string> Topics) : IConsum
 /// <param name="Done">Completed when the new position is known; may be null.</param>
 internal sealed record SeekCommand(TopicPartitionStart Start, TaskCompletionSource? Done) : IConsumerCommand;
 
+/// <summary>Seeks in one assignment, and resumes it. It is ignored if that assignment has ended.</summary>
+internal sealed record RestartCommand(AssignedPartition Of, Offset From) : IConsumerCommand;
+
 /// <summary>Resumes paused partitions.</summary>
 internal sealed record ResumeCommand(ImmutableArray<TopicPartition> Partitions) : IConsumerCommand;
 
 /// <param name="Offsets">Null commits the current positions.</param>
-internal sealed record CommitCommand(ImmutableArray<(TopicPartition Partition, Offset Offset)>? Offsets, TaskCompletionSource Done)
-    : IConsumerCommand
-{
-    /// <summary>The metadata to store with the offsets, or null.</summary>
-    public IReadOnlyDictionary<TopicPartition, string>? Metadata { get; init; }
-}
+internal sealed record CommitCommand(ImmutableArray<GroupOffset>? Offsets, TaskCompletionSource Done) : IConsumerCommand;
 
 /// <summary>Requests the next chunk: the fetched batches of one partition. The application no longer holds any earlier chunk.</summary>
 /// <param name="Reply">Completed with null when the consumer is disposed of.</param>

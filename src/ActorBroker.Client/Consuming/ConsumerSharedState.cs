@@ -20,6 +20,8 @@ internal sealed class ConsumerSharedState
         set => _assigned = value;
     }
 
+    public ReadTopics Topics { get; } = new();
+
     /// <summary>The consumer's identity in the group. Written by the engine only.</summary>
     public GroupIdentity Member
     {

@@ -53,6 +53,7 @@ internal sealed class PartitionTable(
     {
         foreach (var partition in partitions)
         {
+            partition.MarkReleased();
             _assigned.Remove(partition.Partition);
         }
 
@@ -90,6 +91,55 @@ internal sealed class PartitionTable(
         }
 
         streams.Open(partition);
+    }
+
+    /// <summary>Ends the assignments whose fetch has failed because their topic is gone. Their offsets mean nothing in a new one.</summary>
+    /// <param name="view">From after that failure.</param>
+    public void EndDeletedTopics(ClusterView view, GroupMemberHandle group)
+    {
+        foreach (var partition in All.Where(partition => partition.NeedsStream).ToArray())
+        {
+            var topic = partition.Partition.Topic;
+            if (view.IsRecreated(topic, partition.TopicId))
+            {
+                OnRecreated(partition, group);
+            }
+            else if (view.IsMissing(topic) && !IsGroupManaged)
+            {
+                partition.IsTopicDeleted = true;
+                Fault(partition, new UnknownTopicOrPartitionException(
+                    $"{partition.Partition} cannot be read: there is no such topic any more."));
+            }
+        }
+
+        Resolve();
+    }
+
+    private void OnRecreated(AssignedPartition partition, GroupMemberHandle group)
+    {
+        if (IsGroupManaged)
+        {
+            // A revocation ends what the application keeps for the partition, and the new topic may have other partitions.
+            group.Tell(new TopicRecreated(partition));
+            return;
+        }
+
+        partition.IsTopicDeleted = true;
+        if (!partition.IsTopicConfirmed)
+        {
+            Replace(partition, partition.Start);    // only the metadata was old
+        }
+        else if (partition.End is not null || settings.OffsetReset == OffsetReset.Error)
+        {
+            Fault(partition, new OffsetOutOfRangeException(
+                $"{partition.Partition} cannot be read from offset {partition.NextFetch}: its topic was deleted and created again. "
+                    + "Seek, or assign it again, to read the new topic.",
+                partition.Partition));
+        }
+        else
+        {
+            Replace(partition, settings.HasGroup ? Start.Committed : Start.Earliest);
+        }
     }
 
     public void Fault(AssignedPartition partition, BrokerException error)
@@ -132,16 +182,24 @@ internal sealed class PartitionTable(
     /// <summary>Replaces a partition's state, for a seek.</summary>
     public AssignedPartition Replace(AssignedPartition old, Start start)
     {
-        old.MarkRevoked();
+        old.MarkReleased();
         streams.Close(old);
         old.SeekDone?.TrySetResult();
         var next = new AssignedPartition(old.Partition, start, settings.StreamBufferBytes(_assigned.Count))
         {
             End = old.End,
             IsPaused = old.IsPaused,
-            Committed = old.Committed,
+            Committed = old.IsTopicDeleted ? Offset.None : old.Committed,
             FoundCommit = old.FoundCommit,
         };
+
+        // A group has assigned a partition of that very topic, and an offset comes from its records.
+        if (IsGroupManaged || (start.Kind == StartKind.At && !old.IsTopicDeleted))
+        {
+            shared.Topics.Bind(next, old.TopicId);
+            next.IsTopicConfirmed = old.IsTopicConfirmed;
+        }
+
         _assigned[old.Partition] = next;
         Publish();
         return next;
@@ -193,6 +251,7 @@ internal sealed class PartitionTable(
                 continue;
             }
 
+            Bind(partition, one);
             var position = one.Position;
             if (partition.FoundCommit is null && settings.OnCommitFound is { } callback)
             {
@@ -206,6 +265,16 @@ internal sealed class PartitionTable(
             partition.SeekDone?.TrySetResult();
             partition.SeekDone = null;
             streams.Open(partition);
+        }
+    }
+
+    private void Bind(AssignedPartition partition, FoundStart start)
+    {
+        if (shared.Topics.Bind(partition, start.TopicId))
+        {
+            _logging.Warning(
+                "{0}: its topic was deleted and created again. Reading continues at offset {1} of the new topic", partition.Partition,
+                start.Position);
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed class RecordCursor<TKey, TValue>(RecordDecoder<TKey, TValue> dec
 
     /// <summary>Each partition's last awaited preparation, which is not repeated when its record is decoded again.</summary>
     private readonly Dictionary<TopicPartition, (Offset Offset, Task Preparation)> _prepared = [];
+
+    /// <summary>The batch's records that could not be deserialized, each with the number of results before it.</summary>
+    private readonly Queue<(int Index, Offset Offset, RecordFormatException Error)> _unreadable = [];
     private (TopicPartition Partition, Offset Offset, Task Preparation)? _preparing;
     private int _next;
     private int _at;
@@ -33,6 +36,9 @@ internal sealed class RecordCursor<TKey, TValue>(RecordDecoder<TKey, TValue> dec
     /// <summary>Whether decoding has stopped at a record whose deserializer is not ready. The caller returns the chunk as unfinished, and
     /// awaits <see cref="AwaitPreparationAsync"/> before it loads another.</summary>
     public bool IsPreparing => _preparing is not null;
+
+    /// <summary>Whether decoding goes on behind an unreadable record, so that <see cref="SkipUnreadable"/> can be used.</summary>
+    public bool MaySkip { get; init; }
 
     /// <summary>Null if there is no chunk, or it is fully read.</summary>
     public Chunk? Chunk { get; private set; }
@@ -65,6 +71,11 @@ internal sealed class RecordCursor<TKey, TValue>(RecordDecoder<TKey, TValue> dec
     {
         while (Chunk is { } chunk)
         {
+            if (_unreadable.TryPeek(out var unreadable) && unreadable.Index == _next)
+            {
+                throw unreadable.Error;
+            }
+
             if (_next < _decoded.Count)
             {
                 return _decoded[_next++];
@@ -86,8 +97,14 @@ internal sealed class RecordCursor<TKey, TValue>(RecordDecoder<TKey, TValue> dec
         return null;
     }
 
+    /// <summary>Passes the record at which <see cref="Next"/> has thrown.</summary>
+    /// <returns>Its offset; null if no record was the cause.</returns>
+    public Offset? SkipUnreadable() =>
+        MaySkip && _unreadable.TryPeek(out var first) && first.Index == _next ? _unreadable.Dequeue().Offset : null;
+
     private void ForgetDecoded()
     {
+        _unreadable.Clear();
         _failure = null;
         _next = 0;
         _decoded.Clear();
@@ -114,7 +131,7 @@ internal sealed class RecordCursor<TKey, TValue>(RecordDecoder<TKey, TValue> dec
         }
 
         using var records = new RecordReader(batch);
-        while (_failure is null && !IsPreparing && records.MoveNext())
+        while ((MaySkip || _unreadable.Count == 0) && !IsPreparing && records.MoveNext())
         {
             // Records beyond the end are never delivered, so their schemas need not be loaded.
             if (records.Current.Offset >= position && !(decoder.NeedsPreparation && records.Current.Offset >= chunk.Of.End))
@@ -125,7 +142,7 @@ internal sealed class RecordCursor<TKey, TValue>(RecordDecoder<TKey, TValue> dec
 
         if (records.Error != BatchError.None)
         {
-            _failure ??= new BrokerException(
+            _failure = new BrokerException(
                 SessionError.InvalidBatch,
                 false,
                 $"{chunk.Of.Partition}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer "
@@ -179,8 +196,8 @@ internal sealed class RecordCursor<TKey, TValue>(RecordDecoder<TKey, TValue> dec
         catch (Exception cause)
         {
             // Deserializers may throw anything. Defer it, so that the earlier records are delivered first.
-            _failure = new RecordFormatException(
-                $"{chunk.Of.Partition}, offset {record.Offset}: the {what} cannot be read: {cause.Message}", cause);
+            var error = new RecordFormatException($"{partition}, offset {offset}: the {what} cannot be read: {cause.Message}", cause);
+            _unreadable.Enqueue((_decoded.Count, offset, error));
         }
     }
 

@@ -1,17 +1,23 @@
 using System.Collections.Immutable;
+using ActorBroker.Client.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>Resolves a <see cref="Start"/> to an offset, with OffsetFetch and then ListOffsets.</summary>
-internal sealed class StartOffsetResolver(BrokerAdmin admin, ConsumerSettings settings)
+internal sealed class StartOffsetResolver(ClusterAccess cluster, BrokerAdmin admin, ConsumerSettings settings, ReadTopics topics)
 {
     /// <summary>Returns a result for each partition, in any order.</summary>
     /// <exception cref="BrokerException">A lookup failed.</exception>
     public async Task<ImmutableArray<FoundStart>> Find(
         IReadOnlyCollection<(TopicPartition Partition, Start Start)> wanted, CancellationToken ct)
     {
+        // The IDs come first. If a topic is recreated meanwhile, its offsets then get the old ID, with which no fetch succeeds.
+        string[] names = [.. wanted.Where(one => one.Start.Kind != StartKind.At).Select(one => one.Partition.Topic).Distinct()];
+        var view = names.Length == 0
+            ? ClusterView.Empty
+            : await cluster.RefreshAsync(names, createMissing: false, newerThan: -1, ct).ConfigureAwait(false);
         var found = ImmutableArray.CreateBuilder<FoundStart>(wanted.Count);
         var open = new List<(TopicPartition Partition, Start Start)>();
         var committed = await Committed(
@@ -36,7 +42,9 @@ internal sealed class StartOffsetResolver(BrokerAdmin admin, ConsumerSettings se
             }
             else
             {
-                open.Add((partition, AfterReset(settings.ResetOf(partition))));
+                // "Latest" skips what was written before the consumer began, and a new partition has no such records.
+                var isNew = topics.IsNew(partition, view.IdOf(partition.Topic));
+                open.Add((partition, isNew ? Start.Earliest : AfterReset(settings.ResetOf(partition))));
             }
         }
 
@@ -45,7 +53,7 @@ internal sealed class StartOffsetResolver(BrokerAdmin admin, ConsumerSettings se
             found.AddRange(await ListOffsets(same.Key, [.. same], ct).ConfigureAwait(false));
         }
 
-        return found.ToImmutable();
+        return [.. found.Select(one => one with { TopicId = view.IdOf(one.Partition.Topic) })];
     }
 
     public static Start AfterReset(OffsetReset reset) => reset == OffsetReset.Earliest ? Start.Earliest : Start.Latest;
@@ -91,4 +99,7 @@ internal sealed record FoundStart(TopicPartition Partition, Offset Position, Off
 {
     /// <summary>The metadata stored with <see cref="Committed"/>.</summary>
     public string Metadata { get; init; } = "";
+
+    /// <summary>The topic in which the offset was looked up; empty if that is not known.</summary>
+    public Guid TopicId { get; init; }
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Wire;
-using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Event;
@@ -13,8 +12,8 @@ namespace ActorBroker.Client.Consuming;
 /// link is the session with one node. Stream IDs are never reused, even across sessions, so late messages for a closed stream are
 /// ignored.</remarks>
 internal sealed class StreamTable(
-    ClusterAccess cluster, IsolationLevel isolation, ReadyPartitionQueue readyQueue, IActorContext context, ITimerScheduler timers,
-    CancellationToken ended)
+    ClusterAccess cluster, ReadTopics topics, IsolationLevel isolation, ReadyPartitionQueue readyQueue, IActorContext context,
+    ITimerScheduler timers, CancellationToken ended)
 {
     private readonly Dictionary<int, AssignedPartition> _streams = [];
     private readonly Dictionary<NodeId, Link> _links = [];
@@ -29,14 +28,14 @@ internal sealed class StreamTable(
     /// <summary>Opens the partition's stream at its next offset, first refreshing metadata or opening a session if necessary.</summary>
     public void Open(AssignedPartition partition)
     {
-        if (partition.IsRevoked || partition.IsFaulted || partition.Stream != 0 || partition.NextFetch == Offset.None
-            || partition.NextFetch >= partition.End)
+        if (!partition.NeedsStream)
         {
             return;
         }
 
-        var view = cluster.View;
-        var leader = view.LeaderOf(partition.Partition);
+        var (view, topic) = (cluster.View, partition.Partition.Topic);
+        topics.Bind(partition, view.IdOf(topic));
+        var leader = view.IsRecreated(topic, partition.TopicId) ? NodeId.None : view.LeaderOf(partition.Partition);
         if (leader == NodeId.None || cluster.AddressOf(leader) is not { } address)    // a leader without an address is gone
         {
             RefreshSoon();
@@ -51,7 +50,7 @@ internal sealed class StreamTable(
                 new OpenStream(
                     partition.Stream, partition.Partition, partition.NextFetch, view.EpochOf(partition.Partition),
                     credit)
-                { IsolationLevel = isolation }, _self);
+                { IsolationLevel = isolation, TopicId = partition.TopicId }, _self);
         }
     }
 
@@ -72,6 +71,11 @@ internal sealed class StreamTable(
     /// <summary>Returns false, and closes the stream, if the batches do not continue at the requested offset.</summary>
     public bool OnBatches(AssignedPartition partition, BatchesRead read)
     {
+        if (!partition.IsTopicConfirmed)
+        {
+            topics.Confirm(partition, cluster.View.Topics.GetValueOrDefault(partition.Partition.Topic));
+        }
+
         partition.HighWatermark = read.HighWatermark;
         partition.Pause = TimeSpan.Zero;
         partition.Credit.Received(read.Batches.Length);
@@ -273,13 +277,13 @@ internal sealed class StreamTable(
     }
 
     /// <summary>Refreshes metadata, one request at a time. <see cref="ClusterAccess"/> throttles the requests.</summary>
-    /// <param name="topics">The topics whose leaders are needed. If empty, only the nodes are refreshed.</param>
-    private void Refresh(params IReadOnlyCollection<string> topics)
+    /// <param name="names">The topics whose leaders are needed. If empty, only the nodes are refreshed.</param>
+    private void Refresh(params IReadOnlyCollection<string> names)
     {
         if (!_isRefreshing && !ended.IsCancellationRequested)
         {
             _isRefreshing = true;
-            cluster.RefreshAsync(topics, createMissing: false, cluster.View.Number, ended)
+            cluster.RefreshAsync(names, createMissing: false, cluster.View.Number, ended)
                 .PipeTo(_self, _self, _ => new MetadataRefreshed(null), error => new MetadataRefreshed(error));
         }
     }

@@ -19,7 +19,8 @@ internal sealed class KeyRouter(BrokerAdmin admin, string topic)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var layout = _layout ?? await LoadAsync().ConfigureAwait(false);
+            var cached = _layout;
+            var layout = cached ?? await LoadAsync().ConfigureAwait(false);
             try
             {
                 return (await FindAsync(layout, query).ConfigureAwait(false)).Page;
@@ -27,6 +28,10 @@ internal sealed class KeyRouter(BrokerAdmin admin, string topic)
             catch (KeyLayoutException) when (attempt < 2)
             {
                 _layout = null;
+            }
+            catch (UnknownTopicOrPartitionException) when (cached is not null && attempt < 2)
+            {
+                _layout = null;    // the topic may have been recreated with fewer partitions
             }
             catch (BrokerException)
             {

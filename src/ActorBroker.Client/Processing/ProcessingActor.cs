@@ -1,7 +1,6 @@
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Groups;
 using ActorBroker.Log;
-using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Event;
 
@@ -195,21 +194,24 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
                 "{0} restarted at offset {1}: unprocessed records before offset {2} are gone", of.Partition, record.Offset,
                 partition.ReadEnd);
             Close(partition);
-            partition = Open(of.Partition, KeyProgress.Of(record.Offset, []));
+            partition = Open(of, KeyProgress.Of(record.Offset, []));
         }
 
         _scheduler.Add(partition, record);
     }
 
     private PartitionKeyQueues QueuesOf(AssignedPartition partition) =>
-        _scheduler.Find(partition.Partition) ?? Open(partition.Partition, CommittedProgressOf(partition));
+        _scheduler.Find(partition.Partition) ?? Open(partition, CommittedProgressOf(partition));
 
-    private PartitionKeyQueues Open(TopicPartition partition, KeyProgress progress)
+    private PartitionKeyQueues Open(AssignedPartition partition, KeyProgress progress)
     {
         var delayMaxMs = (long)(_consumer.Forwarder?.Retries?.DelayMax.TotalMilliseconds ?? 0);
-        var opened = _scheduler.Open(partition, progress, NowMs + delayMaxMs);
-        _owned[opened] = new OwnedPartition(
-            new PartitionBatches(_client.Admin, partition) { IsolationLevel = _job.Settings.IsolationLevel });
+        var opened = _scheduler.Open(partition.Partition, progress, NowMs + delayMaxMs);
+        _owned[opened] = new OwnedPartition(new PartitionBatches(_client.Admin, partition.Partition)
+        {
+            IsolationLevel = _job.Settings.IsolationLevel,
+            TopicId = partition.TopicId,
+        });
         return opened;
     }
 

@@ -152,9 +152,10 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
     }
 
     /// <summary>Takes all batches out, and frees their sequence numbers. Takes none if one is in flight or may have been written.</summary>
-    public QueuedBatch[] Withdraw()
+    /// <param name="isLogDeleted">Whether what may have been written is gone.</param>
+    public QueuedBatch[] Withdraw(bool isLogDeleted = false)
     {
-        if (InFlight > 0 || _batches.Exists(batch => batch.MayBeWritten))
+        if (InFlight > 0 || (!isLogDeleted && _batches.Exists(batch => batch.MayBeWritten)))
         {
             return [];
         }

@@ -31,6 +31,9 @@ internal sealed class PartitionSendState(PartitionBuffer buffer, PartitionQueue 
     /// <summary>The number of the metadata snapshot in which its leader was found.</summary>
     public long ViewNumber { get; set; } = -1;
 
+    /// <summary>The topic for which its records were partitioned.</summary>
+    public Guid TopicId { get; set; }
+
     /// <summary>The opening time of the batch whose linger timer is running.</summary>
     public TimeSpan? LingersSince { get; set; }
 

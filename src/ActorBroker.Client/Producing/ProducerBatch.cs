@@ -142,7 +142,7 @@ internal readonly ref struct SerializedRecord(NullableBytes key, NullableBytes v
 
     public IReadOnlyList<RecordHeader>? Headers { get; } = headers;
 
-    /// <summary>It has a key, and the application has named its partition, so it is never moved to another one.</summary>
+    /// <summary>The application has named its partition, so it is never moved to another one.</summary>
     public bool IsPinned { get; init; }
 
     public int HeaderBytes { get; } = BatchBuffer.SizeOfHeaders(headers);

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Wire;
 using ActorBroker.Messages;
 using Akka.Actor;
@@ -24,6 +25,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     private readonly List<QueuedBatch> _failed = [];       // empty between messages
     private readonly TransactionGate? _transactions;       // null: the producer has none
     private readonly ResponseWatchdog _watchdog;
+    private readonly WarningThrottle _warnings = new();
     private readonly TimeSpan _checkInterval;
     private long _producerId = -1;
     private bool _isChecking;
@@ -211,6 +213,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 
         var view = _shared.Cluster.View;
         var leader = view.LeaderOf(sendState.Partition);
+        sendState.TopicId = leader == NodeId.None ? sendState.TopicId : view.IdOf(sendState.Partition.Topic);
         if (leader == NodeId.None || _shared.Cluster.AddressOf(leader) is not { } address)
         {
             sendState.ViewNumber = Math.Max(sendState.ViewNumber, view.Number);
@@ -384,17 +387,26 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     {
         var (routing, refusal) = (KeyRouting.Of(_shared.Cluster.View, sendState.Partition.Topic), sendState.Misplaced!);
         (sendState.IsBlocked, sendState.Misplaced) = (false, null);
-        HashSet<PartitionSendState> targets = [sendState];
         if (Rerouting.Explains(routing, refusal))
         {
-            sendState.Buffer.TakeAll(_closed);
-            Enqueue(sendState);
-            foreach (var part in sendState.Queue.Withdraw().SelectMany(batch => Rerouting.Split((ProducerBatch)batch, routing)))
-            {
-                var target = SendStateOf(_accumulator.BufferOf(part.Partition));
-                target.Queue.Add(part);
-                targets.Add(target);
-            }
+            Move(sendState, routing.PartitionOf, isLogDeleted: false);
+        }
+        else
+        {
+            SendReady(sendState);
+        }
+    }
+
+    private void Move(PartitionSendState sendState, PartitionOfKey partitionOf, bool isLogDeleted)
+    {
+        HashSet<PartitionSendState> targets = [sendState];
+        sendState.Buffer.TakeAll(_closed);
+        Enqueue(sendState);
+        foreach (var part in sendState.Queue.Withdraw(isLogDeleted).SelectMany(batch => Rerouting.Split((ProducerBatch)batch, partitionOf)))
+        {
+            var target = SendStateOf(_accumulator.BufferOf(part.Partition));
+            target.Queue.Add(part);
+            targets.Add(target);
         }
 
         foreach (var target in targets)
@@ -428,7 +440,15 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     {
         var sendState = refreshed.SendState;
         sendState.IsBlocked = false;
-        var leader = _shared.Cluster.View.LeaderOf(sendState.Partition);
+        var (view, topic) = (_shared.Cluster.View, sendState.Partition.Topic);
+        if (sendState.Queue.InFlight == 0 && Rerouting.IsRemoved(sendState, view))
+        {
+            sendState.TopicId = view.IdOf(topic);
+            Move(sendState, Rerouting.Choose(topic, view, _accumulator.Partitioner), isLogDeleted: true);
+            return;
+        }
+
+        var leader = view.LeaderOf(sendState.Partition);
         if (refreshed.Error is not null || leader == NodeId.None || leader == sendState.Link?.Node)
         {
             _shared.Cluster.Deprioritize(leader);
@@ -502,7 +522,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             }
 
             Enqueue(sendState);
-            sendState.Queue.Expire(now, _failed);
+            Expire(sendState, now);
             CompleteFailed();
             SendReady(sendState);
             isBusy |= sendState.Queue.Count > 0 || sendState.HasOpen;
@@ -514,6 +534,20 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         }
 
         StopWhenDrained();
+    }
+
+    private void Expire(PartitionSendState sendState, TimeSpan now)
+    {
+        // No wait brings back a partition that the brokers say does not exist.
+        var view = _shared.Cluster.View;
+        if (!_settings.WaitsThroughOutages || view.Lacks(sendState.Partition))
+        {
+            sendState.Queue.Expire(now, _failed);
+        }
+        else if (sendState.Queue.Batches is [ProducerBatch oldest, ..] && oldest.Deadline <= now && _warnings.IsDue(now))
+        {
+            _log.Warning("A stream keeps waiting to write: {0}", oldest.ErrorAt(now, _settings.DeliveryTimeout).Message);
+        }
     }
 
     /// <returns>True if any batch is in flight.</returns>

@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages.Configuration;
 using Akka.Actor;
+using Akka.Configuration;
 
 namespace ActorBroker.Client;
 
@@ -26,14 +27,27 @@ internal sealed record ProducerSettings(
     public const int MaxInFlightMax = 5;
 
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(24);    // the limit of timers, 2^31 ms
+    private static readonly Lazy<ProducerSettings> Defaults = new(() => Read(BrokerClient.DefaultConfig()));
 
     /// <summary>Null: the producer has no transactions.</summary>
     public string? TransactionalId { get; init; }
 
+    /// <summary>Whether records outlast <see cref="DeliveryTimeout"/> while their partition exists.</summary>
+    public bool WaitsThroughOutages { get; init; }
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
-    public static ProducerSettings Read(ActorSystem system)
+    public static ProducerSettings Read(ActorSystem system) => Read(system.Settings.Config);
+
+    /// <summary>A stream holds back its input while it waits, so only a timeout that the application has chosen ends the wait.</summary>
+    public ProducerSettings ForStream<TKey, TValue>(ProducerOptions<TKey, TValue> options) => this with
     {
-        var at = new SettingsReader(system.Settings.Config, ClientSettings.Path).At("producer");
+        WaitsThroughOutages = options.DeliveryTimeout is null && DeliveryTimeout == Defaults.Value.DeliveryTimeout,
+        MaxBlock = options.MaxBlock is null && MaxBlock == Defaults.Value.MaxBlock ? DurationMax : MaxBlock,
+    };
+
+    private static ProducerSettings Read(Config config)
+    {
+        var at = new SettingsReader(config, ClientSettings.Path).At("producer");
         return new ProducerSettings(
             at.Choice<ProducerAcks>("acks"),
             at.Flag("idempotence"),

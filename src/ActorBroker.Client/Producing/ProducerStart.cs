@@ -5,14 +5,18 @@ namespace ActorBroker.Client.Producing;
 /// <summary>Creates a producer's shared state and its engine, the actor that sends the batches.</summary>
 internal static class ProducerStart
 {
-    public static RecordSender<TKey, TValue> Start<TKey, TValue>(BrokerClient client, ProducerOptions<TKey, TValue> options)
+    public static RecordSender<TKey, TValue> Start<TKey, TValue>(
+        BrokerClient client, ProducerOptions<TKey, TValue> options, bool isForStream = false)
     {
         var settings = ProducerSettings.Read(client.System).With(options);
+        settings = isForStream ? settings.ForStream(options) : settings;
         var keys = options.KeySerializer ?? client.SerializerOf<TKey>();
         var values = options.ValueSerializer ?? client.SerializerOf<TValue>();
         var scheduler = client.System.Scheduler;
         var accumulator = new Accumulator(settings, options.Partitioner ?? new DefaultPartitioner(), () => scheduler.MonotonicClock);
-        var requests = settings.TransactionalId is { } id ? new TransactionRequests(client.Admin.Brokers, id, settings) : null;
+        var requests = settings.TransactionalId is { } id
+            ? new TransactionRequests(client.Admin.Brokers, client.Cluster, id, settings)
+            : null;
         var shared = new ProducerShared(client.Cluster, settings, accumulator, requests);
         var engine = client.System.ActorOf(
             Props.Create(() => new ProducerEngineActor(shared)), $"actorbroker-producer-{client.NextProducerNumber()}");

@@ -1,5 +1,6 @@
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -65,8 +66,8 @@ public sealed class ProducerTransaction : IAsyncDisposable
     public Task SendOffsetsAsync(string groupId, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
-        return _owner.CommitAsync(
-            this, new GroupProgress(groupId, "", GroupIdentity.None, [.. offsets.Select(each => (each.Key, each.Value))]), ct);
+        var byName = offsets.Select(each => new GroupOffset(each.Key, each.Value, LeaderEpoch.None, ""));
+        return _owner.CommitAsync(this, new GroupProgress(groupId, "", GroupIdentity.None, [.. byName]), ct);
     }
 
     internal Task SendOffsetsAsync(GroupProgress progress, CancellationToken ct) => _owner.CommitAsync(this, progress, ct);

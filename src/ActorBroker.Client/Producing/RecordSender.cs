@@ -182,7 +182,7 @@ internal sealed class RecordSender<TKey, TValue>(
         var key = !hasKey ? NullableBytes.Null : _isKeyPassThrough ? (NullableBytes)(byte[])(object)record.Key! : scratch.Slice(0, keyEnd);
         var value = !hasValue ? NullableBytes.Null : _isValuePassThrough ? (NullableBytes)(byte[])(object)record.Value!
             : scratch.Slice(keyEnd, scratch.Count);
-        var serialized = new SerializedRecord(key, value, record.Headers) { IsPinned = hasKey && record.Partition is not null };
+        var serialized = new SerializedRecord(key, value, record.Headers) { IsPinned = record.Partition is not null };
         bytes = serialized.BytesMax;
         var budget = shared.Accumulator.Budget;
         if (bytes > budget.Total)

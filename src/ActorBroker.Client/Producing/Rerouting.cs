@@ -1,12 +1,16 @@
 using System.Text;
+using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
+/// <returns>Null leaves the record where it is.</returns>
+internal delegate int? PartitionOfKey(NullableBytes key);
+
 /// <summary>Moves records to their keys' partitions after a topic with a key index has refused them, because the producer's metadata was
-/// older than the topic's partitioner.</summary>
+/// older than the topic's partitioner; or out of a partition that a recreated topic does not have.</summary>
 /// <remarks>Runs inside the engine, the actor that sends a producer's batches.</remarks>
 internal static class Rerouting
 {
@@ -23,9 +27,30 @@ internal static class Rerouting
     public static bool Explains(KeyRouting routing, string refusal) =>
         routing.Partitioner is { } partitioner && refusal.Contains(Demand + partitioner, StringComparison.Ordinal);
 
+    /// <summary>Whether the partition's topic was recreated with fewer partitions.</summary>
+    public static bool IsRemoved(PartitionSendState sendState, ClusterView view) => view.Find(sendState.Partition) is null
+        && view.IdOf(sendState.Partition.Topic) is var id && id != Guid.Empty && id != sendState.TopicId;
+
+    /// <summary>Chooses partitions as a send would now.</summary>
+    public static PartitionOfKey Choose(string topic, ClusterView view, IPartitioner partitioner)
+    {
+        var (routing, count) = (KeyRouting.Of(view, topic), view.Topics[topic].Partitions.Length);
+        return key =>
+        {
+            try
+            {
+                return routing.PartitionOf(key) ?? partitioner.Choose(topic, key, count);
+            }
+            catch (Exception)
+            {
+                return null;    // the application's partitioner has no place for the record, which then fails at its timeout
+            }
+        };
+    }
+
     /// <summary>Divides a batch by partition. The parts take over its outcomes, its share of the buffer, and the flushes that wait for
     /// it.</summary>
-    public static IEnumerable<ProducerBatch> Split(ProducerBatch batch, KeyRouting routing)
+    public static IEnumerable<ProducerBatch> Split(ProducerBatch batch, PartitionOfKey partitionOf)
     {
         if (batch.Sealed.IsEmpty)
         {
@@ -38,7 +63,7 @@ internal static class Rerouting
         foreach (var record in records)
         {
             var isPinned = batch.IsPinned(record.OffsetDelta);
-            var number = (isPinned ? null : routing.PartitionOf(record.Key)) ?? batch.Partition.Partition;
+            var number = (isPinned ? null : partitionOf(record.Key)) ?? batch.Partition.Partition;
             if (!parts.TryGetValue(number, out var part))
             {
                 parts.Add(number, part = NewPart(batch, number));

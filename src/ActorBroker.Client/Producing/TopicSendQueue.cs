@@ -196,7 +196,15 @@ internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TK
                 continue;
             }
 
-            unknownSince = await RefreshMetadata(waiting, unknownSince, ct).ConfigureAwait(false);
+            try
+            {
+                unknownSince = await RefreshMetadata(waiting, unknownSince, ct).ConfigureAwait(false);
+            }
+            catch (BrokerException outage) when (_shared.Settings.WaitsThroughOutages
+                && outage is BrokerTimeoutException or BrokerUnavailableException { WasNeverAvailable: false })
+            {
+                unknownSince = null;    // the client logs the outage
+            }
         }
     }
 

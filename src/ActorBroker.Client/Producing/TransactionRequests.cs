@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
@@ -9,7 +11,7 @@ namespace ActorBroker.Client.Producing;
 /// <summary>The requests of one transactional ID to the transaction and group coordinators. Retriable errors are retried for up to
 /// delivery-timeout.</summary>
 /// <remarks>Source: KIP-98, KIP-360 and KIP-447; where the broker has it, KIP-890.</remarks>
-internal sealed class TransactionRequests(AdminRequestClient brokers, string id, ProducerSettings settings)
+internal sealed class TransactionRequests(AdminRequestClient brokers, ClusterAccess cluster, string id, ProducerSettings settings)
 {
     private readonly Coordinator _coordinator = new(end => brokers.ConnectToTransactionCoordinatorAsync(id, end));
     private (string Group, Coordinator Coordinator)? _group;    // of the last offset commit
@@ -67,7 +69,7 @@ internal sealed class TransactionRequests(AdminRequestClient brokers, string id,
     /// <exception cref="GroupException">The member has been removed from the group.</exception>
     public Task CommitAsync(ProducerIdentity producer, GroupProgress progress, CancellationToken ct)
     {
-        var group = progress.GroupId;
+        var (group, offsets) = (progress.GroupId, progress.Positions.OfCurrentTopics(cluster.View));
         var failure = $"Group '{group}' rejected the offsets of the transaction of '{id}'";
         var request = new TxnOffsetCommitRequest
         {
@@ -78,14 +80,7 @@ internal sealed class TransactionRequests(AdminRequestClient brokers, string id,
             GenerationId = progress.Member.Generation,
             MemberId = progress.Member.MemberId,
             GroupInstanceId = progress.InstanceId.Length == 0 ? null : progress.InstanceId,
-            Topics = progress.Positions.ByTopic(
-                each => each.Partition,
-                each => new TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition
-                {
-                    PartitionIndex = each.Partition.Partition,
-                    CommittedOffset = each.Position.Value,
-                },
-                (topic, parts) => new TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic { Name = topic, Partitions = parts }),
+            Topics = TopicsOf(offsets),
         };
         var coordinator = _group is { } last && last.Group == group
             ? last.Coordinator
@@ -99,9 +94,13 @@ internal sealed class TransactionRequests(AdminRequestClient brokers, string id,
             }
 
             var response = await brokers.RequestAsync<TxnOffsetCommitResponse>(broker, request, end).ConfigureAwait(false);
-            KafkaErrors.ThrowIf(
-                response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode)
-                    .FirstOrDefault(code => code != 0), failure);
+            var outcomes = response.Topics.ByPartition(topic => topic.Name, topic => topic.Partitions, each => each.PartitionIndex);
+            short CodeOf(int index) => outcomes.GetValueOrDefault(offsets[index].Partition)?.ErrorCode ?? 0;
+            if (await offsets.FindRefusedAsync(index => CodeOf(index).ToSessionError(), cluster, end).ConfigureAwait(false) is { } refused)
+            {
+                KafkaErrors.ThrowIf(CodeOf(refused), failure);
+            }
+
             return true;
         }, end), ct);
     }
@@ -134,6 +133,20 @@ internal sealed class TransactionRequests(AdminRequestClient brokers, string id,
             KafkaErrors.ThrowIf(response.ErrorCode, failure);
             return response.ProducerId < 0 ? null : new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, end), ct);
+    }
+
+    private static List<TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic> TopicsOf(ImmutableArray<GroupOffset> offsets)
+    {
+        var ids = offsets.TopicIds();
+        return offsets.ByTopic(
+            each => each.Partition,
+            each => new TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition
+            {
+                PartitionIndex = each.Partition.Partition,
+                CommittedOffset = each.Offset.Value,
+            },
+            (topic, parts) =>
+                new TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic { Name = topic, ReadTopicId = ids[topic], Partitions = parts });
     }
 
     private Task<bool> AddToTransactionAsync(ProducerIdentity producer, string group, CancellationToken end)

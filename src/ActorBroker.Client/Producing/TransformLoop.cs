@@ -21,12 +21,7 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
     public async Task RunAsync()
     {
         batches.RecordsMax = 1;    // start small, because the time per record is unknown
-        if (shared.Transactions is { } transactions)
-        {
-            // Fence earlier producers before consuming, because OffsetFetch may wait for a transaction that they left open.
-            await transactions.TakeOverAsync(ct).ConfigureAwait(false);
-        }
-
+        await TakeOverAsync().ConfigureAwait(false);
         for (var pause = TimeSpan.Zero; await batches.MoveNextAsync().ConfigureAwait(false);)
         {
             if (batches.Current.Count == 0)
@@ -45,8 +40,7 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
                 pause = TimeSpan.Zero;
                 AdaptBatchSize(shared.Cluster.Clock.GetElapsedTime(startedAt));
             }
-            catch (BrokerException retriable)
-                when (retriable.IsRetriable && retriable is not BrokerUnavailableException { WasNeverAvailable: true })
+            catch (BrokerException failure) when (IsTransient(failure))
             {
                 // The batch is redelivered, here or to its partition's new owner.
                 pause = shared.Cluster.Settings.MetadataBackoff.After(pause);
@@ -56,6 +50,26 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
             {
                 // Every send has completed, and the transaction has already reported any failure.
                 await Task.WhenAll(sends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private static bool IsTransient(BrokerException failure) =>
+        failure is { IsRetriable: true } and not BrokerUnavailableException { WasNeverAvailable: true };
+
+    /// <summary>Fences earlier producers before consuming, because OffsetFetch may wait for a transaction that they left open.</summary>
+    private async Task TakeOverAsync()
+    {
+        while (shared.Transactions is { } transactions)
+        {
+            try
+            {
+                await transactions.TakeOverAsync(ct).ConfigureAwait(false);
+                return;
+            }
+            catch (BrokerException failure) when (IsTransient(failure))
+            {
+                await Task.Delay(shared.Cluster.Settings.MetadataBackoff.Max, shared.Cluster.Clock, ct).ConfigureAwait(false);
             }
         }
     }

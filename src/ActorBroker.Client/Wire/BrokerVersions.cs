@@ -10,8 +10,11 @@ internal sealed class BrokerVersions
     /// Brokers that lack this version, such as librdkafka's mock cluster, get the version in <c>ClientMaxVersions</c>.</summary>
     private const short ListOffsetsTagged = 9;
 
-    // Later versions add topic IDs, batched groups or leader epochs, which this client does not need. librdkafka's mock cluster also
-    // encodes those epochs with the wrong size.
+    /// <summary>The first versions that name topics by ID.</summary>
+    private const short FetchById = 13, OffsetCommitById = 10;
+
+    // Later versions add topic IDs, which not every caller has, or batched groups or leader epochs, which this client does not need.
+    // librdkafka's mock cluster also encodes those epochs with the wrong size.
     private static readonly Dictionary<ApiKey, short> ClientMaxVersions = new()
     {
         [ApiKey.Metadata] = 12,    // version 13 adds a top-level error, for a rebootstrap that this client does not implement
@@ -56,6 +59,20 @@ internal sealed class BrokerVersions
     /// <summary>Whether this API uses KIP-890: a write adds its partition to the transaction, and each transaction's end bumps the
     /// epoch.</summary>
     public bool UsesTransactionV2(ApiKey key) => FirstTransactionV2.TryGetValue(key, out var first) && Choose(key) >= first;
+
+    /// <summary>Prefers the version with topic IDs if the request has them all, because a name may belong to a recreated topic.</summary>
+    public short? Choose(IRequest request)
+    {
+        short? byId = request switch
+        {
+            FetchRequest { Topics.Count: > 0 } fetch when fetch.Topics.TrueForAll(topic => topic.TopicId != Guid.Empty) => FetchById,
+            OffsetCommitRequest { Topics.Count: > 0 } commit when commit.Topics.TrueForAll(topic => topic.TopicId != Guid.Empty) =>
+                OffsetCommitById,
+            _ => null,
+        };
+        var (min, max) = _brokerRanges.GetValueOrDefault(request.Api);
+        return byId >= min && byId <= max ? byId : Choose(request.Api);
+    }
 
     /// <summary>The highest version that both sides speak; null when there is none.</summary>
     public short? Choose(ApiKey key)

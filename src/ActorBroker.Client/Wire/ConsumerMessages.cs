@@ -27,6 +27,9 @@ internal sealed record OpenStream(int Stream, TopicPartition Partition, Offset F
 {
     /// <summary>The same for all streams of a session.</summary>
     public IsolationLevel IsolationLevel { get; init; }
+
+    /// <summary>Empty if the broker has no topic IDs.</summary>
+    public Guid TopicId { get; init; }
 }
 
 /// <summary>To a consumer session: adds credit to a stream.</summary>

@@ -145,9 +145,9 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
             stream.IsFetching = true;
             var topic = request.Topics.LastOrDefault();
-            if (topic is null || topic.Topic != stream.Partition.Topic)
+            if (topic is null || topic.Topic != stream.Partition.Topic || topic.TopicId != stream.TopicId)
             {
-                topic = new FetchRequest.FetchTopic { Topic = stream.Partition.Topic };
+                topic = new FetchRequest.FetchTopic { Topic = stream.Partition.Topic, TopicId = stream.TopicId };
                 request.Topics.Add(topic);
             }
 
@@ -167,7 +167,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         {
             if (failure is not ConnectionLostException)
             {
-                self.Tell(new Fetched(fetcher, requested, (FetchResponse?)response, failure), ActorRefs.NoSender);
+                self.Tell(new Fetched(fetcher, request, requested, (FetchResponse?)response, failure), ActorRefs.NoSender);
             }
         });
     }
@@ -188,11 +188,13 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
             (stream.IsFetching, stream.IsIdle) = (false, true);
         }
 
+        var names = fetched.Request.Topics.DistinctBy(topic => topic.TopicId).ToDictionary(topic => topic.TopicId, topic => topic.Topic);
         foreach (var topic in response.Responses)
         {
+            var name = topic.TopicId == Guid.Empty ? topic.Topic : names.GetValueOrDefault(topic.TopicId, "");
             foreach (var reply in topic.Partitions)
             {
-                if (fetched.Requested.TryGetValue(new TopicPartition(topic.Topic, reply.PartitionIndex), out var stream)
+                if (fetched.Requested.TryGetValue(new TopicPartition(name, reply.PartitionIndex), out var stream)
                     && _streams.ContainsKey(stream.Number))
                 {
                     Take(stream, reply);
@@ -267,6 +269,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
         public TopicPartition Partition => open.Partition;
 
+        public Guid TopicId => open.TopicId;
+
         public LeaderEpoch Epoch => open.CurrentEpoch;
 
         public IsolationLevel IsolationLevel => open.IsolationLevel;
@@ -305,8 +309,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     }
 
     private sealed record Fetched(
-        Fetcher Fetcher, Dictionary<TopicPartition, FetchStream> Requested, FetchResponse? Response, Exception? Failure)
-        : IDeadLetterSuppression;
+        Fetcher Fetcher, FetchRequest Request, Dictionary<TopicPartition, FetchStream> Requested, FetchResponse? Response,
+        Exception? Failure) : IDeadLetterSuppression;
 
     private sealed record TimeoutTick : IDeadLetterSuppression
     {

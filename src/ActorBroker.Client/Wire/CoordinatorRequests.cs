@@ -123,6 +123,7 @@ internal static class CoordinatorRequests
     /// <returns>The protocol's error for each offset.</returns>
     public static async Task<ImmutableArray<short>> CommitEach(KafkaConnection broker, CommitGroupOffsets request)
     {
+        var ids = request.Offsets.TopicIds();
         var response = await broker.RequestAsync<OffsetCommitResponse>(new OffsetCommitRequest
         {
             GroupId = request.GroupId,
@@ -138,9 +139,13 @@ internal static class CoordinatorRequests
                     CommittedLeaderEpoch = offset.Epoch.Value,
                     CommittedMetadata = offset.Metadata,
                 },
-                (topic, parts) => new OffsetCommitRequest.OffsetCommitRequestTopic { Name = topic, Partitions = parts }),
+                (topic, parts) =>
+                    new OffsetCommitRequest.OffsetCommitRequestTopic { Name = topic, TopicId = ids[topic], Partitions = parts }),
         }).ConfigureAwait(false);
-        var outcomes = response.Topics.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex);
+        var outcomes = response.Topics.ByPartition(
+            topic => topic.TopicId == Guid.Empty ? topic.Name : ids.FirstOrDefault(each => each.Value == topic.TopicId).Key ?? "",
+            topic => topic.Partitions,
+            partition => partition.PartitionIndex);
         return [.. request.Offsets.Select(offset => outcomes.GetValueOrDefault(offset.Partition)?.ErrorCode switch
         {
             // A member whose group is gone must join again, as earlier versions of the request tell it.

@@ -83,7 +83,11 @@ internal sealed record CommitGroupOffsets(
 
 /// <summary>An offset to commit: that of the next record to read.</summary>
 /// <param name="Offset"><see cref="Offset.None"/> means that the group has no committed offset for the partition.</param>
-internal sealed record GroupOffset(TopicPartition Partition, Offset Offset, LeaderEpoch Epoch, string Metadata);
+internal sealed record GroupOffset(TopicPartition Partition, Offset Offset, LeaderEpoch Epoch, string Metadata)
+{
+    /// <summary>The topic that was read. Empty means the one that has the name now.</summary>
+    public Guid TopicId { get; init; }
+}
 
 /// <summary>Reply: one outcome per partition, in request order.</summary>
 internal sealed record GroupOffsetsCommitted(ImmutableArray<SessionError> Outcomes) : ISessionReply;

@@ -256,7 +256,7 @@ internal sealed class KafkaConnection : IDisposable
     /// <returns>Null if the broker lacks the API. The request has then been failed.</returns>
     private WireWriter? Encode(InFlightRequest pending)
     {
-        if (Volatile.Read(ref _versions).Choose(pending.Request.Api) is not { } version)
+        if (Volatile.Read(ref _versions).Choose(pending.Request) is not { } version)
         {
             pending.Fail(new NotSupportedException($"the broker does not serve {pending.Request.Api} in a version that this client knows"));
             return null;

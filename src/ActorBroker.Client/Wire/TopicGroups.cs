@@ -12,6 +12,11 @@ internal static class TopicGroups
         Func<string, List<TPart>, TTopic> toTopic) =>
         [.. items.GroupBy(item => nameOf(item).Topic, toPart, StringComparer.Ordinal).Select(topic => toTopic(topic.Key, [.. topic]))];
 
+    /// <summary>The ID of each topic, or an empty one if none of its offsets has it.</summary>
+    public static Dictionary<string, Guid> TopicIds(this IEnumerable<GroupOffset> offsets) => offsets
+        .GroupBy(offset => offset.Partition.Topic, offset => offset.TopicId, StringComparer.Ordinal)
+        .ToDictionary(topic => topic.Key, topic => topic.FirstOrDefault(id => id != Guid.Empty), StringComparer.Ordinal);
+
     /// <summary>Flattens topics into partitions.</summary>
     public static Dictionary<TopicPartition, TPart> ByPartition<TTopic, TPart>(
         this IEnumerable<TTopic> topics, Func<TTopic, string> nameOf, Func<TTopic, IEnumerable<TPart>> partsOf,

@@ -91,6 +91,10 @@ internal sealed class SinkRun(
                 Checks.MakeDue();
                 await _offsets.CommitAsync([], ct);
             }
+            catch (OffsetOutOfRangeException recreated) when (recreated.Offset is null)
+            {
+                // The next refresh finds the topic's new ID, and stops its target.
+            }
             catch (OffsetOutOfRangeException gone) when (gone is { Partition: { } partition, Offset: { } offset })
             {
                 var failure = await Checks.ExplainAsync(gone, ct);

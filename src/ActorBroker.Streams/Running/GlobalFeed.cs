@@ -10,6 +10,8 @@ namespace ActorBroker.Streams.Running;
 /// for an invalid record.</remarks>
 internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimeProvider clock) : IAsyncDisposable
 {
+    private const string Recreated = "its topic was deleted and created again";
+
     private static readonly TimeSpan TopicCheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, (StoreNode Node, StateStore Store)> _stores =
@@ -90,12 +92,13 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
         }
         catch (OffsetOutOfRangeException gone)
         {
-            throw NeedsReload(gone.Partition?.Topic, $"offset {gone.Offset} is no longer in {gone.Partition}");
+            var cause = gone.Offset is { } offset ? $"offset {offset} is no longer in {gone.Partition}" : Recreated;
+            throw NeedsReload(gone.Partition?.Topic, cause);
         }
     }
 
-    /// <summary>A consumer with assigned partitions notices neither a new partition nor a topic that was re-created between two
-    /// fetches.</summary>
+    /// <summary>A consumer with assigned partitions notices no new partition, and a recreated topic only once it has been served
+    /// from the old one.</summary>
     private async Task WatchTopicsAsync(IReadOnlyList<TopicDescription> loaded)
     {
         while (true)
@@ -116,7 +119,7 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
         try
         {
             var current = (await client.Admin.DescribeTopicsAsync([loaded.Name], ct: _end.Token).ConfigureAwait(false))[0];
-            return current.Id != loaded.Id ? "its topic was deleted and created again"
+            return current.Id != loaded.Id ? Recreated
                 : current.Partitions.Length > loaded.Partitions.Length ? $"its topic now has {current.Partitions.Length} partitions"
                 : null;
         }

@@ -39,9 +39,8 @@ public sealed class UnackedRecordsTests
         Add("b", 0);
         _unacked.Acknowledge(1);
         _unacked.Acknowledge(3);
-        var failed = _unacked.TakeAcknowledged();
+        Assert.Equal(2, _unacked.Uncommitted.Length);
         _unacked.Acknowledge(2);
-        _unacked.PutBack(failed);
         Assert.Equal("a-0=2 b-0=1", Taken());
     }
 
@@ -69,16 +68,34 @@ public sealed class UnackedRecordsTests
         Assert.Equal(1, _unacked.Count);
     }
 
+    [Fact]
+    public void Acknowledged_records_behind_a_stuck_one_are_not_kept()
+    {
+        var offsets = new ProcessedOffsets(new AssignedPartition(new TopicPartition("a", 0), Start.Earliest, 0));
+        offsets.Complete(offsets.AddPending(Offset.Zero));
+        var stuck = offsets.AddPending(new Offset(1));
+
+        for (var offset = 2; offset < 1000; offset++) offsets.Complete(offsets.AddPending(new Offset(offset)));
+
+        Assert.Equal((1, 1), (offsets.PendingCount, offsets.Committable.Value));
+        offsets.Complete(stuck);
+        Assert.Equal((0, 1000), (offsets.PendingCount, offsets.Committable.Value));
+    }
+
     private void Add(string topic, params long[] offsets)
     {
+        var of = new AssignedPartition(new TopicPartition(topic, 0), Start.Earliest, 0);
         foreach (var offset in offsets)
         {
-            _unacked.Add(
-                new ConsumeResult<int, int>(new TopicPartition(topic, 0), new Offset(offset), 0, 0, 0, [], LeaderEpoch.None),
-                TimeSpan.Zero);
+            _unacked.Add(new ConsumeResult<int, int>(of.Partition, new Offset(offset), 0, 0, 0, [], LeaderEpoch.None), of, TimeSpan.Zero);
         }
     }
 
-    private string Taken() =>
-        string.Join(' ', _unacked.TakeAcknowledged().OrderBy(pair => pair.Key.Topic).Select(pair => $"{pair.Key}={pair.Value}"));
+    /// <summary>Commits what is due.</summary>
+    private string Taken()
+    {
+        var due = _unacked.Uncommitted;
+        Array.ForEach(due, each => each.Partition.OnCommitted(each.Next));
+        return string.Join(' ', due.Select(each => $"{each.Partition.Of.Partition}={each.Next}").Order());
+    }
 }

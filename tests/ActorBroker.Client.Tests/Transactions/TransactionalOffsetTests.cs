@@ -97,7 +97,7 @@ public sealed class TransactionalOffsetTests
         await using var producer = node.Producer();
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
         var progress = new GroupProgress(
-            "g", "", GroupIdentity.None, [(new TopicPartition("in", 0), new Offset(1))])
+            "g", "", GroupIdentity.None, [new(new TopicPartition("in", 0), new Offset(1), LeaderEpoch.None, "")])
         { IsLost = () => isLost };
 
         var error = await Assert.ThrowsAsync<TransactionException>(() => Outcome(transaction.SendOffsetsAsync(progress, default)));

@@ -35,8 +35,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private ImmutableArray<TopicPartition> _revoked = [];
     private bool _isPulling;
     private bool _isFailing;
-    private Dictionary<TopicPartition, Offset>? _committing;
-    private long _commits;
+    private bool _isCommitting;
 
     public DeliveryActor(BrokerClient client, ConsumerActorOptions<TKey, TValue> options, DeliveryIds ids)
     {
@@ -163,11 +162,11 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             return;
         }
 
-        if (pulled.Of is not { IsRevoked: true } && _shutdown is null)
+        if (pulled.Of is { IsRevoked: false } of && _shutdown is null)
         {
             ClientTelemetry.CountConsumed(pulled.Record, _consumer.GroupId);
             pulled.Record.Receipt?.Close();    // the target reports failure with a Nack message instead
-            _target?.Tell(_unacked.Add(pulled.Record, Now));
+            _target?.Tell(_unacked.Add(pulled.Record, of, Now));
         }
 
         Pull();
@@ -322,41 +321,45 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     private void Commit()
     {
-        if (_hasGroup && _committing is null && _unacked.TakeAcknowledged() is { Count: > 0 } positions)
+        if (!_isCommitting && _unacked.Uncommitted is [_, ..] offsets)
         {
-            _committing = positions;
-            var number = ++_commits;
-            _consumer.CommitAsync(positions).PipeTo(
-                Self, Self, () => new Committed(this, number, positions, null), error => new Committed(this, number, positions, error));
+            _isCommitting = true;
+            CommitAsync(offsets).PipeTo(Self, Self, () => new Committed(this, offsets, null), error => new Committed(this, offsets, error));
         }
     }
 
+    private Task CommitAsync((ProcessedOffsets Partition, Offset Next)[] offsets) => _hasGroup && offsets.Length > 0
+        ? _consumer.CommitAssignedAsync([.. offsets.Select(each => each.Partition.Of.ToCommit(each.Next))])
+        : Task.CompletedTask;
+
     private void OnCommitted(Committed committed)
     {
-        if (committed.By != this || committed.Number != _commits)
+        if (committed.By != this)
         {
-            return;    // superseded by a revocation's commit
+            return;
         }
 
-        _committing = null;
-        if (committed.Error is not null)
+        _isCommitting = false;
+        if (committed.Error is null)
+        {
+            Array.ForEach(committed.Offsets, each => each.Partition.OnCommitted(each.Next));
+        }
+        else
         {
             _logging.Warning("Offsets were not committed: {0}", committed.Error.Message);
-            _unacked.PutBack(committed.Positions);
         }
     }
 
     /// <summary>Commits all that is acknowledged. An actor has no caller to fail, so a failure is logged as an error.</summary>
     private async Task CommitLastAsync()
     {
-        _unacked.PutBack(_committing ?? []);    // the commit in flight may fail, and no retry follows
-        (_committing, _commits) = (null, _commits + 1);
+        var offsets = _unacked.Uncommitted;
+
+        // No retry follows, and the actor's stop must not repeat the commit of a shutdown.
+        Array.ForEach(offsets, each => each.Partition.OnCommitted(each.Next));
         try
         {
-            if (_hasGroup && _unacked.TakeAcknowledged() is { Count: > 0 } positions)
-            {
-                await _consumer.CommitAsync(positions).ConfigureAwait(false);
-            }
+            await CommitAsync(offsets).ConfigureAwait(false);
         }
         catch (BrokerException error)
         {
@@ -415,12 +418,9 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             return;
         }
 
-        _unacked.PutBack(_committing ?? []);    // the commit in flight may fail, and no retry is possible after the revocation
-        var positions = _unacked.TakeAcknowledged();
-        (_revoker, _committing) = (null, null);
+        var committed = CommitAsync(_unacked.Uncommitted);
+        _revoker = null;
         _unacked.Forget(_revoked);
-        _commits++;
-        var committed = positions.Count == 0 ? Task.CompletedTask : _consumer.CommitAsync(positions);
         committed.PipeTo(revoker, Self, () => Done.Instance, _ => Done.Instance);    // a rejected commit means that the partitions are lost
         Pull();
     }
@@ -434,7 +434,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     private sealed record Revoke(object By, PartitionsRevoked Revoked);
 
-    private sealed record Committed(object By, long Number, Dictionary<TopicPartition, Offset> Positions, Exception? Error);
+    private sealed record Committed(object By, (ProcessedOffsets Partition, Offset Next)[] Offsets, Exception? Error);
 
     private sealed record FailTick(BrokerException Error);
 

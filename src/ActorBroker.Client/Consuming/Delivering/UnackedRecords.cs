@@ -7,8 +7,7 @@ namespace ActorBroker.Client.Consuming;
 internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
 {
     private readonly SortedDictionary<long, Delivery> _open = [];
-    private readonly Dictionary<TopicPartition, Queue<Delivered<TKey, TValue>>> _inOrder = [];
-    private readonly Dictionary<TopicPartition, Offset> _acknowledged = [];
+    private readonly Dictionary<TopicPartition, ProcessedOffsets> _partitions = [];
 
     /// <summary>Records that wait for their acknowledgement.</summary>
     public int Count => _open.Count;
@@ -16,16 +15,19 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
     /// <summary>When the oldest was last delivered; null if there is none.</summary>
     public TimeSpan? OldestAt => _open.Count == 0 ? null : _open.First().Value.At;
 
-    public Delivered<TKey, TValue> Add(ConsumeResult<TKey, TValue> record, TimeSpan now)
+    /// <summary>The partitions whose acknowledged offset is not committed yet, with that offset.</summary>
+    public (ProcessedOffsets Partition, Offset Next)[] Uncommitted =>
+        [.. _partitions.Values.Where(partition => partition.IsCommitDue).Select(partition => (partition, partition.Committable))];
+
+    public Delivered<TKey, TValue> Add(ConsumeResult<TKey, TValue> record, AssignedPartition of, TimeSpan now)
     {
-        var delivery = new Delivered<TKey, TValue>(record, ids.Next());
-        _open.Add(delivery.DeliveryId, new Delivery(delivery, now));
-        if (!_inOrder.TryGetValue(record.TopicPartition, out var queue))
+        if (!_partitions.TryGetValue(of.Partition, out var offsets) || offsets.Of != of)
         {
-            _inOrder[record.TopicPartition] = queue = new Queue<Delivered<TKey, TValue>>();
+            _partitions[of.Partition] = offsets = new ProcessedOffsets(of);
         }
 
-        queue.Enqueue(delivery);
+        var delivery = new Delivered<TKey, TValue>(record, ids.Next());
+        _open.Add(delivery.DeliveryId, new Delivery(delivery, now, offsets, offsets.AddPending(record.Offset)));
         return delivery;
     }
 
@@ -35,7 +37,7 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
         Delivered<TKey, TValue>[] all = [.. _open.Values.Select(delivery => delivery.Of)];
         foreach (var delivery in all)
         {
-            _open[delivery.DeliveryId] = new Delivery(delivery, now);
+            _open[delivery.DeliveryId] = _open[delivery.DeliveryId] with { At = now };
         }
 
         return all;
@@ -53,31 +55,8 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
             return false;
         }
 
-        var partition = delivery.Of.Record.TopicPartition;
-        var queue = _inOrder[partition];
-        while (queue.TryPeek(out var first) && !_open.ContainsKey(first.DeliveryId))
-        {
-            _acknowledged[partition] = queue.Dequeue().Record.Offset + 1;
-        }
-
+        delivery.Offsets.Complete(delivery.Pending);
         return true;
-    }
-
-    /// <summary>The positions that have changed since the last call.</summary>
-    public Dictionary<TopicPartition, Offset> TakeAcknowledged()
-    {
-        var taken = new Dictionary<TopicPartition, Offset>(_acknowledged);
-        _acknowledged.Clear();
-        return taken;
-    }
-
-    /// <summary>Restores offsets whose commit failed, unless newer ones exist.</summary>
-    public void PutBack(Dictionary<TopicPartition, Offset> positions)
-    {
-        foreach (var (partition, position) in positions)
-        {
-            _acknowledged.TryAdd(partition, position);
-        }
     }
 
     public bool HasAnyOf(IReadOnlyCollection<TopicPartition> partitions) =>
@@ -86,17 +65,17 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
     /// <summary>Drops the state of revoked partitions. Their next owner receives the unacknowledged records.</summary>
     public void Forget(IReadOnlyCollection<TopicPartition> partitions)
     {
+        foreach (var (id, _) in _open.Where(each => partitions.Contains(each.Value.Of.Record.TopicPartition)).ToArray())
+        {
+            _open.Remove(id);
+        }
+
         foreach (var partition in partitions)
         {
-            foreach (var delivery in _inOrder.GetValueOrDefault(partition) ?? [])
-            {
-                _open.Remove(delivery.DeliveryId);
-            }
-
-            _inOrder.Remove(partition);
-            _acknowledged.Remove(partition);
+            _partitions.Remove(partition);
         }
     }
 
-    private readonly record struct Delivery(Delivered<TKey, TValue> Of, TimeSpan At);
+    private readonly record struct Delivery(
+        Delivered<TKey, TValue> Of, TimeSpan At, ProcessedOffsets Offsets, LinkedListNode<PendingRecord> Pending);
 }

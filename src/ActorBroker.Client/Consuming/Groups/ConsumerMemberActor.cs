@@ -43,6 +43,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         Receive<TopicsRefreshed>(OnTopicsRefreshed);
         Receive<CommitRejected>(_ => SendHeartbeat());
         Receive<ConnectionLost>(OnConnectionLost);
+        Receive<TopicRecreated>(recreated =>
+            Execute(recreated.IsOver ? GroupEffect.Nothing.Instance : _membership.OnTopicRecreated(recreated.Partition.Partition.Topic)));
         Receive<RevocationCompleted>(_ => OnRevoked());
         Receive<LeaveCommand>(_ => OnLeave());
         Receive<LeaveTick>(_ => SendLeave());

@@ -85,6 +85,11 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
         return new GroupEffect.Revoke(AreLost: true);
     }
 
+    /// <summary>Revokes the topic's partitions. The next response has those of the new topic.</summary>
+    public GroupEffect OnTopicRecreated(string topic) => State == ConsumerMemberState.Member
+        ? Reconcile([.. _owned.Where(each => each.Partition.Topic != topic)])
+        : GroupEffect.Nothing.Instance;
+
     /// <summary>The revocation is complete. The caller must send a heartbeat at once.</summary>
     public void OnRevoked()
     {

@@ -36,6 +36,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         Receive<RequestFailed>(OnRequestFailed);
         Receive<TopicsFound>(OnTopicsFound);
         Receive<CommitRejected>(refused => Execute(_membership.OnResponse(refused.Generation, refused.Error)));
+        Receive<TopicRecreated>(recreated => Execute(recreated.IsOver ? GroupEffect.Nothing.Instance : _membership.OnTopicRecreated()));
         Receive<RevocationCompleted>(_ => Execute(_membership.OnRevoked()));
         Receive<HeartbeatTick>(_ => OnHeartbeatTick());
         Receive<JoinTick>(_ => Execute(_membership.OnJoinDue()));
@@ -240,6 +241,13 @@ internal sealed record GroupFailed(GroupException Error);
 
 /// <summary>To the member: a commit failed with this error.</summary>
 internal sealed record CommitRejected(int Generation, SessionError Error);
+
+/// <summary>To the member: this partition's topic was deleted and created again, so it must be revoked and assigned again. The engine
+/// repeats that until it is revoked.</summary>
+internal sealed record TopicRecreated(AssignedPartition Partition)
+{
+    public bool IsOver => Partition.IsRevoked;
+}
 
 /// <summary>To the member: leave the group. Answered by <see cref="LeftGroup"/>.</summary>
 internal sealed record LeaveCommand;

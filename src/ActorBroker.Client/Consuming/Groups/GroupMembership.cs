@@ -143,6 +143,8 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
         return State is GroupState.Stable ? Revoke(areLost: true) : GroupEffect.Nothing.Instance;
     }
 
+    public GroupEffect OnTopicRecreated() => State == GroupState.Stable ? Revoke(areLost: false) : GroupEffect.Nothing.Instance;
+
     /// <summary>The revocation is complete.</summary>
     public GroupEffect OnRevoked()
     {

@@ -1,0 +1,61 @@
+using ActorBroker.Log;
+
+namespace ActorBroker.Client.Consuming;
+
+/// <summary>The commit rule for one assignment whose records are processed in any order: an offset may be committed when every earlier
+/// record is complete.</summary>
+/// <remarks>Not thread-safe. It keeps only the pending records, so it stays small while one of them is stuck.</remarks>
+internal sealed class ProcessedOffsets(AssignedPartition of)
+{
+    private readonly LinkedList<PendingRecord> _pending = [];
+    private Offset _committed = Offset.None;
+
+    public AssignedPartition Of => of;
+
+    public int PendingCount => _pending.Count;
+
+    /// <summary>The record that holds the commit back, or null.</summary>
+    public Offset? FirstPending => _pending.First?.Value.Offset;
+
+    /// <summary>The offset after the last delivered record; <see cref="Offset.None"/> before the first, as for the following.</summary>
+    public Offset DeliveredEnd { get; private set; } = Offset.None;
+
+    /// <summary>The offset after the highest complete record.</summary>
+    public Offset CompletedEnd { get; private set; } = Offset.None;
+
+    /// <summary>The offset to commit.</summary>
+    public Offset Committable => _pending.First?.Value.PreviousEnd ?? CompletedEnd;
+
+    /// <summary>Whether a complete record is not committed, and so would be delivered again.</summary>
+    public bool HasUncommitted => CompletedEnd > _committed;
+
+    /// <summary>Whether a commit would move the group's offset.</summary>
+    public bool IsCommitDue => Committable > _committed && !of.IsReleased;
+
+    /// <summary>Adds a record that no commit may pass before it is complete.</summary>
+    /// <returns>The argument for <see cref="Complete"/>.</returns>
+    public LinkedListNode<PendingRecord> AddPending(Offset offset)
+    {
+        var added = _pending.AddLast(new PendingRecord(offset, DeliveredEnd));
+        Add(offset);
+        return added;
+    }
+
+    /// <summary>Adds a record that counts as complete once a later one does.</summary>
+    public void Add(Offset offset) => DeliveredEnd = offset + 1;
+
+    /// <summary>Repeating it changes nothing.</summary>
+    public void Complete(LinkedListNode<PendingRecord> record)
+    {
+        record.List?.Remove(record);
+        CompleteBefore(record.Value.Offset + 1);
+    }
+
+    /// <summary>Completes the records of <see cref="Add"/> before this offset.</summary>
+    public void CompleteBefore(Offset next) => CompletedEnd = Offset.Max(CompletedEnd, next);
+
+    public void OnCommitted(Offset offset) => _committed = Offset.Max(_committed, offset);
+}
+
+/// <param name="PreviousEnd">The offset after the record that was delivered before it.</param>
+internal readonly record struct PendingRecord(Offset Offset, Offset PreviousEnd);
