@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
@@ -113,6 +114,26 @@ public sealed class QueryTests(BrokerFixture broker)
         Assert.Equal(["v2:x", "v2:y"], (await app.RecoverAsync("a")).Replayed);
         Assert.Equal(["v2:x", "v2:y"], await app.EventsAsync(app.Queries.CurrentEventsByTag("words", Offset.NoOffset())));
         Assert.Equal(["v2:x", "v2:y"], await app.EventsAsync(app.Queries.CurrentEventsByPersistenceId("a", 0, long.MaxValue)));
+    }
+
+    [Fact]
+    public async Task A_recreated_journal_ends_its_live_queries_and_new_ones_read_all_of_its_partitions()
+    {
+        await using var app = await broker.StartAsync();
+        await app.WriteAsync("a", "1", "2");
+        var seen = 0;
+        var (byId, all) = (
+            app.FailureAsync(app.Queries.EventsByPersistenceId("a", 0, long.MaxValue).Select(_ => Interlocked.Increment(ref seen))),
+            app.FailureAsync(app.Queries.AllEvents(Offset.NoOffset()).Select(_ => Interlocked.Increment(ref seen))));
+        await Eventually.TrueAsync(() => seen == 4);
+
+        await app.Client.Admin.DeleteTopicAsync(app.Events);
+        var settings = new Dictionary<string, string> { ["key.index"] = "true", ["key.partitioner"] = "murmur2", ["retention.ms"] = "-1" };
+        await app.Client.Admin.CreateTopicAsync(new NewTopic(app.Events, 20, Configs: settings));
+        foreach (var id in "abcdefghij") await app.WriteAsync($"{id}", "x", "y", "z");
+
+        Assert.All(await Task.WhenAll(byId, all), failure => Assert.IsAssignableFrom<BrokerException>(failure));
+        Assert.Equal(30, (await app.AllAsync(app.Queries.CurrentAllEvents(Offset.NoOffset()))).Length);
     }
 
     private sealed class Requesting(int count)

@@ -40,14 +40,20 @@ internal sealed class EventQueries
 
     public IAsyncEnumerable<EventEnvelope> ByPersistenceIdAsync(string persistenceId, long from, long to, bool isLive, CancellationToken ct)
     {
-        var next = Math.Max(from, 1);
+        var (next, highest, source) = (Math.Max(from, 1), -1L, new QueriedTopic(_log.Events));
         return isLive ? ThroughOutagesAsync(ContinueAsync, ct) : ContinueAsync();
 
         async IAsyncEnumerable<EventEnvelope> ContinueAsync()
         {
             while (next <= to)
             {
-                var last = Math.Min(to, await _log.HighestSequenceNrAsync(persistenceId, ct).ConfigureAwait(false));
+                var found = await _log.HighestSequenceNrAsync(persistenceId, ct).ConfigureAwait(false);
+                if (isLive && found != highest)
+                {
+                    await source.OpenAsync(ct).ConfigureAwait(false);
+                }
+
+                var last = Math.Min(to, highest = found);
                 if (next <= last)
                 {
                     await foreach (var (persistent, record) in _log.ReadAsync(persistenceId, next, last, ct).ConfigureAwait(false))
@@ -78,11 +84,12 @@ internal sealed class EventQueries
     public IAsyncEnumerable<EventEnvelope> ByTagAsync(string? tag, Offset? offset, bool isLive, CancellationToken ct)
     {
         long[]? next = null;
+        var source = new QueriedTopic(_log.Events);
         return isLive ? ThroughOutagesAsync(ContinueAsync, ct) : ContinueAsync();
 
         async IAsyncEnumerable<EventEnvelope> ContinueAsync()
         {
-            var topic = await _log.Events.OpenAsync().ConfigureAwait(false);
+            var topic = await source.OpenAsync(ct).ConfigureAwait(false);
             next ??= TopicOffset.StartOf(offset, topic.Name, topic.Partitions);
             var sequences = new SequenceTracker(_log, topic, await _log.Deletions.ReadAllAsync(ct).ConfigureAwait(false));
             await foreach (var arrived in topic.ScanAsync(next, isLive, ct).ConfigureAwait(false))
@@ -110,11 +117,12 @@ internal sealed class EventQueries
     public IAsyncEnumerable<string> PersistenceIdsAsync(bool isLive, CancellationToken ct)
     {
         HashSet<UInt128> seen = [];
+        var source = new QueriedTopic(_log.Events);
         return isLive ? ThroughOutagesAsync(ContinueAsync, ct) : ContinueAsync();
 
         async IAsyncEnumerable<string> ContinueAsync()
         {
-            var topic = await _log.Events.OpenAsync().ConfigureAwait(false);
+            var topic = await source.OpenAsync(ct).ConfigureAwait(false);
             await foreach (var key in topic.ScanKeysAsync(isLive, ct).ConfigureAwait(false))
             {
                 if (seen.Add(SequenceTracker.HashOf(key)))

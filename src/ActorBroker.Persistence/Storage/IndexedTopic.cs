@@ -8,7 +8,7 @@ namespace ActorBroker.Persistence.Storage;
 
 /// <summary>A topic with a key index, which exists and has the settings that its plugin needs.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class IndexedTopic(BrokerClient client, string name, int partitions, int batchBytesMax, string partitioner)
+internal sealed class IndexedTopic(BrokerClient client, string name, Guid id, int partitions, int batchBytesMax, string partitioner)
 {
     /// <summary>Upper bounds of what the wire format adds. That of a record includes its expected-version header.</summary>
     private const int BatchOverhead = 61, RecordOverhead = 72, HeaderOverhead = 10;
@@ -21,6 +21,8 @@ internal sealed class IndexedTopic(BrokerClient client, string name, int partiti
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     public string Name => name;
+
+    public Guid Id => id;
 
     public int Partitions => partitions;
 

@@ -58,6 +58,21 @@ internal sealed class TopicSource
         return opening;
     }
 
+    /// <summary>As <see cref="OpenAsync"/>, but asks the broker whether another topic has taken the name since.</summary>
+    /// <exception cref="UnknownTopicOrPartitionException">The topic was deleted.</exception>
+    public async Task<IndexedTopic> OpenCurrentAsync(CancellationToken ct)
+    {
+        var opening = OpenAsync();
+        var known = await opening.ConfigureAwait(false);
+        if ((await _client.Admin.DescribeTopicsAsync([Name], ct: ct).ConfigureAwait(false))[0].Id == known.Id)
+        {
+            return known;
+        }
+
+        _ = Interlocked.CompareExchange(ref _opening, null, opening);
+        return await OpenAsync().ConfigureAwait(false);
+    }
+
     private async Task<IndexedTopic> EnsureAsync()
     {
         var topic = await _client.Admin.EnsureTopicAsync(_definition).ConfigureAwait(false);
@@ -73,7 +88,7 @@ internal sealed class TopicSource
         }
 
         return new IndexedTopic(
-            _client, Name, topic.Partitions.Length, int.Parse(actual[BatchLimit]!, CultureInfo.InvariantCulture),
+            _client, Name, topic.Id, topic.Partitions.Length, int.Parse(actual[BatchLimit]!, CultureInfo.InvariantCulture),
             actual.GetValueOrDefault("key.partitioner") ?? "");
     }
 }
