@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Producing;
 using Akka;
 using Akka.Streams;
 using Akka.Streams.Dsl;
@@ -9,20 +10,37 @@ namespace ActorBroker.Streams;
 /// producer.</summary>
 public static class BrokerStreams
 {
-    /// <summary>How long a consumer outlives its source, so that pending offsets can be committed.</summary>
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(30);
-
     /// <summary>A source whose consumer commits according to its options. A crash can lose records that are still in the stream; use a
     /// committable source for at-least-once processing.</summary>
     /// <param name="begin">Subscribes or assigns.</param>
     public static Source<ConsumeResult<TKey, TValue>, SourceControl> PlainSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
-        Source.FromGraph(
-            new RecordStage<TKey, TValue, ConsumeResult<TKey, TValue>>(
-                () => Open(client, options, begin, TimeSpan.Zero), static (_, read) => read.Record));
+        Source.FromGraph(new RecordStage<TKey, TValue, ConsumeResult<TKey, TValue>>(new(client, options, begin, new(Commits: false))));
 
-    /// <summary>A source of a group's records, each with an offset to commit after processing. Uncommitted records are redelivered after a
-    /// crash.</summary>
+    /// <summary>A source of a group's records, which the stream may finish in any order. An offset is committed only when its record and
+    /// all earlier ones have reached a <see cref="CommitSink"/>, or were dropped with <see cref="CommittableOffset.Skip"/>. Uncommitted
+    /// records are redelivered after a failure.</summary>
+    /// <param name="options">Must set <see cref="ConsumerOptions{TKey, TValue}.GroupId"/>.</param>
+    /// <remarks>The stream fails if it has more than a million records that are neither finished nor skipped.</remarks>
+    public static Source<Committable<TKey, TValue>, SourceControl> StrictCommittableSource<TKey, TValue>(
+        this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
+        client.StrictCommittableSource(options, consumer => consumer.Subscribe(topics));
+
+    /// <inheritdoc cref="StrictCommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
+    /// <param name="begin">Subscribes or assigns.</param>
+    public static Source<Committable<TKey, TValue>, SourceControl> StrictCommittableSource<TKey, TValue>(
+        this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
+        Committable(client, options, begin, isStrict: true);
+
+    /// <summary>Emits an independent strict source per assigned partition, which completes on revocation. If its stream fails, another one
+    /// is emitted, which begins at the first unprocessed record.</summary>
+    /// <inheritdoc cref="StrictCommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
+    public static Source<PartitionSource<TKey, TValue>, SourceControl> StrictPartitionedSource<TKey, TValue>(
+        this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
+        Partitioned(client, options, topics, isStrict: true);
+
+    /// <summary>A source of a group's records, each with an offset that also commits all earlier records of its partition. So the stream
+    /// may drop offsets, but must keep their order. Uncommitted records are redelivered after a failure.</summary>
     /// <param name="options">Must set <see cref="ConsumerOptions{TKey, TValue}.GroupId"/>.</param>
     public static Source<Committable<TKey, TValue>, SourceControl> CommittableSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
@@ -31,38 +49,31 @@ public static class BrokerStreams
     /// <inheritdoc cref="CommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
     /// <param name="begin">Subscribes or assigns.</param>
     public static Source<Committable<TKey, TValue>, SourceControl> CommittableSource<TKey, TValue>(
-        this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin)
-    {
-        var manual = Manual(options);
-        return Source.FromGraph(
-            new RecordStage<TKey, TValue, Committable<TKey, TValue>>(() => Open(client, manual, begin, DrainTimeout), ToCommittable));
-    }
+        this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
+        Committable(client, options, begin, isStrict: false);
 
-    /// <summary>Emits an independent source per assigned partition, which completes on revocation.</summary>
+    /// <summary>Emits an independent source per assigned partition, which completes on revocation. If its stream fails, another one is
+    /// emitted, which begins at the first unprocessed record.</summary>
     /// <inheritdoc cref="CommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
     public static Source<PartitionSource<TKey, TValue>, SourceControl> PartitionedSource<TKey, TValue>(
-        this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics)
-    {
-        var manual = Manual(options);
-        return Source.FromGraph(
-            new PartitionStage<TKey, TValue>(
-                onRevoked => Open(
-                    client, manual with { OnRevoked = onRevoked }, consumer => consumer.Subscribe(topics), DrainTimeout,
-                    isPartitioned: true)));
-    }
+        this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
+        Partitioned(client, options, topics, isStrict: false);
 
     /// <summary>A source of a share group's records, each of which the stream must accept, release or reject. When the source ends,
     /// records downstream keep their locks for up to 30 s; when the stream fails, they are released.</summary>
     public static Source<ShareRecord<TKey, TValue>, SourceControl> ShareSource<TKey, TValue>(
         this BrokerClient client, ShareConsumerOptions<TKey, TValue> options) =>
-        Source.FromGraph(new ShareStage<TKey, TValue>(() => client.CreateShareConsumer(options), DrainTimeout, client.Cluster.Clock));
+        Source.FromGraph(
+            new ShareStage<TKey, TValue>(() => client.CreateShareConsumer(options), ConsumerLease.DrainTimeout, client.Cluster.Clock));
 
-    /// <summary>Produces records, and emits each pass-through value in order once its record is acknowledged.</summary>
+    /// <summary>Produces records, and emits each pass-through value in order once its record is acknowledged. It waits through an
+    /// outage, unless the options or the configuration change the delivery timeout.</summary>
     /// <param name="options">Overrides of the configuration, or null.</param>
     public static Flow<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With), NotUsed>
         ProducerFlow<TKey, TValue, T>(
         this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
-        Flow.FromGraph(new ProduceStage<TKey, TValue, T>(() => client.CreateProducer(options)));
+        Flow.FromGraph(new ProduceStage<TKey, TValue, T>(
+            () => new Producer<TKey, TValue>(ProducerStart.Start(client, options ?? new(), isForStream: true))));
 
     /// <summary>Produces records.</summary>
     /// <returns>Materializes to a task that is complete when all are acknowledged.</returns>
@@ -72,12 +83,13 @@ public static class BrokerStreams
             .Via(client.ProducerFlow<TKey, TValue, NotUsed>(options))
             .ToMaterialized(Sink.Ignore<(RecordMetadata, NotUsed)>(), Keep.Right);
 
-    /// <summary>Commits offsets, batching those that arrive during a commit.</summary>
+    /// <summary>Commits offsets, batching those that arrive during a commit. It retries through outages, and outlives a source that
+    /// fails and is restarted.</summary>
     /// <returns>Materializes to a task that is complete when all are committed, and fails if the last commit does.</returns>
     public static Sink<CommittableOffset, Task<Done>> CommitSink(this BrokerClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return Sink.FromGraph(new CommitStage());
+        return Sink.FromGraph(new CommitStage(RunningSinks.Of(client)));
     }
 
     /// <summary>Consumes, transforms with a flow and produces exactly once. Each batch is one materialization of the flow and one
@@ -100,8 +112,15 @@ public static class BrokerStreams
             ct);
     }
 
-    internal static Committable<TKey, TValue> ToCommittable<TKey, TValue>(ConsumerLease lease, ReadRecord<TKey, TValue> read) =>
-        new(read.Record, lease.Track(read.Of, read.Record.Offset + 1));
+    private static Source<Committable<TKey, TValue>, SourceControl> Committable<TKey, TValue>(
+        BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin, bool isStrict) =>
+        Source.FromGraph(
+            new RecordStage<TKey, TValue, Committable<TKey, TValue>>(new(client, Manual(options), begin, new(Commits: true, isStrict))));
+
+    private static Source<PartitionSource<TKey, TValue>, SourceControl> Partitioned<TKey, TValue>(
+        BrokerClient client, ConsumerOptions<TKey, TValue> options, string[] topics, bool isStrict) =>
+        Source.FromGraph(new PartitionStage<TKey, TValue>(
+            new(client, Manual(options), consumer => consumer.Subscribe(topics), new(Commits: true, isStrict, IsPartitioned: true))));
 
     private static ConsumerOptions<TKey, TValue> Manual<TKey, TValue>(ConsumerOptions<TKey, TValue> options)
     {
@@ -114,18 +133,5 @@ public static class BrokerStreams
         return options.CommitMode is null or { Interval: null }
             ? options with { CommitMode = CommitMode.Manual }
             : throw new ArgumentException("The stream commits offsets itself: leave CommitMode out of the options.", nameof(options));
-    }
-
-    private static OpenConsumer<TKey, TValue> Open<TKey, TValue>(
-        BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin, TimeSpan timeout,
-        bool isPartitioned = false)
-    {
-        var consumer = client.CreateConsumer(options);
-        begin(consumer);
-        var lease = new ConsumerLease(consumer.CommitAsync, () => consumer.CloseAsync(), timeout, client.Cluster.Clock)
-        {
-            IsPartitioned = isPartitioned,
-        };
-        return new OpenConsumer<TKey, TValue>(consumer, lease);
     }
 }

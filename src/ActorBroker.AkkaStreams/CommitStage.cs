@@ -1,44 +1,37 @@
-using ActorBroker.Client;
-using ActorBroker.Messages;
 using Akka;
 using Akka.Streams;
 using Akka.Streams.Stage;
+using Akka.Streams.Supervision;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Commits offsets with one commit in flight. Offsets that arrive in the meantime are batched into the next commit.</summary>
+/// <summary>Marks offsets as processed, which their sources then commit. It outlives a source that fails and is restarted.</summary>
 /// <remarks>The materialized task completes when the last offset is committed.</remarks>
-internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<CommittableOffset>, Task<Done>>
+internal sealed class CommitStage(RunningSinks running) : GraphStageWithMaterializedValue<SinkShape<CommittableOffset>, Task<Done>>
 {
-    private readonly Inlet<CommittableOffset> _in = new("offsets");
-
-    public override SinkShape<CommittableOffset> Shape => new(_in);
+    public override SinkShape<CommittableOffset> Shape { get; } = new(new Inlet<CommittableOffset>("offsets"));
 
     public override ILogicAndMaterializedValue<Task<Done>> CreateLogicAndMaterializedValue(Attributes inheritedAttributes)
     {
-        var logic = new Logic(this);
+        var logic = new Logic(Shape, running, inheritedAttributes.Decider());
         return new LogicAndMaterializedValue<Task<Done>>(logic, logic.Done);
     }
 
     private sealed class Logic : InGraphStageLogic
     {
-        /// <summary>The number of pending offsets at which the stage applies backpressure.</summary>
-        private const int WaitingMax = 10_000;
-
         private readonly Inlet<CommittableOffset> _in;
+        private readonly RunningSinks _running;
+        private readonly Decider _decider;
+        private readonly SinkStatus _status;
         private readonly TaskCompletionSource<Done> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private readonly Dictionary<(ConsumerLease, TopicPartition), CommittableOffset> _waiting = [];
-        private readonly HashSet<ConsumerLease> _joined = [];
-        private readonly Action<Exception?> _onCommitted;
-        private CommittableOffset[] _committing = [];
-        private int _count;
-        private bool _isLastCommit;
+        private readonly HashSet<ConsumerLease> _sources = [];
+        private ConsumerLease? _lastSource;
 
-        public Logic(CommitStage stage)
-            : base(stage.Shape)
+        public Logic(SinkShape<CommittableOffset> shape, RunningSinks running, Decider decider)
+            : base(shape)
         {
-            _in = stage._in;
-            _onCommitted = GetAsyncCallback<Exception?>(OnCommitted);
+            (_in, _running, _decider) = (shape.Inlet, running, decider);
+            _status = new SinkStatus(GetAsyncCallback<Exception>(OnRefused));
             SetHandler(_in, this);
         }
 
@@ -47,117 +40,71 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
         public override void PreStart()
         {
             SetKeepGoing(true);    // otherwise the stage stops with its inlet, before the last commit
+            _running.Add(_status);
             Pull(_in);
         }
 
         public override void OnPush()
         {
             var offset = Grab(_in);
-            if (_joined.Add(offset.Lease))
+            if (offset.Lease != _lastSource)
             {
-                offset.Lease.Join();
+                Join(offset.Lease);
             }
 
-            Add(offset);
-            _count++;
-            Proceed();
+            offset.Lease.Committer.Complete(offset);
+            Pull(_in);
         }
 
-        public override void OnUpstreamFinish() => Proceed();
+        public override void OnUpstreamFinish()
+        {
+            var flushed = Task.WhenAll(_sources.Select(source => source.FlushAsync()));
+            var onFlushed = GetAsyncCallback(() => End(flushed.Exception?.InnerException));
+            flushed.ConfigureAwait(false).GetAwaiter().OnCompleted(onFlushed);
+            _status.EndInput(null);
+        }
 
-        public override void OnUpstreamFailure(Exception e) => Fail(e);
+        public override void OnUpstreamFailure(Exception e) => End(e);
 
         public override void PostStop()
         {
             _done.TrySetException(new AbruptStageTerminationException(this));
-            foreach (var lease in _joined)
+            _status.EndInput(_done.Task.Exception?.InnerException);
+            _running.Remove(_status);
+        }
+
+        private void Join(ConsumerLease source)
+        {
+            _lastSource = source;
+            if (!_sources.Contains(source))
             {
-                lease.Leave(_done.Task.Exception?.InnerException);
+                _sources.RemoveWhere(earlier => earlier.IsClosed);
+                _sources.Add(source);
+                source.Sinks.AddReceiver(_status);
             }
         }
 
-        /// <summary>Whether the group rejected the commit only because its members are changing.</summary>
-        private static bool IsRebalance(Exception failure) => failure is GroupException
+        /// <summary>A stream that resumes tries the commit again with its next offset.</summary>
+        private void OnRefused(Exception refusal)
         {
-            Error: SessionError.RebalanceInProgress or SessionError.IllegalGeneration or SessionError.UnknownMember
-                or SessionError.StaleMemberEpoch,
-        };
-
-        private void Add(CommittableOffset offset)
-        {
-            if (!_waiting.TryGetValue((offset.Lease, offset.Partition), out var before))
+            if (_decider(refusal) == Directive.Stop)
             {
-                offset.Lease.NoteCommitter(offset.Partition);
-            }
-
-            if (before is null || offset.Next > before.Next)
-            {
-                _waiting[(offset.Lease, offset.Partition)] = offset;
+                End(refusal);
             }
         }
 
-        private void Proceed()
+        private void End(Exception? failure)
         {
-            if (_committing.Length == 0 && _waiting.Count > 0 && (_count > 0 || IsClosed(_in)))
-            {
-                (_committing, _count, _isLastCommit) = ([.. _waiting.Values], 0, IsClosed(_in));
-                _waiting.Clear();
-                _ = CommitAsync(_committing);
-            }
-
-            if (IsClosed(_in) && _committing.Length == 0)
+            if (failure is null)
             {
                 _done.TrySetResult(Akka.Done.Instance);
                 CompleteStage();
             }
-            else if (!IsClosed(_in) && !HasBeenPulled(_in) && _count < WaitingMax)
+            else
             {
-                Pull(_in);
+                _done.TrySetException(failure);
+                FailStage(failure);
             }
-        }
-
-        private async Task CommitAsync(CommittableOffset[] all)
-        {
-            Exception? failure = null;
-            foreach (var offsets in all.GroupBy(offset => offset.Lease))
-            {
-                try
-                {
-                    await offsets.Key.CommitAsync([.. offsets]).ConfigureAwait(false);
-                }
-                catch (Exception error)
-                {
-                    failure = failure is null || IsRebalance(failure) ? error : failure;
-                }
-            }
-
-            _onCommitted(failure);
-        }
-
-        private void OnCommitted(Exception? failure)
-        {
-            (var sent, _committing) = (_committing, []);
-            if (failure is not null)
-            {
-                // During a rebalance, the next owner of a revoked partition receives its records again, and the other offsets go
-                // with the next commit. A stream that is ending has no next commit.
-                var kept = Array.FindAll(sent, offset => !offset.Of.IsRevoked);
-                if (!IsRebalance(failure) || (kept.Length > 0 && _isLastCommit) || sent.Except(kept).Any(offset => offset.Lease.IsEnding))
-                {
-                    Fail(failure);
-                    return;
-                }
-
-                Array.ForEach(kept, Add);
-            }
-
-            Proceed();
-        }
-
-        private void Fail(Exception failure)
-        {
-            _done.TrySetException(failure);
-            FailStage(failure);
         }
     }
 }

@@ -4,28 +4,50 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams;
 
-/// <summary>The offset after a record. Committing it marks that record and all earlier ones in its partition as processed.</summary>
+/// <summary>The offset after a record. From a strict source, it stands for that record alone. From another source, it also marks all
+/// earlier records of its partition as processed.</summary>
+/// <remarks>Thread-safe.</remarks>
 public sealed class CommittableOffset
 {
-    internal CommittableOffset(ConsumerLease lease, AssignedPartition of, Offset next) => (Lease, Of, Next) = (lease, of, next);
+    internal CommittableOffset(ConsumerLease lease, ProcessedOffsets offsets, Offset next, LinkedListNode<PendingRecord>? pending) =>
+        (Lease, Offsets, Next, Pending) = (lease, offsets, next, pending);
 
-    public TopicPartition Partition => Of.Partition;
+    public TopicPartition Partition => Offsets.Of.Partition;
 
     /// <summary>The offset of the next record to read.</summary>
     public Offset Next { get; }
 
     internal ConsumerLease Lease { get; }
 
-    /// <summary>The assignment under which the record was read.</summary>
-    internal AssignedPartition Of { get; }
+    /// <summary>The progress of the assignment under which the record was read.</summary>
+    internal ProcessedOffsets Offsets { get; }
 
-    /// <summary>Commits only this offset. <see cref="BrokerStreams.CommitSink"/> batches commits instead.</summary>
-    /// <exception cref="Client.GroupException">The commit was rejected, because the partition was reassigned.</exception>
-    public Task CommitAsync() => Lease.CommitAsync([this]);
+    /// <summary>Null unless the source is strict.</summary>
+    internal LinkedListNode<PendingRecord>? Pending { get; }
+
+    /// <summary>Marks the record as processed, and waits until all that may be committed is, also through an outage.
+    /// <see cref="BrokerStreams.CommitSink"/> does not wait for each commit. If the partition has gone to another member or the source has
+    /// failed, the record is delivered again instead.</summary>
+    /// <exception cref="Client.BrokerException">The commit was refused for good, or the stream has stopped without it.</exception>
+    public Task CommitAsync()
+    {
+        Lease.Committer.Complete(this);
+        return Lease.FlushAsync();
+    }
 
     /// <inheritdoc cref="CommitAsync()"/>
     /// <param name="ct">Ends the wait. A commit that has begun may still succeed.</param>
     public Task CommitAsync(CancellationToken ct) => ct.IsCancellationRequested ? Task.FromCanceled(ct) : CommitAsync().WaitAsync(ct);
+
+    /// <summary>Tells a strict source that the stream drops this record on purpose, so that commits may pass it. With another source it
+    /// does nothing, because the next offset passes it anyway.</summary>
+    public void Skip()
+    {
+        if (Pending is not null)
+        {
+            Lease.Committer.Complete(this);
+        }
+    }
 
     public override string ToString() => $"{Partition} before {Next}";
 }

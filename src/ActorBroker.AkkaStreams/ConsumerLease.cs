@@ -1,124 +1,209 @@
-using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
-using ActorBroker.Messages;
+using Akka.Event;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Keeps a stream's consumer open after its source has ended, while the offsets of emitted records may still be
-/// committed.</summary>
+/// <summary>Keeps a stream's partitions, and its consumer, while the offsets of emitted records may still be committed.</summary>
 /// <remarks>Thread-safe.</remarks>
-/// <param name="commit">Commits the offsets of the next records to read.</param>
-/// <param name="close">Closes the consumer, which leaves its group.</param>
-internal sealed class ConsumerLease(
-    Func<IEnumerable<KeyValuePair<TopicPartition, Offset>>, Task> commit, Func<Task> close, TimeSpan timeout, TimeProvider clock)
+internal sealed class ConsumerLease
 {
-    private readonly ConcurrentDictionary<TopicPartition, CommittableOffset> _uncommitted = [];
-    private readonly ConcurrentDictionary<TopicPartition, bool> _reachedCommitter = [];
-    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private SourceControl? _control;
-    private int _committers;
-    private volatile bool _isSourceOver;
-    private volatile Exception? _failure;
+    /// <summary>How long records that are in the stream may take, after their source has ended or their partition is revoked.</summary>
+    public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whether each partition may have its own committing stage, so that the end of one says nothing about the others.</summary>
-    public bool IsPartitioned { get; init; }
+    /// <summary>The same, where some of them may never arrive: after a failure, or if the stream may drop records.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether the source has ended, or the application has asked it to.</summary>
-    public bool IsEnding => _isSourceOver || _control?.IsStopRequested == true;
+    /// <summary>Enough for a failover of the coordinator.</summary>
+    private static readonly TimeSpan LastCommitTimeout = TimeSpan.FromSeconds(10);
 
-    private bool HaveCommittersFinished => Volatile.Read(ref _committers) == 0 && !_reachedCommitter.IsEmpty;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Called before the first record is read.</summary>
-    public ConsumerLease ControlledBy(SourceControl control)
+    private readonly TimeProvider _clock;
+    private readonly ConsumerSettings _settings;
+    private readonly LeasedConsumer _consumer;
+    private HashSet<Gap> _firstPending = [];
+    private volatile bool _isEnding;
+    private volatile bool _isClosed;
+    private volatile bool _hasFailed;
+    private volatile bool _hasLostOffsets;
+
+    public ConsumerLease(BrokerClient client, ConsumerSettings settings, SourceKind kind, LeasedConsumer consumer)
     {
-        _control = control;
-        return this;
+        (_clock, _settings, Kind, _consumer) = (client.Cluster.Clock, settings, kind, consumer);
+        Log = Logging.GetLogger(client.System, settings.HasGroup ? $"stream of group {settings.GroupId}" : "stream");
+        Sinks = new SourceSinks(RunningSinks.Of(client), kind.IsPartitioned);
+        Committer = new StreamCommitter(client, settings.GroupId, kind.IsStrict, consumer.Commit, OnRefused, Log);
     }
 
-    /// <summary>Tracks the offset after a record that is being emitted.</summary>
-    public CommittableOffset Track(AssignedPartition partition, Offset next) =>
-        _uncommitted[partition.Partition] = new CommittableOffset(this, partition, next);
+    public SourceKind Kind { get; }
 
-    public async Task CommitAsync(IReadOnlyCollection<CommittableOffset> offsets)
+    public ILoggingAdapter Log { get; }
+
+    public SourceSinks Sinks { get; }
+
+    public StreamCommitter Committer { get; }
+
+    public bool IsClosed => _isClosed;
+
+    /// <inheritdoc cref="StreamCommitter.FlushAsync"/>
+    /// <remarks>The offsets of a failed source are dropped, because the stages behind a restart outlive it.</remarks>
+    public async Task FlushAsync()
     {
-        await commit(offsets.Select(offset => KeyValuePair.Create(offset.Partition, offset.Next))).ConfigureAwait(false);
-        foreach (var offset in offsets)
+        try
         {
-            _uncommitted.TryRemove(KeyValuePair.Create(offset.Partition, offset));
+            await Committer.FlushAsync().ConfigureAwait(false);
         }
-
-        CheckDrained();
-    }
-
-    /// <summary>Registers a stage that commits offsets, until it calls <see cref="Leave"/>.</summary>
-    public void Join() => Interlocked.Increment(ref _committers);
-
-    /// <summary>Notes that a joined stage has received an offset of this partition.</summary>
-    public void NoteCommitter(TopicPartition partition) => _reachedCommitter.TryAdd(partition, true);
-
-    /// <summary>Unregisters a committing stage that has finished.</summary>
-    /// <param name="failure">Why it left offsets uncommitted, or null.</param>
-    public void Leave(Exception? failure)
-    {
-        if (failure is not null && IsEnding)
+        catch (BrokerException) when (_hasFailed)
         {
-            _failure = failure;
+            // The source reports that itself.
         }
-
-        Interlocked.Decrement(ref _committers);
-        CheckDrained();
     }
 
-    /// <summary>Called before the source completes its outlet, so that downstream stages know that the stream is ending.</summary>
-    public void EndSource() => _isSourceOver = true;
-
-    /// <summary>Closes the consumer once all offsets are committed, all committers have finished, or the timeout expires.</summary>
-    /// <param name="hasFailed">Closes at once, so that the uncommitted records of a failed stream are redelivered sooner.</param>
-    /// <param name="wasStopping">Whether a graceful stop had been requested when the source ended.</param>
-    /// <exception cref="Exception">The stream was stopped gracefully, but records that it processed may be uncommitted.</exception>
-    public async Task ReleaseAsync(bool hasFailed, bool wasStopping)
+    /// <summary>Finds a record that has held back the commits of a strict source since the previous call.</summary>
+    /// <param name="interval">The time between the calls.</param>
+    /// <returns>A description, or null.</returns>
+    public string? FindStuckRecord(TimeSpan interval)
     {
-        CheckDrained();
-        if (hasFailed)
-        {
-            await close().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (wasStopping)
-            {
-                throw _failure ?? new BrokerException(
-                    SessionError.None, false, "The stream failed while it was stopping. Its uncommitted records will be delivered again.");
-            }
+        var before = _firstPending;
+        _firstPending =
+            [.. Committer.Inspect(each => each is { FirstPending: { } first, Of.IsReleased: false } ? new Gap(each.Of, first) : null)];
+        return _firstPending.FirstOrDefault(before.Contains) is (var of, var offset)
+            ? $"Offset {offset} of {of.Partition} has been in the stream for more than {interval.TotalSeconds} s, and no commit of group "
+                + $"{_settings.GroupId} can pass it. A stage is waiting, or has dropped the record without calling Skip on its offset."
+            : null;
+    }
 
+    /// <summary>Delays a rebalance for the records that are in the stream, so that the next owner does not repeat them.</summary>
+    public async Task OnRevokedAsync(PartitionsRevoked revoked)
+    {
+        if (_isClosed)
+        {
             return;
         }
 
-        await _drained.Task.WaitAsync(timeout, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var isDrained = _drained.Task.IsCompleted || HaveCommittersFinished;
-        await close().ConfigureAwait(false);
-        if (_failure is { } failure)
+        if (!revoked.AreLost)
         {
-            throw failure;
+            var limit = Kind.IsStrict || _isEnding ? DrainTimeout : Grace;
+            await WaitAsync(
+                () => _isClosed || !Committer.Any(each => revoked.Partitions.Contains(each.Of.Partition) && IsBusy(each)),
+                limit < _settings.RebalanceTimeout / 2 ? limit : _settings.RebalanceTimeout / 2).ConfigureAwait(false);
+
+            // If that fails, the next owner repeats the records.
+            await Committer.CommitOnceAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        _hasLostOffsets = revoked.AreLost && Committer.Any(each => each.HasUncommitted && !each.Of.IsReleased);
+    }
+
+    /// <summary>Called before the source ends its outlet.</summary>
+    /// <param name="failure">What the stream has failed with, or null.</param>
+    public void EndSource(Exception? failure)
+    {
+        _hasFailed |= failure is not null;
+        if (!_isEnding)
+        {
+            _isEnding = true;
+            Committer.ForgetReleased();
+        }
+    }
+
+    /// <summary>Lets the stream drain, commits what it has processed, and closes the consumer.</summary>
+    /// <exception cref="BrokerException">Records that the stream has processed may be uncommitted.</exception>
+    public async Task ReleaseAsync()
+    {
+        var isDrained = await WaitAsync(() => Sinks.HaveEnded || !Committer.Any(IsBusy), _hasFailed ? Grace : DrainTimeout)
+            .ConfigureAwait(false);
+        var refusal = await WithinLimitAsync(Committer.CommitOnceAsync()).ConfigureAwait(false);
+        var error = refusal ?? (_hasFailed ? null : FindUncommitted(isDrained));
+        _isClosed = true;
+        Committer.Close(error);
+
+        // A broker that has just ignored a commit would ignore the leave too.
+        var closing = _consumer.Close();
+        var closeError = refusal is BrokerTimeoutException ? null : await WithinLimitAsync(closing).ConfigureAwait(false);
+        if ((error ?? (_settings.AutoCommits && !_hasFailed ? closeError : null)) is { } cause)
+        {
+            throw cause;
+        }
+    }
+
+    private static bool IsBusy(ProcessedOffsets partition) => !partition.Of.IsReleased && partition.Committable < partition.DeliveredEnd;
+
+    private void OnRefused(Exception refusal)
+    {
+        if (!_hasFailed && !_isClosed)
+        {
+            Sinks.Refuse(refusal);
+        }
+    }
+
+    /// <returns>Why the stream has not committed all that it has processed, or null.</returns>
+    private BrokerException? FindUncommitted(bool isDrained)
+    {
         if (!isDrained)
         {
-            throw new BrokerTimeoutException($"The stream did not commit {string.Join(", ", _uncommitted.Values)} within {timeout} "
+            var waiting = Committer.Inspect(each => IsBusy(each) ? $"{each.Of.Partition} before {each.DeliveredEnd}" : null);
+            return new BrokerTimeoutException($"The stream did not commit {string.Join(", ", waiting)} within {DrainTimeout} "
                 + "of its source's end. Those records will be delivered again.");
         }
+
+        if (Committer.Any(each => each.HasUncommitted && each.Of.IsReleased) || (_hasLostOffsets && !_consumer.IsMember()))
+        {
+            return new GroupException(SessionError.UnknownMember, $"Group {_settings.GroupId} took partitions from this member before "
+                + "its last commit. The uncommitted records will be delivered again.");
+        }
+
+        return Committer.Inspect(each => each is { HasUncommitted: true, FirstPending: { } gap } ? $"{gap} of {each.Of.Partition}" : null)
+            is [var first, ..]
+            ? new BrokerException(SessionError.None, false, $"The stream has neither committed nor skipped offset {first}, so the "
+                + "records from there on will be delivered again. A stage that drops a record must call Skip on its offset.")
+            : null;
     }
 
-    private void CheckDrained()
+    /// <returns>What the last request has failed with, or null.</returns>
+    private async Task<BrokerException?> WithinLimitAsync(Task request)
     {
-        // Without the barrier, the source and the last committer could each miss the other's write.
-        Interlocked.MemoryBarrier();
-        if (_isSourceOver && (_uncommitted.IsEmpty || (Volatile.Read(ref _committers) == 0 && _uncommitted.Values.All(IsAbandoned))))
+        try
         {
-            _drained.TrySetResult();
+            await request.WaitAsync(LastCommitTimeout, _clock).ConfigureAwait(false);
+            return null;
+        }
+        catch (TimeoutException)
+        {
+            return new BrokerTimeoutException($"Group {_settings.GroupId} did not confirm the stream's last commit within "
+                + $"{LastCommitTimeout}. The uncommitted records will be delivered again.");
+        }
+        catch (BrokerException error)
+        {
+            return error;
         }
     }
 
-    /// <summary>Whether the offset will never be committed: its partition was revoked, or the stream dropped its record.</summary>
-    private bool IsAbandoned(CommittableOffset offset) =>
-        offset.Of.IsRevoked || (IsPartitioned ? _reachedCommitter.ContainsKey(offset.Partition) : !_reachedCommitter.IsEmpty);
+    /// <summary>Polls, so that finishing a record has no signal to send.</summary>
+    /// <returns>False if the condition still does not hold after the limit.</returns>
+    private async Task<bool> WaitAsync(Func<bool> condition, TimeSpan limit)
+    {
+        for (var began = _clock.GetTimestamp(); !condition(); await Task.Delay(PollInterval, _clock).ConfigureAwait(false))
+        {
+            if (_clock.GetElapsedTime(began) >= limit)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private sealed record Gap(AssignedPartition Of, Offset Offset);
 }
+
+/// <summary>A consumer without its key and value types.</summary>
+internal sealed record LeasedConsumer(Func<ImmutableArray<GroupOffset>, Task> Commit, Func<Task> Close, Func<bool> IsMember);
+
+/// <param name="Commits">Whether the stream commits, and not the consumer.</param>
+/// <param name="IsStrict">Whether each record must be committed or skipped by itself.</param>
+internal readonly record struct SourceKind(bool Commits, bool IsStrict = false, bool IsPartitioned = false);

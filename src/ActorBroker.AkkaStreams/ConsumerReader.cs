@@ -1,30 +1,77 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Telemetry;
+using Akka.Event;
+using Akka.Streams.Supervision;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A subscribed or assigned consumer, and the object that controls its lifetime.</summary>
-internal sealed record OpenConsumer<TKey, TValue>(Consumer<TKey, TValue> Consumer, ConsumerLease Lease);
+/// <summary>What each materialization of a source reads.</summary>
+/// <param name="Begin">Subscribes or assigns.</param>
+internal sealed record SourceSetup<TKey, TValue>(
+    BrokerClient Client, ConsumerOptions<TKey, TValue> Options, Action<Consumer<TKey, TValue>> Begin, SourceKind Kind);
 
 /// <param name="Of">The assignment under which the record was read.</param>
 internal readonly record struct ReadRecord<TKey, TValue>(ConsumeResult<TKey, TValue> Record, AssignedPartition Of);
 
 /// <summary>Reads a consumer's records one at a time without blocking the stage.</summary>
 /// <remarks>Owner: the stage.</remarks>
-/// <param name="onNext">Called on any thread when a read completes asynchronously.</param>
-internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> open, SourceControl control, Action<Task<bool>> onNext)
+internal sealed class ConsumerReader<TKey, TValue>
 {
-    private readonly ConsumerEnumerator<TKey, TValue> _records = open.Consumer.Enumerate(control.Stopping);
+    private readonly ConsumerEnumerator<TKey, TValue> _records;
+    private readonly SourceControl _control;
+    private readonly Decider _decider;
+    private readonly Action<Task<bool>> _onNext;
     private Task<bool> _pendingMoveNext = Task.FromResult(true);
+    private bool _hasTaken;
 
-    public Consumer<TKey, TValue> Consumer => open.Consumer;
+    /// <param name="onNext">Called on any thread when a read completes asynchronously.</param>
+    /// <param name="onRevoked">Called on any thread when a revocation begins.</param>
+    public ConsumerReader(
+        SourceSetup<TKey, TValue> setup, SourceControl control, Decider decider, Action<Task<bool>> onNext, Action? onRevoked = null)
+    {
+        (_control, _decider, _onNext) = (control, decider, onNext);
+        var (client, options, begin, kind) = setup;
+        var settings = ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, options) with
+        {
+            WaitsForApplication = !kind.IsStrict,
+            OnRevoked = async revoked =>
+            {
+                onRevoked?.Invoke();
+                await Lease!.OnRevokedAsync(revoked).ConfigureAwait(false);
+                await (options.OnRevoked?.Invoke(revoked) ?? Task.CompletedTask).ConfigureAwait(false);
+            },
+        };
+        var consumer = Consumer = new Consumer<TKey, TValue>(client, settings, options);
+        Lease = new ConsumerLease(client, settings, kind, new LeasedConsumer(
+            consumer.CommitAssignedAsync, () => consumer.CloseAsync(), () => consumer.Shared.Member != GroupIdentity.None));
+        try
+        {
+            begin(consumer);
+            _records = consumer.Enumerate(control.Stopping, maySkip: true);
+        }
+        catch
+        {
+            _ = consumer.DisposeAsync().AsTask();
+            throw;
+        }
 
-    public ConsumerLease Lease { get; } = open.Lease.ControlledBy(control);
+        control.Attach(Lease);
+    }
+
+    public Consumer<TKey, TValue> Consumer { get; }
+
+    public ConsumerLease Lease { get; }
 
     /// <summary>Returns the record that the last read found, with its assignment. Call it once per record.</summary>
     public ReadRecord<TKey, TValue> Take()
     {
+        if (!_hasTaken)
+        {
+            _hasTaken = true;
+            Lease.Sinks.AddOfCurrentStream();
+        }
+
         ClientTelemetry.CountConsumed(_records.Current, Consumer.GroupId);
         return new ReadRecord<TKey, TValue>(_records.Current, _records.CurrentOf!);
     }
@@ -38,9 +85,9 @@ internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> op
             // Also called after a stop, because asking for the next record is what counts the previous one as processed.
             _pendingMoveNext = _records.MoveNextAsync().AsTask();    // allocates nothing if the read has completed
         }
-        catch (OperationCanceledException) when (control.Stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (_control.Stopping.IsCancellationRequested)
         {
-            return Task.FromCanceled<bool>(control.Stopping);
+            return Task.FromCanceled<bool>(_control.Stopping);
         }
         catch (BrokerException unreadable)
         {
@@ -56,30 +103,58 @@ internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> op
         return null;
     }
 
-    /// <summary>Stops reading. The consumer closes once the emitted records are committed, or at once after a failure.</summary>
-    public void End(bool hasFailed) => _ = EndAsync(hasFailed);
+    /// <summary>Passes a record that cannot be deserialized, if the stream's supervision says so. The commit of a later record then
+    /// passes it too.</summary>
+    /// <returns>False if the stream must fail.</returns>
+    public bool TrySkip(Exception failure)
+    {
+        if (failure is not RecordFormatException || _decider(failure) == Directive.Stop || _records.SkipUnreadable() is null)
+        {
+            return false;
+        }
+
+        Lease.Log.Warning("The stream's supervision skips a record: {0}", failure.Message);
+        return true;
+    }
+
+    /// <summary>Stops reading. The consumer closes once the stream has committed what it has processed.</summary>
+    /// <param name="failure">What the stream has failed with, or null.</param>
+    public void End(Exception? failure)
+    {
+        Lease.EndSource(failure);
+        if (failure is not null)
+        {
+            Lease.Log.Warning("The stream has failed, and its uncommitted records will be delivered again: {0}", failure.Message);
+        }
+
+        _ = EndAsync(failure, _control.IsStopRequested);
+    }
 
     private async Task NotifyAsync(Task<bool> next)
     {
         await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        onNext(next);
+        _onNext(next);
     }
 
-    private async Task EndAsync(bool hasFailed)
+    private async Task EndAsync(Exception? failure, bool wasStopping)
     {
-        var wasStopping = control.IsStopRequested;
-        open.Lease.EndSource();
         try
         {
-            await control.CancelAsync().ConfigureAwait(false);
+            await _control.CancelAsync().ConfigureAwait(false);
             await ((Task)_pendingMoveNext).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await _records.DisposeAsync().ConfigureAwait(false);
-            await open.Lease.ReleaseAsync(hasFailed, wasStopping).ConfigureAwait(false);
-            control.End();
+            await Lease.ReleaseAsync().ConfigureAwait(false);
+            if (wasStopping && failure is not null)
+            {
+                throw new BrokerException(SessionError.None, false, "The stream failed while it was stopping. Its uncommitted records will "
+                    + $"be delivered again. {failure.Message}", failure);
+            }
+
+            _control.End(failure is null ? Lease.Sinks.Failure : null);
         }
-        catch (Exception failure)
+        catch (Exception uncommitted)
         {
-            control.Fail(failure);
+            _control.End(uncommitted);
         }
     }
 }

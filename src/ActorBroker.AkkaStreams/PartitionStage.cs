@@ -1,177 +1,151 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Log;
 using ActorBroker.Messages;
+using Akka.Event;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.Streams.Stage;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Emits one source for each partition that is assigned to a group member.</summary>
-/// <param name="open">Creates a subscribed consumer with the given revocation handler.</param>
-internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, Task>, OpenConsumer<TKey, TValue>> open)
+/// <summary>Emits one source for each partition that is assigned to a group member, and another one if that source's stream fails.
+/// </summary>
+internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> setup)
     : GraphStageWithMaterializedValue<SourceShape<PartitionSource<TKey, TValue>>, SourceControl>
 {
-    private readonly Outlet<PartitionSource<TKey, TValue>> _out = new("partitions");
-
-    public override SourceShape<PartitionSource<TKey, TValue>> Shape => new(_out);
+    public override SourceShape<PartitionSource<TKey, TValue>> Shape { get; } =
+        new(new Outlet<PartitionSource<TKey, TValue>>("partitions"));
 
     public override ILogicAndMaterializedValue<SourceControl> CreateLogicAndMaterializedValue(Attributes inheritedAttributes)
     {
         var control = new SourceControl();
-        return new LogicAndMaterializedValue<SourceControl>(new Logic(this, open, control), control);
+        return new LogicAndMaterializedValue<SourceControl>(new Logic(Shape, setup, control, inheritedAttributes), control);
     }
 
-    private sealed class Logic : OutGraphStageLogic
+    private sealed class Logic(
+        SourceShape<PartitionSource<TKey, TValue>> shape, SourceSetup<TKey, TValue> setup, SourceControl control, Attributes attributes)
+        : SourceLogic<TKey, TValue, PartitionSource<TKey, TValue>>(shape, setup, control, attributes)
     {
         /// <summary>The number of buffered records at which a partition is paused.</summary>
         private const int BufferedRecordsMax = 1000;
 
-        private readonly Outlet<PartitionSource<TKey, TValue>> _out;
-        private readonly Func<Func<PartitionsRevoked, Task>, OpenConsumer<TKey, TValue>> _open;
-        private readonly SourceControl _control;
-        private readonly Dictionary<TopicPartition, Branch> _branches = [];
-        private readonly Queue<PartitionSource<TKey, TValue>> _sourcesToEmit = [];
-        private readonly Action<Task<bool>> _onNext;
-        private readonly Action<PartitionsRevoked> _onRevoked;
-        private ConsumerReader<TKey, TValue>? _reader;
-        private bool _hasFailed;
+        private static readonly BackoffSettings RestartBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
-        public Logic(
-            PartitionStage<TKey, TValue> stage, Func<Func<PartitionsRevoked, Task>, OpenConsumer<TKey, TValue>> open, SourceControl control)
-            : base(stage.Shape)
-        {
-            (_out, _open, _control) = (stage._out, open, control);
-            _onNext = GetAsyncCallback<Task<bool>>(next =>
-            {
-                if (OnNext(next))
-                {
-                    Read();
-                }
-            });
-            _onRevoked = GetAsyncCallback<PartitionsRevoked>(OnRevoked);
-            SetHandler(_out, this);
-        }
+        private readonly Dictionary<TopicPartition, Branch> _branches = [];
+        private readonly List<Branch> _toEmit = [];
 
         public override void PreStart()
         {
-            _reader = new ConsumerReader<TKey, TValue>(
-                _open(revoked =>
-                {
-                    _onRevoked(revoked);
-                    return Task.CompletedTask;
-                }),
-                _control,
-                _onNext);
+            base.PreStart();
             Read();
         }
 
         public override void OnPull()
         {
-            if (_sourcesToEmit.TryDequeue(out var next))
+            if (_toEmit is [var next, ..])
             {
-                Push(_out, next);
+                _toEmit.RemoveAt(0);
+                Push(Out, next.ToSource());
             }
-        }
-
-        public override void OnDownstreamFinish(Exception cause)
-        {
-            _hasFailed = cause is not SubscriptionWithCancelException.NonFailureCancellation;
-            base.OnDownstreamFinish(cause);
         }
 
         public override void PostStop()
         {
-            if (_reader is null)
+            base.PostStop();
+            foreach (var branch in _branches.Values)
             {
-                _control.End();
-            }
-            else
-            {
-                _reader.End(_hasFailed);
+                branch.End(Failure);
             }
         }
 
-        /// <summary>Reads all available records. The loop ends because partitions with a full buffer are paused.</summary>
-        private void Read()
+        /// <summary>Wants every record, because a partition with a full buffer is paused.</summary>
+        protected override bool OnRecord(ReadRecord<TKey, TValue> read)
         {
-            while (_reader!.TryNext() is { } next)
+            if (read.Of.IsRevoked)
             {
-                if (!OnNext(next))
-                {
-                    return;
-                }
-            }
-        }
-
-        /// <returns>False if the stage has ended.</returns>
-        private bool OnNext(Task<bool> next)
-        {
-            if (next.IsFaulted)
-            {
-                _hasFailed = true;
-                FailStage(next.Exception!.InnerException!);
-                return false;
+                return true;
             }
 
-            if (next.IsCanceled || !next.Result)
+            var branch = _branches.GetValueOrDefault(read.Of.Partition);
+            if (branch?.Of != read.Of)
             {
-                _reader!.Lease.EndSource();
-                foreach (var branch in _branches.Values)
-                {
-                    branch.End();
-                }
-
-                CompleteStage();
-                return false;
-            }
-
-            var read = _reader!.Take();
-            var record = read.Record;
-            if (!_branches.TryGetValue(record.TopicPartition, out var of))
-            {
-                of = new Branch(this, record.TopicPartition);
-                _branches.Add(record.TopicPartition, of);
-                _sourcesToEmit.Enqueue(
-                    new PartitionSource<TKey, TValue>(
-                        record.TopicPartition, Source.FromGraph(of.Records).MapMaterializedValue(_ => _control)));
-                if (IsAvailable(_out))
+                branch?.End(null);
+                branch = _branches[read.Of.Partition] = new Branch(this, read, previous: branch);
+                _toEmit.Add(branch);
+                if (IsAvailable(Out))
                 {
                     OnPull();
                 }
             }
 
-            of.Add(read);
-            return true;
+            branch.Add(read);
+            return Failure is null;
         }
 
-        private void OnRevoked(PartitionsRevoked revoked)
+        protected override void OnRevoked()
         {
-            foreach (var partition in revoked.Partitions)
+            foreach (var branch in _branches.Values.Where(branch => branch.Of.IsRevoked).ToArray())
             {
-                if (_branches.Remove(partition, out var branch))
-                {
-                    branch.End();
-                }
+                _branches.Remove(branch.Of.Partition);
+                branch.End(null);
             }
         }
 
+        protected override string? FindStall()
+        {
+            string?[] stalls = [base.FindStall(), .. _branches.Values.Select(branch => branch.FindStall())];
+            return Array.Find(stalls, stall => stall is not null);
+        }
+
+        protected override void OnTimer(object timerKey)
+        {
+            if (timerKey is Branch failed)
+            {
+                failed.Restart();
+            }
+            else
+            {
+                base.OnTimer(timerKey);
+            }
+        }
+
+        /// <summary>The source of one assignment.</summary>
         private sealed class Branch
         {
             private readonly Logic _logic;
-            private readonly TopicPartition _partition;
             private readonly SubSourceOutlet<Committable<TKey, TValue>> _to;
             private readonly Queue<ReadRecord<TKey, TValue>> _buffered = [];
+            private readonly Offset _first;
+
+            /// <summary>The failure of the partition's previous source, and the pause after it.</summary>
+            private readonly (Exception? Failure, TimeSpan Pause) _before;
+            private volatile Exception? _failure;
+            private TimeSpan _pause;
             private bool _isPaused;
             private bool _isFinished;
+            private bool _wasPulled;
+            private bool _wasWatched;
 
-            public Branch(Logic logic, TopicPartition partition)
+            public Branch(Logic logic, ReadRecord<TKey, TValue> first, Branch? previous)
             {
-                (_logic, _partition) = (logic, partition);
-                _to = new SubSourceOutlet<Committable<TKey, TValue>>(logic, $"{partition}");
+                (_logic, Of, _first, _before) = (logic, first.Of, first.Record.Offset, (previous?._failure, previous?._pause ?? default));
+                _to = new SubSourceOutlet<Committable<TKey, TValue>>(logic, $"{Of.Partition}");
                 _to.SetHandler(new LambdaOutHandler(PushNext, _ => OnCancelled()));
             }
 
-            public IGraph<SourceShape<Committable<TKey, TValue>>, Akka.NotUsed> Records => _to.Source;
+            public AssignedPartition Of { get; }
+
+            private ConsumerLease Lease => _logic.Reader.Lease;
+
+            /// <summary>The first record that is not processed.</summary>
+            private Offset Next => Offset.Max(_first, Lease.Committer.CommittableOf(Of));
+
+            public PartitionSource<TKey, TValue> ToSource()
+            {
+                var watch = new BranchWatchStage<Committable<TKey, TValue>>(Lease.Sinks, failure => _failure = failure);
+                return new(Of.Partition, Source.FromGraph(_to.Source).Via(watch).MapMaterializedValue(_ => _logic.Control));
+            }
 
             public void Add(ReadRecord<TKey, TValue> record)
             {
@@ -181,10 +155,9 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
                 }
 
                 _buffered.Enqueue(record);
-                if (_buffered.Count >= BufferedRecordsMax && !_isPaused)
+                if (_buffered.Count >= BufferedRecordsMax)
                 {
-                    _isPaused = true;
-                    _logic._reader!.Consumer.Pause(_partition);
+                    (_isPaused, Of.IsPaused) = (true, true);
                 }
 
                 if (_to.IsAvailable)
@@ -194,35 +167,82 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
             }
 
             /// <summary>Drops the buffered records, which are redelivered to the partition's next owner.</summary>
-            public void End()
+            public void End(Exception? failure)
             {
+                _logic._toEmit.Remove(this);
+                if (_isFinished)
+                {
+                    return;
+                }
+
                 _isFinished = true;
                 _buffered.Clear();
-                _to.Complete();
+                if (failure is null)
+                {
+                    _to.Complete();
+                }
+                else
+                {
+                    _to.Fail(failure);
+                }
+            }
+
+            public void Restart()
+            {
+                Lease.Log.Warning(
+                    "The stream of {0} has failed, and gets a new source at offset {1}: {2}", Of.Partition, Next, _failure!.Message);
+                _logic.Reader.Consumer.Restart(Of, Next);
+            }
+
+            public string? FindStall()
+            {
+                (var isIgnored, _wasWatched) = (_wasWatched && !_wasPulled && !_isFinished, true);
+                if (isIgnored)
+                {
+                    return $"The source of {Of.Partition} has not been run for more than {WatchInterval.TotalSeconds} s. Run the source "
+                        + "of each partition: MergeMany needs a breadth of at least the number of partitions.";
+                }
+
+                return _before.Failure is { } failure && Next == _first && !Of.IsRevoked
+                    ? $"The stream of {Of.Partition} keeps failing at offset {_first}: {failure.Message}"
+                    : null;
             }
 
             private void PushNext()
             {
+                _wasPulled = true;
                 if (!_buffered.TryDequeue(out var record))
                 {
                     return;
                 }
 
-                if (_isPaused && _buffered.Count < BufferedRecordsMax / 2)
+                if (_isPaused && _buffered.Count < BufferedRecordsMax / 2 && !Of.IsRevoked)
                 {
                     _isPaused = false;
-                    _logic._reader!.Consumer.Resume(_partition);
+                    _logic.Reader.Consumer.Resume(Of.Partition);
                 }
 
-                _to.Push(BrokerStreams.ToCommittable(_logic._reader!.Lease, record));
+                if (_logic.ToCommittable(record) is { } element)
+                {
+                    _to.Push(element);
+                }
             }
 
-            /// <summary>The substream was cancelled. Its partition stays assigned to this member, but paused.</summary>
+            /// <summary>The partition stays assigned to this member, but paused: for good if its stream needs no more records.</summary>
             private void OnCancelled()
             {
-                _isFinished = true;
+                if (_isFinished)
+                {
+                    return;
+                }
+
+                (_isFinished, Of.IsPaused) = (true, true);
                 _buffered.Clear();
-                _logic._reader!.Consumer.Pause(_partition);
+                if (_failure is not null)
+                {
+                    _pause = RestartBackoff.After(Next > _first ? TimeSpan.Zero : _before.Pause);
+                    _logic.ScheduleOnce(this, _pause);
+                }
             }
         }
     }

@@ -1,6 +1,8 @@
 using ActorBroker.Client;
+using Akka.Event;
 using Akka.Streams;
 using Akka.Streams.Stage;
+using Akka.Streams.Supervision;
 
 namespace ActorBroker.Streams;
 
@@ -13,7 +15,7 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
 
     public override FlowShape<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With)> Shape => new(_in, _out);
 
-    protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(this, open);
+    protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(this, open, inheritedAttributes.Decider());
 
     private sealed class Logic : InAndOutGraphStageLogic
     {
@@ -24,13 +26,15 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
         private readonly Func<Producer<TKey, TValue>> _open;
         private readonly Queue<(Task<RecordMetadata> Written, T With)> _inFlight = [];
         private readonly Action<Task<RecordMetadata>> _onWritten;
+        private readonly Decider _decider;
+        private Exception? _upstreamFailure;
         private Producer<TKey, TValue>? _producer;
         private Task<RecordMetadata>? _awaited;
 
-        public Logic(ProduceStage<TKey, TValue, T> stage, Func<Producer<TKey, TValue>> open)
+        public Logic(ProduceStage<TKey, TValue, T> stage, Func<Producer<TKey, TValue>> open, Decider decider)
             : base(stage.Shape)
         {
-            (_stage, _open) = (stage, open);
+            (_stage, _open, _decider) = (stage, open, decider);
             _onWritten = GetAsyncCallback<Task<RecordMetadata>>(_ => PushNext());
             SetHandler(stage._in, this);
             SetHandler(stage._out, this);
@@ -45,64 +49,114 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
         public override void OnPush()
         {
             var (record, with) = Grab(_stage._in);
-            _inFlight.Enqueue((_producer!.SendAsync(record), with));
+            _inFlight.Enqueue((Send(record), with));
             PushNext();
-            PullIfRoom();
         }
 
         public override void OnPull() => PushNext();
 
-        public override void OnUpstreamFinish()
+        public override void OnUpstreamFinish() => PushNext();
+
+        /// <summary>Emits the records in flight first. Otherwise a stream that fails often would write them again and again, and never
+        /// commit.</summary>
+        public override void OnUpstreamFailure(Exception e)
         {
-            if (_inFlight.Count == 0)
-            {
-                CompleteStage();
-            }
+            _upstreamFailure = e;
+            PushNext();
         }
 
         public override void PostStop() => _ = _producer?.DisposeAsync().AsTask();
 
-        private void PullIfRoom()
+        /// <summary>Lets the commits of a strict source pass a record that is dropped.</summary>
+        private static void SkipOffsets(T with)
         {
-            if (_inFlight.Count < InFlightMax && !IsClosed(_stage._in) && !HasBeenPulled(_stage._in))
+            var offsets = with switch
             {
-                Pull(_stage._in);
+                CommittableOffset offset => [offset],
+                ICommittable committable => [committable.Offset],
+                _ => with as IEnumerable<CommittableOffset> ?? [],
+            };
+            foreach (var offset in offsets)
+            {
+                offset.Skip();
+            }
+        }
+
+        private Task<RecordMetadata> Send(ProducerRecord<TKey, TValue> record)
+        {
+            try
+            {
+                return _producer!.SendAsync(record);
+            }
+            catch (ArgumentException invalid)
+            {
+                return Task.FromException<RecordMetadata>(invalid);
             }
         }
 
         private void PushNext()
         {
-            if (!_inFlight.TryPeek(out var first) || !IsAvailable(_stage._out))
+            while (_inFlight.TryPeek(out var first) && IsAvailable(_stage._out) && IsCompleted(first.Written))
             {
-                return;
-            }
-
-            if (!first.Written.IsCompleted)
-            {
-                if (_awaited != first.Written)
+                _inFlight.Dequeue();
+                if (first.Written.IsCompletedSuccessfully)
                 {
-                    _awaited = first.Written;
-                    _ = NotifyAsync(first.Written);
+                    Push(_stage._out, (first.Written.Result, first.With));
                 }
-
-                return;
+                else if (!TrySkip(first.Written.Exception?.InnerException ?? new OperationCanceledException(), first.With))
+                {
+                    return;
+                }
             }
 
-            if (!first.Written.IsCompletedSuccessfully)
+            if (!IsClosed(_stage._in))
             {
-                FailStage(first.Written.Exception?.InnerException ?? new OperationCanceledException());
-                return;
+                PullIfRoom();
             }
-
-            _inFlight.Dequeue();
-            Push(_stage._out, (first.Written.Result, first.With));
-            if (_inFlight.Count == 0 && IsClosed(_stage._in))
+            else if (_inFlight.Count == 0 && _upstreamFailure is { } failure)
+            {
+                FailStage(failure);
+            }
+            else if (_inFlight.Count == 0)
             {
                 CompleteStage();
-                return;
+            }
+        }
+
+        private void PullIfRoom()
+        {
+            if (_inFlight.Count < InFlightMax && !HasBeenPulled(_stage._in))
+            {
+                Pull(_stage._in);
+            }
+        }
+
+        /// <summary>If not, the stage is called again when it is.</summary>
+        private bool IsCompleted(Task<RecordMetadata> written)
+        {
+            var isCompleted = written.IsCompleted;
+            if (!isCompleted && _awaited != written)
+            {
+                _awaited = written;
+                _ = NotifyAsync(written);
             }
 
-            PullIfRoom();
+            return isCompleted;
+        }
+
+        /// <returns>False if the stage has failed instead.</returns>
+        private bool TrySkip(Exception failure, T with)
+        {
+            // A closed producer would drop every further record too.
+            if (failure is ClientClosedException || _decider(failure) == Directive.Stop)
+            {
+                FailStage(failure);
+                return false;
+            }
+
+            Log.Warning("The stream's supervision skips a record that was not written: {0}", failure.Message);
+            SkipOffsets(with);
+            return true;
         }
 
         private async Task NotifyAsync(Task<RecordMetadata> written)

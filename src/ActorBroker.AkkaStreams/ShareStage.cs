@@ -93,7 +93,7 @@ internal sealed class ShareStage<TKey, TValue>(Func<ShareConsumer<TKey, TValue>>
             }
             catch (Exception failure)
             {
-                _control.Fail(failure);
+                _control.End(failure);
             }
         }
 

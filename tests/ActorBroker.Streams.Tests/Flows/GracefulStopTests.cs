@@ -86,6 +86,30 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
         Assert.Equal(1, await node.CommittedAsync(topic, topic));
     }
 
+    /// <summary>A stop that waits for the dropped records ends with a timeout.</summary>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task A_stop_does_not_wait_for_a_filter_that_has_dropped_every_record(bool isAsync, bool isPartitioned)
+    {
+        var topic = await node.NewTopicAsync();
+        await node.FillAsync(topic, 10);
+        var last = new TaskCompletionSource();
+        var dropAll = Flow.Create<Committable<string, string>>().Where(each => each.Record.Value == "9" && !last.TrySetResult())
+            .Select(each => each.Offset).To(node.Client.CommitSink());
+        var control = isPartitioned
+            ? node.Client.PartitionedSource(Group(topic), topic)
+                .To(Sink.ForEach<PartitionSource<string, string>>(each => each.Records.RunWith(dropAll, node.Materializer)))
+                .Run(node.Materializer)
+            : node.Client.CommittableSource(Group(topic), topic).To(isAsync ? dropAll.Async() : dropAll).Run(node.Materializer);
+        await WithTimeout(last.Task);
+
+        await WithTimeout(control.StopAsync());
+
+        Assert.Equal(0, await node.CommittedAsync(topic, topic));
+    }
+
     [Fact]
     public async Task A_plain_source_commits_its_last_record()
     {

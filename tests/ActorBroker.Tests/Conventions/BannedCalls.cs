@@ -94,6 +94,8 @@ public static class BannedCalls
             new Allowance(
                 "src/ActorBroker.Client/Producing/",
                 "records are accepted on their callers' threads; batches, not records, go to the actor"),
+            new Allowance(
+                "src/ActorBroker.AkkaStreams/StreamCommitter.cs", "stages in several actors finish records, without a message for each"),
             new Allowance("src/ActorBroker.Objects/ChunkTable.cs", "all partitions read through one cache"),
             new Allowance(Backup, "partitions are copied in parallel, without actors"),
             new Allowance("src/ActorBroker.Administration/Lineage/LineageReader.cs", "parallel requests add their warnings"),

@@ -1,0 +1,163 @@
+using ActorBroker.Client;
+using Akka.Event;
+using Akka.Streams;
+using Akka.Streams.Stage;
+
+namespace ActorBroker.Streams;
+
+/// <summary>What the sources of a consumer share: reading, supervision, the end, and the watch for a stream that has stalled.</summary>
+internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, IOutHandler
+{
+    protected static readonly TimeSpan WatchInterval = TimeSpan.FromMinutes(1);
+
+    private readonly SourceSetup<TKey, TValue> _setup;
+    private readonly Attributes _attributes;
+    private ConsumerReader<TKey, TValue>? _reader;
+    private ITimer? _watch;
+
+    protected SourceLogic(SourceShape<TOut> shape, SourceSetup<TKey, TValue> setup, SourceControl control, Attributes attributes)
+        : base(shape)
+    {
+        (Out, _setup, Control, _attributes) = (shape.Outlet, setup, control, attributes);
+        SetHandler(Out, this);
+    }
+
+    protected Outlet<TOut> Out { get; }
+
+    protected SourceControl Control { get; }
+
+    protected ConsumerReader<TKey, TValue> Reader => _reader!;
+
+    /// <summary>What the stream has failed with, or null.</summary>
+    protected Exception? Failure { get; private set; }
+
+    public override void PreStart()
+    {
+        var onNext = GetAsyncCallback<Task<bool>>(next =>
+        {
+            if (OnNext(next))
+            {
+                Read();
+            }
+        });
+        _reader = new ConsumerReader<TKey, TValue>(_setup, Control, _attributes.Decider(), onNext, GetAsyncCallback(OnRevoked));
+        Control.Stopping.Register(GetAsyncCallback(OnStopping));
+        var watch = GetAsyncCallback(Watch);
+        _watch = _setup.Client.Cluster.Clock.CreateTimer(_ => watch(), null, WatchInterval, WatchInterval);
+    }
+
+    public abstract void OnPull();
+
+    public void OnDownstreamFinish(Exception cause)
+    {
+        Failure = cause.AsFailure();
+        CancelStage(cause);
+    }
+
+    public override void PostStop()
+    {
+        _watch?.Dispose();
+        if (_reader is null)
+        {
+            Control.End();    // creating the consumer failed
+        }
+        else
+        {
+            _reader.End(Failure);
+        }
+    }
+
+    /// <returns>Whether to read another record.</returns>
+    protected abstract bool OnRecord(ReadRecord<TKey, TValue> read);
+
+    protected virtual void OnRevoked()
+    {
+    }
+
+    /// <returns>Why the stream has made no progress since the previous call, or null.</returns>
+    protected virtual string? FindStall() => Reader.Lease.FindStuckRecord(WatchInterval);
+
+    /// <summary>A stop has waited too long for the next pull.</summary>
+    protected override void OnTimer(object timerKey) =>
+        End(new BrokerTimeoutException($"The stream did not finish its last record within {ConsumerLease.DrainTimeout}."));
+
+    /// <summary>Reads the available records, for as long as they are wanted.</summary>
+    protected void Read()
+    {
+        var isWanted = true;
+        while (isWanted && Reader.TryNext() is { } next)
+        {
+            isWanted = OnNext(next);
+        }
+    }
+
+    /// <returns>Null if the source has failed instead.</returns>
+    protected Committable<TKey, TValue>? ToCommittable(ReadRecord<TKey, TValue> read)
+    {
+        try
+        {
+            return new(read.Record, Reader.Lease.Committer.Track(Reader.Lease, read.Of, read.Record.Offset));
+        }
+        catch (InvalidOperationException tooMany)
+        {
+            End(tooMany);
+            return null;
+        }
+    }
+
+    private void Watch()
+    {
+        var stall = FindStall();
+        Control.ReportStall(stall);
+        if (stall is not null)
+        {
+            Reader.Lease.Log.Warning("{0}", stall);
+        }
+    }
+
+    /// <summary>A stream that has stalled never pulls again, so the stop cannot wait for that. But a consumer that commits by itself
+    /// counts its last record as processed only at the next pull.</summary>
+    private void OnStopping()
+    {
+        if (_setup.Kind.Commits)
+        {
+            End(null);
+        }
+        else
+        {
+            ScheduleOnce(nameof(OnStopping), ConsumerLease.DrainTimeout);
+        }
+    }
+
+    /// <returns>Whether to read another record.</returns>
+    private bool OnNext(Task<bool> next)
+    {
+        if (next.IsCompletedSuccessfully && next.Result)
+        {
+            return OnRecord(Reader.Take());
+        }
+
+        var failure = next.Exception?.InnerException;
+        if (failure is not null && Reader.TrySkip(failure))
+        {
+            return true;
+        }
+
+        End(failure);
+        return false;
+    }
+
+    private void End(Exception? failure)
+    {
+        Failure = failure;
+        Reader.Lease.EndSource(failure);
+        if (failure is null)
+        {
+            CompleteStage();
+        }
+        else
+        {
+            FailStage(failure);
+        }
+    }
+}
