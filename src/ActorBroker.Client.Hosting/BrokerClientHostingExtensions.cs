@@ -1,4 +1,7 @@
 using ActorBroker.Client;
+using ActorBroker.Streams;
+using Akka;
+using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -83,6 +86,40 @@ public static class BrokerClientHostingExtensions
                 client.CreateShareConsumer(configured),
                 (record, ct) => InScopeAsync<THandler>(provider, handler => handler.HandleAsync(record, ct)), workers, stopping);
         });
+    }
+
+    /// <summary>Runs an Akka stream while the application runs. After a failure it starts again from the committed offsets. Stopping
+    /// drains it and commits, or fails. The health check <c>actorbroker.stream.NAME</c> says whether it makes progress.</summary>
+    /// <param name="name">For the health check and the log; unique in the application.</param>
+    /// <param name="build">Called once at startup. It ends with <c>ToMaterialized(sink, Keep.Both)</c>, which keeps the control of the
+    /// source and the task of the sink.</param>
+    /// <param name="backoff">The pause before a restart, which grows while the stream commits nothing. By default 250 ms to 30 s.</param>
+    /// <exception cref="ArgumentException">Another stream has this name, or the backoff is not positive and ascending.</exception>
+    public static IServiceCollection AddStream(
+        this IServiceCollection services, string name,
+        Func<BrokerClient, IServiceProvider, IRunnableGraph<(SourceControl, Task<Done>)>> build, BackoffSettings? backoff = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(build);
+        backoff ??= StreamService.DefaultBackoff;
+        if (backoff.Min <= TimeSpan.Zero || backoff.Max < backoff.Min || backoff.Max > StreamService.BackoffMax)
+        {
+            throw new ArgumentException(
+                $"Stream {name} has a backoff from {backoff.Min} to {backoff.Max}. Use a positive minimum, and a maximum between it and "
+                    + $"{StreamService.BackoffMax}.", nameof(backoff));
+        }
+
+        if (services.Any(service => service.ServiceType == typeof(StreamService) && name.Equals(service.ServiceKey)))
+        {
+            throw new ArgumentException($"The application already has a stream {name}: give each its own name.", nameof(name));
+        }
+
+        services.AddKeyedSingleton(name, (provider, _) => new StreamService(provider, name, build, backoff));
+        services.AddHealthChecks().Add(new HealthCheckRegistration($"actorbroker.stream.{name}", StreamOf, null, ClientHealth.Tags));
+        return services.AddSingleton<IHostedService>(StreamOf);
+
+        StreamService StreamOf(IServiceProvider provider) => provider.GetRequiredKeyedService<StreamService>(name);
     }
 
     private static IServiceCollection AddWorker<THandler>(
