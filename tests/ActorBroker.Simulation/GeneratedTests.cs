@@ -13,7 +13,8 @@ public sealed class GeneratedTests(ITestOutputHelper output)
     public Task The_fixed_seeds_and_the_stored_scripts_have_no_new_failure() => Task.WhenAll(
         CheckAsync("--scenario settings", "--scenario undo --runs 6", "--script Scripts/regressions.txt",
             "--script Scripts/expected-failures.txt", "--scenario erase --runs 4"),
-        CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20", "--scenario upgrade --part 1/3"));
+        CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20", "--scenario upgrade --part 1/3",
+            "--scenario applications --runs 40"));
 
     [Fact]
     public Task No_change_of_a_file_has_a_new_failure() =>
@@ -29,12 +30,15 @@ public sealed class GeneratedTests(ITestOutputHelper output)
     public Task More_keys_are_erased() => CheckAsync("--scenario erase --seed 5 --runs 60");
 
     [Fact]
+    public Task More_applications_survive_their_days() => CheckAsync("--scenario applications --seed 41 --runs 200");
+
+    [Fact]
     public Task More_swarm_seeds_have_no_new_failure() => CheckAsync("--scenario swarm --seed 21 --runs 60");
 
     [Fact]
     public async Task A_generated_script_gives_the_same_run_in_every_process()
     {
-        string[] runs = ["--scenario settings --part 1/8", "--scenario swarm --runs 4"];
+        string[] runs = ["--scenario settings --part 1/8", "--scenario swarm --runs 4", "--scenario applications --runs 20"];
 
         Assert.Equal((await RunAsync(output, runs)).Lines, (await RunAsync(output, runs)).Lines);
     }

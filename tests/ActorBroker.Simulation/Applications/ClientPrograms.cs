@@ -32,6 +32,7 @@ internal sealed class ClientPrograms(ApplicationModel model, BrokerClient client
         WayToConsume.ShareGroup => ShareAsync(stop),
         WayToConsume.Topology => RunTopologyAsync(stop),
         WayToConsume.Projection => ProjectAsync(stop),
+        WayToConsume.Hosted => new StreamPrograms(model, client).RunHostedAsync(stop),
         _ => new StreamPrograms(model, client).RunAsync(stop),
     };
 

@@ -47,7 +47,7 @@ internal sealed class Member : IDisposable
             _run.World.AddTrace(_host.Name, "the program ends", failure?.Message);
             if (_stop.IsCancellationRequested || IsKilled) return failure;
 
-            // Twice the count of recreations, so an odd one means that the topic is missing.
+            // The count is odd while the topic is being recreated.
             var wasRecreated = _model.Recreations != recreations || recreations % 2 == 1;
             if (!IsExplained(failure, wasRecreated, isCalm(began)))
             {
@@ -84,6 +84,9 @@ internal sealed class Member : IDisposable
 
         // Without a group, no rebalance waits for a missing topic.
         BrokerException when wasRecreated && _model.Way.IsAlone() => true,
+
+        // A topology does not start without its topics.
+        UnknownTopicOrPartitionException when wasRecreated && _model.Way == WayToConsume.Topology => true,
         BrokerUnavailableException { WasNeverAvailable: true } => !wasCalm,
 
         // A transaction times out.

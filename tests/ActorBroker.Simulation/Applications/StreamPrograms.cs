@@ -1,8 +1,12 @@
 using ActorBroker.Client;
+using ActorBroker.Hosting;
 using ActorBroker.Streams;
 using Akka;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 
 namespace ActorBroker.Simulation.Applications;
 
@@ -23,6 +27,23 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
 
     private Source<Committable<string, string>, SourceControl> Records => client.CommittableSource(Options, model.Input);
 
+    private Source<Committable<string, string>, SourceControl> StrictRecords => client.StrictCommittableSource(Options, model.Input);
+
+    private Source<ShareRecord<string, string>, SourceControl> Jobs =>
+        client.ShareSource<string, string>(new() { GroupId = ApplicationModel.Group, Topics = [model.Input] });
+
+    public async Task RunHostedAsync(CancellationToken stop)
+    {
+        await using var services = new ServiceCollection().AddLogging().AddSingleton(client)
+            .AddStream("billing", (_, _) => WithOutput(StrictRecords.SelectAsyncUnordered(Parallelism, ToOutputAsync))
+                .ToMaterialized(client.CommitSink(), Keep.Both))
+            .BuildServiceProvider();
+        var stream = services.GetServices<IHostedService>().OfType<IHealthCheck>().Cast<IHostedService>().Single();
+        await stream.StartAsync(CancellationToken.None);
+        await ClientPrograms.WhenCancelled(stop);
+        await stream.StopAsync(CancellationToken.None);
+    }
+
     public async Task RunAsync(CancellationToken stop)
     {
         var finished = Start(stop);
@@ -38,8 +59,8 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
     {
         WayToConsume.PlainSource => Controlled(client.PlainSource(Options, consumer => consumer.Subscribe(model.Input)))
             .RunForeach(record => model.Handler.Handle(record.Key), _materializer),
-        WayToConsume.ShareSource => Controlled(client.ShareSource<string, string>(new() { GroupId = Options.GroupId!, Topics = [model.Input] }))
-            .SelectAsyncUnordered(Parallelism, AcceptAsync).RunWith(Sink.Ignore<bool>(), _materializer),
+        WayToConsume.ShareSource => Controlled(Jobs).SelectAsyncUnordered(Parallelism, AcceptAsync)
+            .RunWith(Sink.Ignore<bool>(), _materializer),
         WayToConsume.RestartSource => Commit(Restarting(Records.SelectAsync(Parallelism, HandleAsync), stop)),
         WayToConsume.Filtered => Commit(Restarting(
             Records.SelectAsync(Parallelism, HandleAsync).Where(offset => offset.Next.Value % 400 < 7)
@@ -52,6 +73,9 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
             stop)),
         WayToConsume.SeparatePartitions => Controlled(client.PartitionedSource(Options, model.Input))
             .RunForeach(each => Commit(each.Records.SelectAsync(2, HandleAsync)), _materializer),
+        WayToConsume.Strict => Commit(Restarting(InAnyOrder(StrictRecords), stop)),
+        WayToConsume.StrictPartitions => Controlled(client.StrictPartitionedSource(Options, model.Input))
+            .RunForeach(each => Commit(InAnyOrder(each.Records)), _materializer),
         _ => throw new InvalidOperationException($"{model.Way} is no stream."),
     };
 
@@ -63,6 +87,14 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
         RestartSource.OnFailuresWithBackoff(
             () => stop.IsCancellationRequested ? Source.Empty<T>() : Controlled(source).MapMaterializedValue(_ => NotUsed.Instance),
             Restarts);
+
+    private Source<CommittableOffset, SourceControl> InAnyOrder(Source<Committable<string, string>, SourceControl> records) =>
+        records.SelectAsyncUnordered(Parallelism, HandleAsync).Where(offset =>
+        {
+            var isKept = offset.Next.Value % 3 == 0;
+            if (!isKept) offset.Skip();
+            return isKept;
+        });
 
     private Task<Done> Commit<TMat>(Source<CommittableOffset, TMat> offsets) => offsets.RunWith(client.CommitSink(), _materializer);
 

@@ -37,6 +37,15 @@ internal enum WayToConsume
 
     /// <summary>A <c>PartitionedSource</c> with a stream and a sink for each partition.</summary>
     SeparatePartitions,
+
+    /// <summary>A <c>StrictCommittableSource</c> in a <c>RestartSource</c>, with stages that reorder and skip records.</summary>
+    Strict,
+
+    /// <summary>A <c>StrictPartitionedSource</c> with such a stream for each partition.</summary>
+    StrictPartitions,
+
+    /// <summary>The manual's pipeline, run by <c>AddStream</c>.</summary>
+    Hosted,
 }
 
 /// <summary>How an application's input is written.</summary>
@@ -55,7 +64,7 @@ internal static class Ways
 {
     /// <summary>Whether a record counts as processed only once its result is in the output topic.</summary>
     public static bool HasOutput(this WayToConsume way) =>
-        way is WayToConsume.Transform or WayToConsume.Topology or WayToConsume.ProducerFlow;
+        way is WayToConsume.Transform or WayToConsume.Topology or WayToConsume.ProducerFlow or WayToConsume.Hosted;
 
     public static bool IsShared(this WayToConsume way) => way is WayToConsume.ShareGroup or WayToConsume.ShareSource;
 

@@ -99,6 +99,7 @@ internal sealed class ApplicationSteps(ScriptContext run, FaultSteps faults)
             }
             actorbroker.client.producer.batch-bytes = 16k
             akka.persistence.journal { plugin = akka.persistence.journal.actorbroker, actorbroker.circuit-breaker.call-timeout = infinite }
+            akka.persistence.snapshot-store.plugin = akka.persistence.no-snapshot-store
             """).WithFallback(BrokerReadJournal.DefaultConfiguration());
         await model.CreateInputAsync((int)step.Number(0));
         await run.Cluster.Admin.CreateTopicAsync(new NewTopic(ApplicationModel.Output, 1, run.Cluster.Replicas));
