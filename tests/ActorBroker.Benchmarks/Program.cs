@@ -32,6 +32,7 @@ return args switch
     ["streams-member"] => await StandbyBenchmark.RunMemberAsync(),
     ["standby", .. var rest] => await StandbyBenchmark.RunAsync(rest),
     ["streams", .. var rest] => await StreamsBenchmark.RunAsync(rest),
+    ["committing", .. var rest] => await CommittingBenchmark.RunAsync(rest),
     ["nexmark", .. var rest] => await NexmarkBenchmark.RunAsync(rest),
     ["delays", .. var rest] => await DelayBenchmark.RunAsync(rest),
     ["floor", .. var rest] => await FloorCommand.RunAsync(rest),
@@ -86,6 +87,7 @@ static int Usage()
           trash [--megabytes N | --topics N]
           delays [--waiting N] [--rate N]
           streams [--only copy|count|count-once|count-disk|streamiz]
+          committing [--before FOLDER]
           nexmark [--events N]
           standby [--gigabytes N]
           idle

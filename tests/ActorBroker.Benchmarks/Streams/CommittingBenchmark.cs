@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.Loader;
+using ActorBroker.Client;
+using ActorBroker.Streams;
+using Akka.Actor;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+
+namespace ActorBroker.Benchmarks.Streams;
+
+/// <summary>The rate of an Akka stream that commits, and its memory while a record is stuck and through an outage.</summary>
+internal static class CommittingBenchmark
+{
+    private const string Topic = "orders";
+    private const int Records = 3_000_000, Partitions = 4, Bytes = 100, WarmUps = 2, Runs = 11;
+
+    /// <param name="args"><c>--before FOLDER</c> also runs the stream with the client libraries in that folder.</param>
+    public static async Task<int> RunAsync(string[] args)
+    {
+        var (node, words) = await Peer.StartAsync("node-peer");
+        await FillAsync(words[0]);
+        Dictionary<string, Func<string, Task<double>>> ways = new() { ["committable"] = CommittableAsync, ["strict"] = StrictAsync };
+        if (args is ["--before", var folder]) ways["before"] = EarlierLibraries.Load(Path.GetFullPath(folder));
+        var rates = ways.Keys.ToDictionary(name => name, _ => new List<double>());
+        for (var run = -WarmUps; run < Runs; run++)
+        {
+            foreach (var (name, measure) in run % 2 == 0 ? ways : ways.Reverse())
+            {
+                var rate = await measure(words[0]);
+                if (run >= 0) rates[name].Add(rate);
+            }
+        }
+
+        foreach (var (name, all) in rates)
+        {
+            var ratio = rates.TryGetValue("before", out var before)
+                ? $"; {Median([.. all.Zip(before, (now, then) => now / then)]):0.00} of before"
+                : "";
+            Console.WriteLine($"  {name}: median {Median(all):N0} records/s, from {all.Min():N0} to {all.Max():N0}{ratio}");
+        }
+
+        await MeasureStuckRecordAsync(words[0]);
+        await MeasureOutageAsync(words[0], node);
+        return 0;
+    }
+
+    /// <summary>Uses only what release 1.4.0 has.</summary>
+    private static Task<double> CommittableAsync(string bootstrap) =>
+        RateAsync(bootstrap, (client, options) => client.CommittableSource(options, Topic));
+
+    private static Task<double> StrictAsync(string bootstrap) =>
+        RateAsync(bootstrap, (client, options) => client.StrictCommittableSource(options, Topic));
+
+    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
+
+    private static ActorSystem Connect(string bootstrap) =>
+        ActorSystem.Create("bench", $"akka.loglevel = ERROR\nactorbroker.client.contact-points = [\"{bootstrap}\"]");
+
+    private static ConsumerOptions<byte[], byte[]> NewGroup() => new() { GroupId = $"{Guid.NewGuid()}" };
+
+    private static string Heap() => $"{GC.GetTotalMemory(forceFullCollection: true) / 1e6:0} MB";
+
+    private static async Task FillAsync(string bootstrap)
+    {
+        using var system = Connect(bootstrap);
+        var (client, value) = (BrokerClient.Get(system), new byte[Bytes]);
+        await client.Admin.CreateTopicAsync(new NewTopic(Topic, Partitions));
+        await Source.From(Enumerable.Range(0, Records))
+            .Select(i => new ProducerRecord<byte[], byte[]>(Topic, null, value) { Partition = i % Partitions })
+            .RunWith(client.ProducerSink<byte[], byte[]>(), system.Materializer());
+    }
+
+    /// <summary>From the first record until the last is committed.</summary>
+    private static async Task<double> RateAsync(
+        string bootstrap, Func<BrokerClient, ConsumerOptions<byte[], byte[]>, Source<Committable<byte[], byte[]>, SourceControl>> open)
+    {
+        using var system = Connect(bootstrap);
+        var (client, watch) = (BrokerClient.Get(system), new Stopwatch());
+        await open(client, NewGroup()).Take(Records)
+            .Select(each =>
+            {
+                watch.Start();
+                return each.Offset;
+            })
+            .RunWith(client.CommitSink(), system.Materializer());
+        return Records / watch.Elapsed.TotalSeconds;
+    }
+
+    private static async Task MeasureStuckRecordAsync(string bootstrap)
+    {
+        using var system = Connect(bootstrap);
+        var (client, stuck, count) = (BrokerClient.Get(system), new TaskCompletionSource(), 0);
+        await client.StrictCommittableSource(NewGroup(), Topic).Take(Records)
+            .SelectAsyncUnordered(8, async each =>
+            {
+                if (++count % (Records / 5) == 0) Console.WriteLine($"  heap with {count:N0} records behind a stuck one: {Heap()}");
+                if (count == Records) stuck.SetResult();
+                await (count == 1 ? stuck.Task : Task.CompletedTask);
+                return each.Offset;
+            })
+            .RunWith(client.CommitSink(), system.Materializer());
+    }
+
+    private static async Task MeasureOutageAsync(string bootstrap, Process node)
+    {
+        using var system = Connect(bootstrap);
+        var (client, count) = (BrokerClient.Get(system), 0);
+        var finished = client.StrictCommittableSource(NewGroup(), Topic)
+            .Select(each =>
+            {
+                if (++count == Records / 10) node.StandardInput.Close();
+                return (new ProducerRecord<byte[], byte[]>("copies", null, each.Record.Value), each.Offset);
+            })
+            .Via(client.ProducerFlow<byte[], byte[], CommittableOffset>()).Select(each => each.With)
+            .RunWith(client.CommitSink(), system.Materializer());
+        await node.WaitForExitAsync();
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(30));
+        for (var seconds = 0; seconds <= 150; seconds += 30)
+        {
+            Console.WriteLine($"  heap after {seconds} s without a node: {Heap()}{(finished.IsCompleted ? "; the stream has ended" : "")}");
+            if (seconds < 150) await timer.WaitForNextTickAsync();
+        }
+    }
+
+    /// <summary>This program once more, bound to other builds of the project's libraries.</summary>
+    private sealed class EarlierLibraries(string folder) : AssemblyLoadContext
+    {
+        public static Func<string, Task<double>> Load(string folder) => new EarlierLibraries(folder)
+            .LoadFromAssemblyPath(typeof(CommittingBenchmark).Assembly.Location).GetType(typeof(CommittingBenchmark).FullName!)!
+            .GetMethod(nameof(CommittableAsync), BindingFlags.NonPublic | BindingFlags.Static)!
+            .CreateDelegate<Func<string, Task<double>>>();
+
+        protected override Assembly? Load(AssemblyName name) => name.Name!.StartsWith("ActorBroker.", StringComparison.Ordinal)
+            ? LoadFromAssemblyPath(Path.Combine(folder, $"{name.Name}.dll"))
+            : null;
+    }
+}
