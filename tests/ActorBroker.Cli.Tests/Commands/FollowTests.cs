@@ -31,6 +31,27 @@ public sealed class FollowTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     [Fact]
+    public async Task Following_ends_with_its_topic_and_the_group_then_reads_all_of_the_new_one()
+    {
+        var topic = await broker.NewTopicAsync();
+        (await broker.RunAsync("old\n", ["produce", topic])).Ok();
+        using var output = new WatchedStream();
+        using var error = new StringWriter();
+        var io = new CliIo(Stream.Null, output, error, IsInteractive: false, TimeProvider.System);
+        var following = CommandLine.RunAsync(["consume", topic, "--follow", "--group", topic, "--bootstrap", broker.Bootstrap], io);
+        await output.WaitForAsync("old\n");
+
+        (await broker.RunAsync("topics", "delete", topic)).Ok();
+        (await broker.RunAsync("topics", "create", topic)).Ok();
+        (await broker.RunAsync("a\nb\n", ["produce", topic])).Ok();
+
+        // The tool may have looked before or after the creation.
+        Assert.Equal(1, await following);
+        Assert.Matches("no such topic any more|created again: run the command again", error.ToString());
+        Assert.Equal("a\nb\n", (await broker.RunAsync("consume", topic, "--group", topic)).Ok().Output);
+    }
+
+    [Fact]
     public async Task Following_with_a_count_ends_by_itself()
     {
         var topic = await broker.NewTopicAsync();

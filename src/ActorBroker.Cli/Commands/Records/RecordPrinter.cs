@@ -67,6 +67,10 @@ internal sealed class RecordPrinter(
                 await SeekToLogStartAsync(gone.Partition.Value, gone.Offset.Value);
                 next = _chunks.TakeAsync(null);
             }
+            catch (OffsetOutOfRangeException)
+            {
+                throw new CliException($"topic '{topic}' was deleted and created again: run the command again to read the new topic");
+            }
         }
     }
 
