@@ -157,6 +157,7 @@ internal static class KafkaCases
         new(new DescribeClusterRequest { Rebalance = RebalanceOperation.Start }, 1, new Needs("Alter Cluster")),
         new(new DescribeClusterRequest { Rebalance = UnknownAction }, 1, new Needs("Alter Cluster")),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.List } }, 1, new Filtered("Describe Cluster"), "Trash"),
+        new(new DescribeClusterRequest { Trash = new() { IncludeSizes = true } }, 1, new Filtered("Describe Cluster"), "Trash"),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Open, Topic = "t" } }, 1, new Needs("Read Topic t")),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Read, Topic = "t" } }, 1, new Needs("Read Topic t")),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Purge, Topic = "t" } }, 1, new Needs("Delete Topic t")),

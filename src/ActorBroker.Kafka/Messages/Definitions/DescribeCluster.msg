@@ -16,6 +16,7 @@ request DescribeClusterRequest key=60 versions=0-2 flexible=0+
     Topic string 0+
     PartitionIndex int32 0+
     Offset int64 0+
+    IncludeSizes bool 0+ tag=0:0+ default=false
 
 response DescribeClusterResponse key=60 versions=0-2 flexible=0+
   ThrottleTimeMs int32 0+
@@ -137,6 +138,11 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
       AtMs int64 0+
       ExpiresAtMs int64 0+
       Reason string 0+
+      Sizes []TrashSizeData 0+ tag=0:0+
+        PartitionIndex int32 0+
+        Bytes int64 0+
+        LiveBytes int64 0+
+        Offsets int64 0+
     Configs []string 0+
     Partitions []TrashPartitionData 0+
       Replicas []int32 0+
@@ -153,3 +159,5 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
     Coordinators int32 0+
     CoordinatorsTotal int32 0+
     Records records 0+ null=0+
+    RoomBytes int64 0+ tag=0:0+ default=-1
+    IsDrained bool 0+ tag=1:0+ default=false

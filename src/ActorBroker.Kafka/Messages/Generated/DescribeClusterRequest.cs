@@ -225,6 +225,8 @@ public sealed class DescribeClusterRequest : IRequest
 
         public long Offset { get; set; }
 
+        public bool IncludeSizes { get; set; }
+
         public static TrashCommand Read(ref WireReader reader, short version)
         {
             var message = new TrashCommand();
@@ -238,7 +240,22 @@ public sealed class DescribeClusterRequest : IRequest
 
             message.Offset = reader.ReadInt64();
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 0:
+                        message.IncludeSizes = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -255,7 +272,21 @@ public sealed class DescribeClusterRequest : IRequest
 
             writer.WriteInt64(Offset);
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (IncludeSizes)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (IncludeSizes)
+            {
+                writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.IncludeSizes);
+                });
+            }
+
 
         }
     }

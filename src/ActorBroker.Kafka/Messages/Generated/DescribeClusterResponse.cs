@@ -1520,6 +1520,10 @@ public sealed class DescribeClusterResponse : IResponse
 
         public ReadOnlyMemory<byte>? Records { get; set; }
 
+        public long RoomBytes { get; set; } = -1;
+
+        public bool IsDrained { get; set; }
+
         public static TrashData Read(ref WireReader reader, short version)
         {
             var message = new TrashData();
@@ -1601,7 +1605,26 @@ public sealed class DescribeClusterResponse : IResponse
 
             message.Records = reader.ReadNullableBytes(true);
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 0:
+                        message.RoomBytes = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 1:
+                        message.IsDrained = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -1638,13 +1661,42 @@ public sealed class DescribeClusterResponse : IResponse
 
             writer.WriteNullableBytes(Records, true);
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (RoomBytes != -1)
+            {
+                tags++;
+            }
+
+            if (IsDrained)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (RoomBytes != -1)
+            {
+                writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.RoomBytes);
+                });
+            }
+
+            if (IsDrained)
+            {
+                writer.WriteTag(1, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.IsDrained);
+                });
+            }
+
 
         }
     }
 
     public sealed class TrashEntryData
     {
+        private List<TrashSizeData>? _sizes;
+
         public string EntryId { get; set; } = "";
 
         public string Kind { get; set; } = "";
@@ -1658,6 +1710,8 @@ public sealed class DescribeClusterResponse : IResponse
         public long ExpiresAtMs { get; set; }
 
         public string Reason { get; set; } = "";
+
+        public List<TrashSizeData> Sizes { get => _sizes ??= []; set => _sizes = value; }
 
         public static TrashEntryData Read(ref WireReader reader, short version)
         {
@@ -1676,7 +1730,38 @@ public sealed class DescribeClusterResponse : IResponse
 
             message.Reason = reader.ReadString(true);
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 0:
+                        {
+                            var count = reader.ReadArrayCount(true, 29);
+                            if (count < 0)
+                            {
+                                reader.NotNull();
+                            }
+                            else if (count > 0)
+                            {
+                                var list = new List<TrashSizeData>(Math.Min(count, 1024));
+                                for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                                {
+                                    list.Add(TrashSizeData.Read(ref reader, version));
+                                }
+
+                                message.Sizes = list;
+                            }
+                        }
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -1696,6 +1781,65 @@ public sealed class DescribeClusterResponse : IResponse
             writer.WriteInt64(ExpiresAtMs);
 
             writer.WriteString(Reason, true);
+
+            var tags = 0u;
+            if (_sizes?.Count > 0)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (_sizes?.Count > 0)
+            {
+                writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteArrayCount(state.Message._sizes?.Count ?? 0, true);
+                    foreach (var element in CollectionsMarshal.AsSpan(state.Message._sizes))
+                    {
+                        element.Write(inner, state.Version);
+                    }
+                });
+            }
+
+
+        }
+    }
+
+    public sealed class TrashSizeData
+    {
+        public int PartitionIndex { get; set; }
+
+        public long Bytes { get; set; }
+
+        public long LiveBytes { get; set; }
+
+        public long Offsets { get; set; }
+
+        public static TrashSizeData Read(ref WireReader reader, short version)
+        {
+            var message = new TrashSizeData();
+            message.PartitionIndex = reader.ReadInt32();
+
+            message.Bytes = reader.ReadInt64();
+
+            message.LiveBytes = reader.ReadInt64();
+
+            message.Offsets = reader.ReadInt64();
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteInt32(PartitionIndex);
+
+            writer.WriteInt64(Bytes);
+
+            writer.WriteInt64(LiveBytes);
+
+            writer.WriteInt64(Offsets);
 
             writer.WriteUnsignedVarInt(0);
 
