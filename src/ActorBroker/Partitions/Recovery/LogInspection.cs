@@ -4,6 +4,7 @@ using ActorBroker.Partitions.Disk;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Repair;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Disposal;
@@ -151,7 +152,7 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         Log = PartitionLog.Open(Files, Context.Folder, settings, Context.Storage.Clock, options with
         {
             DistrustsCleanClose = actor.Stored.Unflushed != UnflushedLog.None,
-            BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId),
+            BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId, TieredLog.UploadedOffsetsIn),
             WrittenEndPath = NotePath(),
             LaterWrittenEndPath = NotePath,    // a busy log stays open when an upgrade is finalized
         });

@@ -1,4 +1,5 @@
 using ActorBroker.Log;
+using ActorBroker.Log.Files;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using Akka.Event;
@@ -69,6 +70,16 @@ internal sealed class TieredLog
     public bool IsReading => _requests is { IsIdle: false };
 
     private string FilePath => Path.Combine(_log.Folder, FileName);
+
+    /// <summary>The root in the directory of a log that need not be open; null if there is no intact one.</summary>
+    public static RemoteRoot? ReadRoot(ILogFiles files, string folder) =>
+        Path.Combine(folder, FileName) is var path && files.FileExists(path) ? RootFile.Decode(files.ReadAll(path) ?? []) : null;
+
+    /// <summary>The offsets that the current manifest of the log in that directory lists; null if it has none.</summary>
+    public static (long Start, long End)? UploadedOffsetsIn(ILogFiles files, string folder) =>
+        ReadRoot(files, folder) is { IsDisabled: false, Manifest.Length: > 0 } root
+            ? (Math.Max(root.Start, root.Summary.Start), root.Summary.End)
+            : null;
 
     public bool IsRemote(Offset offset) => _root is not null && offset < LocalStart && offset >= Start;
 

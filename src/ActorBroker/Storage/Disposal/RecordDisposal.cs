@@ -129,9 +129,11 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     }
 
     /// <summary>Receives each segment that a log's start has passed, and keeps it if the topic's retention was shortened.</summary>
-    public Action<string> SegmentRemoverOf(Guid topicId) => segment =>
+    /// <param name="uploadedIn">The offsets of a log's directory that the object store has. It keeps them while the entry exists.</param>
+    public Action<string> SegmentRemoverOf(Guid topicId, Func<ILogFiles, string, (long Start, long End)?> uploadedIn) => segment =>
     {
-        if (RemovedFolderOf(topicId, Path.GetDirectoryName(segment)!) is { } removed && files.FileExists(segment))
+        var folder = Path.GetDirectoryName(segment)!;
+        if (RemovedFolderOf(topicId, folder) is { } removed && files.FileExists(segment) && !IsWithin(segment, uploadedIn(files, folder)))
         {
             WithRoom(() => Trash.Create(removed), () => Move(segment, Path.Combine(removed, Path.GetFileName(segment))));
         }
@@ -193,6 +195,9 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     }
 
     private static int PartitionOf(string folder) => PartitionFolder.NumberOf(Path.GetFileName(folder));
+
+    private bool IsWithin(string segment, (long Start, long End)? offsets) =>
+        offsets is var (start, end) && Trash.RangeOf(segment) is { } range && start <= range.Start && range.End <= end;
 
     /// <summary>Null unless the partition's segments go to the trash. After an eviction they no longer do.</summary>
     private string? RemovedFolderOf(Guid topicId, string folder) =>

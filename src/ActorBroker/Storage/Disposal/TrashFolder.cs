@@ -39,6 +39,15 @@ internal sealed class TrashFolder(ILogFiles files, string dataFolder)
     public long[] OffsetsIn(string folder, string suffix) => [.. files.ListFiles(folder)
         .Select(name => name.EndsWith(suffix, StringComparison.Ordinal) ? NumberOf(name[..^suffix.Length]) : -1).Where(each => each >= 0)];
 
+    /// <summary>The offsets of a segment file, up to the next one in its directory; null if it is the last.</summary>
+    public (long Start, long End)? RangeOf(string segment)
+    {
+        var start = NumberOf(Path.GetFileNameWithoutExtension(segment));
+        return OffsetsIn(Path.GetDirectoryName(segment)!, SegmentSuffix).Where(each => each > start).ToArray() is [var next, ..]
+            ? (start, next)
+            : null;
+    }
+
     /// <summary>Durably creates the root, or a directory in it. The metadata's mark is flushed first, so that metadata which lacks the
     /// directory's entry is recognized as older, also after a power failure.</summary>
     public void Create(string folder)
