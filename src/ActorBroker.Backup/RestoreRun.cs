@@ -1,3 +1,4 @@
+using ActorBroker.Backup.Trash;
 using ActorBroker.Client;
 using ActorBroker.Client.Links;
 using ActorBroker.Messages;
@@ -34,7 +35,12 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
             topic.State.IsDone = true;
         }
 
-        if (topics.Count > 0) Save();
+        if (topics.Count > 0)
+        {
+            Save();
+            await PurgeTrashAsync(topics, cancellationToken);
+        }
+
         if (options.HasSecurity && !_state.HasSecurity && SecurityBackup.Read(folder) is { } security)
         {
             try
@@ -50,6 +56,19 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         }
 
         return (topics.Count, groupsSet);
+    }
+
+    /// <summary>The cluster takes the final retention for a shortened one, because the topics were written without any.</summary>
+    private async Task PurgeTrashAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await admin.PurgeRetentionAsync(topics.Select(topic => topic.State.Name).ToHashSet(), cancellationToken);
+        }
+        catch (BrokerException)
+        {
+            // The restore has succeeded. The cluster has no trash, or the user may not purge, and the entries then expire.
+        }
     }
 
     /// <summary>Restores records and committed offsets.</summary>

@@ -55,6 +55,16 @@ internal static class TrashAdmin
         return earlier.Length > 0;
     }
 
+    /// <summary>Destroys what a shortened retention has removed from the topics. What it removes later bypasses the trash.</summary>
+    public static async Task PurgeRetentionAsync(this BrokerAdmin admin, IReadOnlyCollection<string> topics, CancellationToken ct)
+    {
+        var items = (await admin.ListTrashAsync("", ct)).Items;
+        foreach (var item in items.Where(item => item.Entry.Kind == TrashNames.Retention && topics.Contains(item.Entry.Topic)))
+        {
+            await admin.PurgeTrashAsync(item, ct);
+        }
+    }
+
     public static DescribeClusterRequest.TrashCommand CommandFor(TrashItem item, sbyte action) =>
         new() { Action = action, EntryId = item.Entry.EntryId, Topic = item.Entry.Topic };
 

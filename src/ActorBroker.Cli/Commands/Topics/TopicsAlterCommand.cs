@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
@@ -17,9 +18,10 @@ internal static class TopicsAlterCommand
         var replicas = OptionFactory.Number(
             "--replication-factor", "Replicas per partition; the cluster places them.", "N", 1, short.MaxValue);
         var wait = OptionFactory.Flag("--wait", "Wait until the replication factor is reached.");
-        return new Command(
-            "alter", "Change the settings of a topic, and its replication factor.") { name, sets, deletes, replicas, wait }.WithAction(
-                io, async context =>
+        var purge = OptionFactory.Flag(
+            "--purge", "Erase what a shortened retention removes or has removed, instead of keeping it in the trash.");
+        const string Description = "Change the settings of a topic, and its replication factor.";
+        return new Command("alter", Description) { name, sets, deletes, replicas, wait, purge }.WithAction(io, async context =>
         {
             var topic = context.Get(name);
             string[] reset = context.Get(deletes) ?? [];
@@ -42,6 +44,7 @@ internal static class TopicsAlterCommand
             }
 
             if (changes.Length > 0) await context.Admin.AlterConfigsAsync(topic, set, reset, ct: context.Cancellation);
+            if (context.Get(purge)) await context.Admin.PurgeRetentionAsync([topic], context.Cancellation);
             if (factor is { } wanted) await ReplicateAsync(context, topic, wanted, context.Get(wait));
             var sentences = changes.Select(
                 change => change.Value is null ? $"{change.Key} back to its default" : $"{change.Key}={change.Value}");
