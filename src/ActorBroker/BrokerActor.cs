@@ -136,7 +136,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _transactions = Context.ActorOf(
             Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, groupCoordinators, transport)),
             "transactions");
-        var trash = Context.ActorOf(TrashActor.Props(self, storage, image), "trash");
+        var trash = Context.ActorOf(TrashActor.Props(self, storage, image, defaults, settings.Space), "trash");
         var deadLetters = Context.ActorOf(Props.Create(
             () => new DeadLettersActor(self, defaults, metadata, served, environment.NewId, transport, trash)), "dead-letters");
         var shares = StartShares(new(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters, storage.Disposal));
@@ -194,8 +194,13 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         return new(Context.System, context, node.Producers);
     }
 
-    private static void StartDiskWatch(NodeStorage disk, DiskSpaceSettings space, EventRecorder? events) =>
-        Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space, events)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
+    private void StartDiskWatch(NodeStorage disk, DiskSpaceSettings space, EventRecorder? events)
+    {
+        var (image, self) = (_image, _settings.NodeId);
+        var restoring = () => image.RestoreSourcesOn(self);
+        Context.ActorOf(
+            Props.Create(() => new DiskWatchActor(disk, space, events, restoring)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
+    }
 
     private IActorRef StartController(NodeImage node, NodeEnvironment environment, LocalNode local)
     {

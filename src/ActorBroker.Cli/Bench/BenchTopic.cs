@@ -38,7 +38,8 @@ internal sealed class BenchTopic : IAsyncDisposable
     {
         var controller = await admin.Brokers.ConnectToControllerAsync(cancellationToken);
         var mayDelete = controller.Versions.Choose(ApiKey.DeleteTopics) is not null;
-        var topic = new BenchTopic(admin, $"bench-{Guid.NewGuid():N}"[..18], isTemporary: true, !mustKeep && mayDelete, warnings);
+        var name = (mustKeep ? "bench-" : TrashNames.TemporaryTopicPrefix) + $"{Guid.NewGuid():N}"[..12];
+        var topic = new BenchTopic(admin, name, isTemporary: true, !mustKeep && mayDelete, warnings);
         if (!mayDelete) await warnings.WriteLineAsync($"warning: this broker serves no DeleteTopics: topic '{topic.Name}' stays");
         try
         {

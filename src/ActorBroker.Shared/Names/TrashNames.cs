@@ -21,6 +21,10 @@ internal static class TrashNames
     /// <summary>The kinds of notices that are no entries.</summary>
     public const string SettingsDiffer = "settings-differ", RestoreUnfinished = "restore-unfinished";
 
+    /// <summary>Begins the names of the topics that <c>actorbroker bench</c> deletes after a run. They bypass the trash. The name marks
+    /// them, because a benchmark sends the same requests to every broker.</summary>
+    public const string TemporaryTopicPrefix = "bench-temporary-";
+
     private const string TokenPrefix = InternalNames.Prefix + "trash/";
 
     /// <summary>The <see cref="LinkNames.Source"/> of a topic while an entry is restored into it. Producers retry meanwhile.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Storage.Disposal;
 using Akka.Actor;
@@ -88,6 +89,10 @@ internal sealed class PublishedImage : IDeletionDecisions
 
     public IReadOnlyDictionary<string, string>? TrashedConfigsOf(Guid topicId) =>
         Current is var image && image.Trash.TryGetValue(topicId, out var entry) ? image.AllDefaults.SetItems(entry.Configs) : null;
+
+    /// <summary>Null before the node has registered, when its image knows no topics.</summary>
+    public RestoreSources? RestoreSourcesOn(NodeId self) =>
+        Current is { Version: > 0 } image ? new(image.Topics.Values.Select(TrashEntry.RestoredInto).OfType<string>(), self) : null;
 
     /// <summary>Only the controller calls this.</summary>
     public void Publish(ClusterImage image)

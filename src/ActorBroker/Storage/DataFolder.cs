@@ -43,7 +43,11 @@ internal sealed class DataFolder : IDisposable
                 System.IO.Path.Combine(path, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             try
             {
-                var identity = new DataIdentity(new DiskFiles(isDurable: !deleteAtEnd), path, node, Guid.NewGuid(), BrokerRelease.Current);
+                var identity = new DataIdentity(new DiskFiles(isDurable: !deleteAtEnd), path, node, Guid.NewGuid(), BrokerRelease.Current)
+                {
+                    // No release writes to the lock file after it has created it.
+                    CreatedMs = new DateTimeOffset(File.GetLastWriteTimeUtc(lockFile.SafeFileHandle)).ToUnixTimeMilliseconds(),
+                };
                 return new DataFolder(path, identity, lockFile, deleteAtEnd);
             }
             catch

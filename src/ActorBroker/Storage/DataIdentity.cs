@@ -43,6 +43,9 @@ internal sealed class DataIdentity
     /// <summary>Distinguishes this directory from an earlier one at the same path.</summary>
     public Guid Id { get; }
 
+    /// <summary>When a node first used the directory, in ms since 1970; 0 if that is unknown.</summary>
+    public long CreatedMs { get; init; }
+
     /// <summary>Durably raises the format. Call it before anything on this node can use the features of a committed version.</summary>
     /// <exception cref="Log.LogIOException">The file cannot be written.</exception>
     public void Require(int clusterVersion)

@@ -21,6 +21,9 @@ public sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, Ti
     /// <param name="total">Size of the disk in bytes.</param>
     public long MarkOf(long total) => Math.Min(FreeBytesMin, (long)(total / 100.0 * FreePercentMin));
 
+    /// <summary>The free bytes below which the trash is evicted.</summary>
+    internal long EvictionMarkOf(long total) => Math.Max(2 * MarkOf(total), Math.Min(total / 20, ByteSizes.GiB));
+
     /// <summary>The size of each <see cref="DiskReserve"/>.</summary>
     internal long ReserveOf(long total) => KeepsReserve ? DiskReserve.SizeFor(MarkOf(total)) : 0;
 }

@@ -20,12 +20,14 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
     private readonly EventRecorder? _events;
     private readonly DiskReserve _forDeletion;
     private readonly DiskReserve _forStartup;
+    private readonly Func<RestoreSources?> _restoring;
     private readonly Action _checkNow;
     private bool _hasReserveFailed;
 
-    public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings, EventRecorder? events)
+    /// <param name="restoring">Returns null until the node knows the metadata.</param>
+    public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings, EventRecorder? events, Func<RestoreSources?> restoring)
     {
-        (_storage, _settings, _events) = (storage, settings, events);
+        (_storage, _settings, _events, _restoring) = (storage, settings, events, restoring);
         (_forDeletion, _forStartup) = (DiskReserve.ForDeletion(storage), DiskReserve.ForStartup(storage));
         var self = Self;
         _checkNow = () => self.Tell(new CheckTick(IsPeriodic: false), ActorRefs.NoSender);
@@ -54,20 +56,23 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
 
         var threshold = _settings.MarkOf(total);
         var enough = threshold + (threshold / 4);    // hysteresis prevents flapping
-        free = EvictTrash(free, wanted: Math.Max(2 * threshold, Math.Min(total / 20, ByteSizes.GiB)));
+        free = EvictTrash(total, free);
         free = AdjustReserves(total, free, spare: mayReserve ? free - enough : 0);
         UpdateShortage(total, free, threshold, enough);
         _storage.Space.OnMeasured(free, threshold, _checkNow);
     }
 
     /// <returns>The free bytes afterwards.</returns>
-    private long EvictTrash(long free, long wanted)
+    private long EvictTrash(long total, long free)
     {
+        // Until the node knows the metadata, any entry may be the source of a restore. It then frees only what it needs to register.
+        var restoring = _restoring();
+        var wanted = restoring is null ? DiskReserve.SizeFor(_settings.MarkOf(total)) / 2 : _settings.EvictionMarkOf(total);
         try
         {
             if (free < wanted)
             {
-                new TrashCollector(_storage, _log).Evict(needsSpace: () => Measure() < wanted);
+                new TrashCollector(_storage, _log, restoring ?? RestoreSources.None).Evict(needsSpace: () => Measure() < wanted);
                 return Measure();
             }
         }
@@ -121,7 +126,7 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
             _log.Warning(
                 "The disk with {0} has {1} left of {2}, and {3} is the minimum (broker.storage.free-bytes-min, free-percent-min): "
                 + "producers are refused until {4} are free, and this node's followers fall behind. Consumers are not affected. "
-                + "Free disk space, or keep less: retention.ms and retention.bytes can be changed now",
+                + "Free disk space, or keep less: `actorbroker doctor` names what takes the most",
                 _storage.DataFolder, Size(free), Size(total), Size(threshold), Size(enough));
             RecordEvent("refuses producers", $"its disk has {Size(free)} left, and {Size(threshold)} is the minimum");
         }

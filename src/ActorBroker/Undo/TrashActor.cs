@@ -8,6 +8,7 @@ using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
+using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
@@ -16,6 +17,11 @@ namespace ActorBroker.Undo;
 
 /// <summary>Request: one of the actions of <see cref="TrashNames"/>, other than listing. Answered by <see cref="TrashServed"/>.</summary>
 internal sealed record ServeTrash(RequestId Id, sbyte Action, TrashEntryData Entry, int Partition, long Offset);
+
+/// <summary>Request: add this node's sizes to the entries, which the receiver owns until it answers with <see cref="TrashServed"/>.
+/// </summary>
+/// <param name="IncludesRoom">Also report the disk space that a restore may take.</param>
+internal sealed record MeasureTrash(RequestId Id, List<TrashEntryData> Entries, bool IncludesRoom);
 
 /// <param name="Data">Null if the request has failed.</param>
 /// <param name="IsTransient">The failure ends by itself.</param>
@@ -48,10 +54,15 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     private readonly NodeStorage _storage;
     private readonly PublishedImage _image;
     private readonly SegmentFileReader _reader;
+    private readonly TrashSizes _sizes;
+    private readonly TopicSettings _defaults;
+    private readonly DiskSpaceSettings _space;
 
-    public TrashActor(NodeId self, NodeStorage storage, PublishedImage image)
+    public TrashActor(NodeId self, NodeStorage storage, PublishedImage image, TopicSettings defaults, DiskSpaceSettings space)
     {
         (_self, _storage, _image, _reader) = (self, storage, image, new SegmentFileReader(storage.Files, storage.Disposal.Trash));
+        (_sizes, _defaults, _space) = (new TrashSizes(self, storage), defaults, space);
+        Receive<MeasureTrash>(request => Sender.Tell(Measure(request), ActorRefs.NoSender));
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
         Receive<EraseCopies>(request => Sender.Tell(Erase(request), ActorRefs.NoSender));
         Receive<RecordsUnchecked>(Raise);
@@ -66,13 +77,31 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
 
     private RecordDisposal Disposal => _storage.Disposal;
 
-    public static Props Props(NodeId self, NodeStorage storage, PublishedImage image) =>
-        Akka.Actor.Props.Create(() => new TrashActor(self, storage, image)).WithDispatcher("broker.io-dispatcher");
+    public static Props Props(NodeId self, NodeStorage storage, PublishedImage image, TopicSettings defaults, DiskSpaceSettings space) =>
+        Akka.Actor.Props.Create(() => new TrashActor(self, storage, image, defaults, space)).WithDispatcher("broker.io-dispatcher");
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(CollectTick), new CollectTick(), CollectInterval);
 
     private bool Holds(Guid topicId, int number) =>
         _image.Current.Topic(topicId)?.Partitions.ElementAtOrDefault(number)?.Involves(_self) == true;
+
+    private TrashServed Measure(MeasureTrash request)
+    {
+        var image = _image.Current;
+        request.Entries.ForEach(entry => entry.Sizes = _sizes.Of(entry, image));
+        var data = new TrashData { Entries = request.Entries, IsDrained = image.Nodes.GetValueOrDefault(_self)?.IsDrained == true };
+        try
+        {
+            // A restore must not make the node evict other entries.
+            var (total, free) = _storage.Files.MeasureDisk(_storage.DataFolder);
+            data.RoomBytes = request.IncludesRoom ? Math.Max(0, free - _space.EvictionMarkOf(total)) : -1;
+            return new(request.Id, data);
+        }
+        catch (LogIOException cause)
+        {
+            return new(request.Id, null, cause.Message);
+        }
+    }
 
     private ErasureChecked Erase(EraseCopies request)
     {
@@ -132,15 +161,40 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         try
         {
             // Before the node has registered, its image has no entries, which is no decision to purge them.
-            if (_image.Current is { Version: > 0 } image)
+            if (_image.RestoreSourcesOn(_self) is { } restoring)
             {
-                new TrashCollector(_storage, _log).Collect(
-                    _image, (topicId, partition) => image.Trash.GetValueOrDefault(topicId)?.StartOf(partition) ?? 0);
+                var (image, collector) = (_image.Current, new TrashCollector(_storage, _log, restoring));
+                ApplyEarlierRetentions(image, collector);
+                collector.Collect(_image, (topicId, partition) => image.Trash.GetValueOrDefault(topicId)?.StartOf(partition) ?? 0);
             }
         }
         catch (LogIOException cause)
         {
             _log.Warning("Purged data is still in the trash, will retry: {0}", cause.Message);
+        }
+    }
+
+    /// <summary>Leaves out tiered logs, whose restore begins where their oldest manifest does.</summary>
+    private void ApplyEarlierRetentions(ClusterImage image, TrashCollector collector)
+    {
+        foreach (var entry in image.Trash.Values)
+        {
+            if (image.Topic(entry.TopicId) is not { } live) continue;
+            var before = _defaults.With(image.AllDefaults.SetItems(entry.Configs));
+            for (var number = 0; number < live.Partitions.Length; number++)
+            {
+                var folder = _storage.FolderOf(new(entry.Name, number));
+                try
+                {
+                    if (!Holds(entry.TopicId, number) || IsTiered(folder)) continue;
+                    collector.ApplyEarlierRetention(entry.Id, number, before, folder);
+                }
+                catch (LogIOException cause)
+                {
+                    // Retention may have moved a segment meanwhile, and purges must not wait for this.
+                    _log.Debug("The trash of {0} keeps its expired segments for now: {1}", folder, cause.Message);
+                }
+            }
         }
     }
 
@@ -151,7 +205,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         {
             var (entry, setAside) = (
                 _image.Current.Trash.GetValueOrDefault(request.Entry.TopicId),
-                Disposal.SetAside.Entries.Find(each => TrashContents.IdOf(each, _self) == request.Entry.EntryId));
+                Disposal.SetAside.Entries.Find(each => each.IdOn(_self) == request.Entry.EntryId));
             if (request.Action == TrashNames.Purge && setAside is not null)
             {
                 _log.Warning("An operator has purged from the trash: {0}", setAside.Reason);
@@ -183,6 +237,8 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
             return await ReadAsync(request, PartitionOf(request.Partition), entry.StartOf(request.Partition));
         }
 
+        // A partition that was never written has no directory either, so only its age tells that a disk was replaced.
+        var isNewDisk = _storage.Identity?.CreatedMs > entry.AtMs;
         var interrupted = trash.InterruptedLogs();
         var numbers = Enumerable.Range(0, live?.Partitions.Length ?? entry.Replicas.Length);
         if (live is null
@@ -202,11 +258,13 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         async Task<TrashPartitionData> DescribeAsync(int number)
         {
             var wasEvicted = _storage.Files.FolderExists(trash.EvictedOf(entry.Id, number));
-            var copy = await PartitionOf(number).DescribeAsync(wasShortened: live is not null || entry.IsExtended, default);
+            var partition = PartitionOf(number);
+            var copy = await partition.DescribeAsync(wasShortened: live is not null || entry.IsExtended, default);
             copy.Replicas = [.. entry.Replicas.ElementAtOrDefault(number) ?? live!.Partitions[number].Replicas.Select(node => node.Value)];
             copy.RemovedFrom = copy.RemovedFrom < 0 ? -1 : Math.Max(copy.RemovedFrom, entry.StartOf(number));
             copy.Problem ??= wasEvicted ? "it has purged its copy to free disk space"
                 : interrupted.Contains(trash.LogOf(entry.Id, number)) ? "it rebooted before it had flushed its copy"
+                : isNewDisk && copy.EndOffset < 0 && partition.Objects is null ? "its data directory is newer than the entry"
                 : null;
             return copy;
         }

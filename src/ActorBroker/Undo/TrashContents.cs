@@ -26,7 +26,7 @@ internal static class TrashContents
     [
         .. storage.Disposal.SetAside.Entries.Select(entry => new TrashEntryData
         {
-            EntryId = IdOf(entry, self),
+            EntryId = entry.IdOn(self),
             Kind = entry.Kind switch
             {
                 SetAsideKind.Records => TrashNames.SetAside,
@@ -51,8 +51,6 @@ internal static class TrashContents
                 Reason = $"the object store holds topics/{id:N}, and the metadata knows neither of that topic nor of its deletion",
             }),
     ];
-
-    public static string IdOf(SetAside entry, NodeId self) => $"{entry.Id}-{self}";
 
     private static TrashEntryData Of(ClusterImage image, TrashEntry entry) => new()
     {

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ActorBroker.Messages;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
@@ -21,7 +23,7 @@ public sealed class TrashCollectorTests
         _storage.Disposal.RemoveFolder(Fill(_storage.FolderOf(new("unknown", 0))), Removal.Unknown);
     }
 
-    private TrashCollector Collector => new(_storage, NoLogger.Instance);
+    private TrashCollector Collector => new(_storage, NoLogger.Instance, RestoreSources.None);
 
     [Fact]
     public void A_shortage_takes_the_oldest_deliberate_deletion_first_and_never_what_has_an_alarm()
@@ -32,6 +34,54 @@ public sealed class TrashCollectorTests
         Collector.Evict(needsSpace: () => true);
         Assert.Equal(1, _disk.BytesUsed / CopyBytes);
         Assert.False(_disk.FolderExists(_newer));
+    }
+
+    [Fact]
+    public void A_shortage_spares_the_entries_and_tails_that_are_being_restored()
+    {
+        var (setAside, node) = (_storage.Disposal.SetAside, new NodeId(1));
+        var tail = setAside.Add(SetAsideKind.Tail, "orders", "it is being restored");
+        setAside.Add(SetAsideKind.Tail, "orders", "it is not");
+
+        new TrashCollector(_storage, NoLogger.Instance, new([$"{Guid.AllBitsSet:N}-9", tail.IdOn(node)], node)).Evict(() => true);
+
+        Assert.Equal((true, false), (_disk.FolderExists(_older), _disk.FolderExists(_newer)));
+        Assert.Equal([tail], setAside.Entries.Where(entry => entry.Kind == SetAsideKind.Tail));
+    }
+
+    /// <summary>The trash has segments that were written 30, 20, 10 and 0 hours ago, and the log has one more.</summary>
+    [Theory]
+    [InlineData("retention.ms", 15 * TimeSpan.MillisecondsPerHour, false, 20)]
+    [InlineData("retention.ms", 40 * TimeSpan.MillisecondsPerHour, false, 0)]
+    [InlineData("retention.bytes", 4 * CopyBytes, false, 10)]
+    [InlineData("retention.bytes", 0, false, 30)]
+    [InlineData("retention.bytes", 0, true, 0)]
+    public void Removed_segments_leave_when_the_earlier_retention_would_have_removed_them(
+        string setting, long value, bool isRestored, long start)
+    {
+        var clock = new Microsoft.Extensions.Time.Testing.FakeTimeProvider(DateTimeOffset.UnixEpoch.AddYears(50));
+        var (disk, entry) = (new MemoryDisk { Clock = clock }, $"{Guid.Empty:N}-1");
+        var storage = new NodeStorage(disk, "data", clock);
+        var (trash, live) = (storage.Disposal.Trash, storage.FolderOf(new("orders", 0)));
+        var removed = trash.RemovedOf(entry, 0);
+        Array.ForEach([removed, live], disk.CreateFolder);
+        disk.Replace(Path.Combine(removed, TrashFolder.NameOf(0, TrashFolder.StartSuffix)), []);
+        disk.Replace(Path.Combine(live, TrashFolder.NameOf(40, TrashFolder.SegmentSuffix)), new byte[CopyBytes]);
+        for (var offset = 0; offset < 40; offset += 10)
+        {
+            clock.Advance(TimeSpan.FromHours(10));
+            using var segment = disk.Open(Path.Combine(removed, TrashFolder.NameOf(offset, TrashFolder.SegmentSuffix)));
+            segment.Write(new byte[CopyBytes], 0);
+        }
+
+        var collector = new TrashCollector(storage, NoLogger.Instance, new(isRestored ? [entry] : [], new NodeId(1)));
+        var defaults = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults;
+        var before = defaults.With(ImmutableDictionary<string, string>.Empty.Add(setting, $"{value}"));
+        collector.ApplyEarlierRetention(entry, 0, before, live);
+        collector.Collect(new FixedDecisions(TopicFate.Trashed), (_, _) => 0);
+
+        Assert.Equal([start], trash.OffsetsIn(removed, TrashFolder.StartSuffix));
+        Assert.Equal(start, trash.OffsetsIn(removed, TrashFolder.SegmentSuffix)[0]);
     }
 
     [Fact]

@@ -61,6 +61,9 @@ internal sealed record TrashEntry(
         _ => image,
     };
 
+    /// <summary>The ID of the entry that is being restored into a topic; null if there is none.</summary>
+    public static string? RestoredInto(TopicImage topic) => TrashNames.EntryOf(topic.Configs.GetValueOrDefault(LinkNames.Source));
+
     public long StartOf(int partition) => Starts?.GetValueOrDefault(partition) ?? 0;
 
     private static ClusterImage Change(ClusterImage image, Guid topicId, Func<TrashEntry, TrashEntry> change) =>

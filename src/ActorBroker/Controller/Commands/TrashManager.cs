@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Cluster.Trash;
@@ -54,8 +53,12 @@ internal sealed class TrashManager(IMetadataLeader leader)
         TopicImage? TopicOf(IMetadataEvent change) =>
             change is TopicDeleted deleted ? before.Topic(deleted.TopicId) : change is TopicConfigured set ? before.Topic(set.Name) : null;
 
-        bool LosesRecords(TopicImage topic) => !topic.IsInternal
+        bool LosesRecords(TopicImage topic) => !topic.IsInternal && !IsPartialCopy(topic)
+            && !topic.Name.StartsWith(TrashNames.TemporaryTopicPrefix, StringComparison.Ordinal)
             && (after.Topic(topic.Id) is not { } changed || KeepsLess(oldDefaults.With(topic.Configs), newDefaults.With(changed.Configs)));
+
+        // An entry for an abandoned restore would be newer than its source, so a node that is short of space would destroy that first.
+        bool IsPartialCopy(TopicImage topic) => TrashEntry.RestoredInto(topic) is { } id && before.Trash.Values.Any(each => each.Id == id);
     }
 
     public void Execute(ChangeTrash command, CommandSender sender)
@@ -85,8 +88,8 @@ internal sealed class TrashManager(IMetadataLeader leader)
         }
 
         // An entry stays while its restore is unfinished.
-        var sources = image.Topics.Values.Select(topic => topic.Configs.GetValueOrDefault(LinkNames.Source)).ToHashSet();
-        if (expired.Where(each => !sources.Contains(TrashNames.TokenOf(each.Id))).Select(each => each.TopicId).ToArray() is [_, ..] ids)
+        var sources = image.Topics.Values.Select(TrashEntry.RestoredInto).ToHashSet();
+        if (expired.Where(each => !sources.Contains(each.Id)).Select(each => each.TopicId).ToArray() is [_, ..] ids)
         {
             leader.Propose([new TrashPurged([.. ids.Order()])]);
         }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Storage.Disposal;
 
@@ -36,6 +37,9 @@ internal sealed record SetAside(SetAsideKind Kind, long AtMs, string Topic, stri
 {
     /// <summary>The name of its directory. It carries the kind, so that a damaged note cannot end an alarm.</summary>
     public string Id => string.Create(CultureInfo.InvariantCulture, $"{Kind.ToString().ToLowerInvariant()}-{AtMs}");
+
+    /// <summary>The ID that clients see.</summary>
+    public string IdOn(NodeId node) => $"{Id}-{node}";
 }
 
 /// <summary>What a node has set aside instead of destroying it.</summary>

@@ -37,7 +37,7 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
     {
         if (command.Action == TrashNames.List)
         {
-            List(command.Topic);
+            List(command.Topic, command.IncludeSizes);
         }
         else if (command.Action is not (TrashNames.Open or TrashNames.Read or TrashNames.Purge) || command.PartitionIndex < 0)
         {
@@ -67,6 +67,8 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
                 break;
             case TrashServed { Data: { } data }:
                 (_data.Partitions, _data.Records) = (data.Partitions, data.Records);
+                (_data.RoomBytes, _data.IsDrained) = (data.RoomBytes, data.IsDrained);
+                _data.Entries.AddRange(data.Entries);
                 break;
             case TrashServed failed:
                 Refuse(failed.IsTransient ? ErrorCode.NotLeaderOrFollower : ErrorCode.InvalidRequest, failed.Failure!);
@@ -80,10 +82,19 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
     protected override void ApplyTimeout(int subRequest) => Refuse(ErrorCode.RequestTimedOut, $"node {Node.Node} is still at work");
 
     /// <param name="topic">Empty for all.</param>
-    private void List(string topic)
+    private void List(string topic, bool includesSizes)
     {
-        _data.Entries = [.. TrashContents.Of(Node.Metadata, Node.Node, Node.Storage)
+        List<TrashEntryData> entries = [.. TrashContents.Of(Node.Metadata, Node.Node, Node.Storage)
             .Where(entry => (topic.Length == 0 || entry.Topic == topic) && IsVisible(Request, entry.Topic))];
+        if (includesSizes)
+        {
+            var mayRestore = topic.Length > 0 && Request.Authentication.Permissions.Allows(AccessOperation.Read, ResourceKind.Topic, topic);
+            SendSubRequest(0, Node.Trash, new MeasureTrash(Request.SubRequestId(0), entries, IncludesRoom: mayRestore));
+        }
+        else
+        {
+            _data.Entries = entries;
+        }
 
         // This is no error, because data is set aside before the finalization too.
         response.ErrorMessage = Node.Metadata.Current.Supports(ClusterFeature.Trash) ? null : ClusterFeature.Trash.Refusal;
