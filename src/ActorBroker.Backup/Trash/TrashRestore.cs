@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client;
+using ActorBroker.Client.Links;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
@@ -15,6 +16,7 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     private PartitionCopy[] _copies = [];
+    private NodeId[] _absent = [];
     private long _aborted;
 
     /// <summary>Restores what is left instead of failing.</summary>
@@ -40,7 +42,8 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
 
     private string Token => TrashNames.TokenOf(item.Entry.EntryId);
 
-    /// <exception cref="BackupException">The name is in use, or data is missing.</exception>
+    /// <exception cref="BackupException">The name is in use, data is missing, a group has members, or the copy does not
+    /// fit.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
         var isResumed = await admin.FindTopicAsync(target, ct: ct) is not null;
@@ -52,12 +55,26 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         var nodes = await OpenAsync(ct);
         var sources = await ChooseSourcesAsync(nodes, ct);
         var settings = nodes[0].Data.Configs.Select(config => config.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[1]);
+        var groups = await ChooseGroupsAsync(nodes.SelectMany(node => node.Data.Offsets), ct);
+        var usage = await TrashUsage.ReadAsync(admin, item.Entry.Topic, _absent, timeout: null, ct);
+        var sizes = usage.CopyBytesOf(item.Entry.EntryId, sources.Length);
         if (!isResumed)
         {
-            await CreateAsync(sources.Length, item.IsDeliberate ? nodes[0].Data.Partitions[0].Replicas.Count : -1, settings, ct);
+            var first = new Dictionary<string, string>(settings.Where(setting => !IsDeferred(setting))) { [LinkNames.Source] = Token };
+            var oldReplicas = item.IsDeliberate ? nodes[0].Data.Partitions[0].Replicas.Count : -1;
+            var (placeable, replicas) = await ChooseReplicasAsync(new NewTopic(target, sources.Length, oldReplicas, first), ct);
+            RequireRoom(usage.FindShortage(sizes, replicas));
+            await admin.CreateTopicAsync(placeable, ct: ct);
         }
 
         var topic = await TargetTopics.AwaitAsync(admin, target, sources.Length, ct);
+        if (isResumed)
+        {
+            var missing = await MissingBytesAsync(sources, sizes, ct);
+            RequireRoom(usage.FindShortage(
+                node => topic.Partitions.Where(each => each.Replicas.Contains(node)).Sum(each => missing.ElementAtOrDefault(each.Number))));
+        }
+
         OffsetsTotal = sources.Sum(source => source.End - source.Start);
         _copies = [.. sources.Select((source, number) => new PartitionCopy(admin, item, new(target, number), source, GiveUp))];
         var waiting = new ConcurrentQueue<PartitionCopy>(_copies);
@@ -65,13 +82,18 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         {
             while (waiting.TryDequeue(out var copy)) Interlocked.Add(ref _aborted, await copy.RunAsync(() => Progress(this), ct));
         }));
-        await RestoreOffsetsAsync(nodes.SelectMany(node => node.Data.Offsets), ct);
+        await RestoreOffsetsAsync(groups, ct);
         await FinishAsync(topic, settings.Where(IsDeferred).ToDictionary(), ct);
     }
 
     /// <summary>A table would begin too early, and the copy must not need a node that is down.</summary>
     private static bool IsDeferred(KeyValuePair<string, string> setting) =>
         TableNames.IsSetting(setting.Key) || setting.Key == "min.insync.replicas";
+
+    private static void RequireRoom(string? shortage)
+    {
+        if (shortage is not null) throw new BackupException($"{shortage}. Free that much disk space, and repeat the restore");
+    }
 
     private void GiveUp(string loss) => Losses.Enqueue(AcceptsLoss
         ? loss
@@ -88,7 +110,9 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         var needsOffsets = item.Entry.Kind == TrashNames.Deleted;
         for (var attempt = 1; ; attempt++)
         {
-            (NodeId Node, TrashData Data)[] nodes = [.. (await admin.AskAllAsync(command, timeout: null, ct))
+            var responses = await admin.AskAllAsync(command, timeout: null, ct);
+            _absent = [.. responses.Where(each => each.Response is null).Select(each => each.Node)];
+            (NodeId Node, TrashData Data)[] nodes = [.. responses
                 .Where(each => each.Response?.Trash?.Entries[0].Kind == item.Entry.Kind)
                     .Select(each => (each.Node, each.Response!.Trash!))];
             if (nodes.Length == 0)
@@ -127,11 +151,33 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         });
     }
 
-    private async Task CreateAsync(int partitions, int replicas, Dictionary<string, string> settings, CancellationToken ct)
+    /// <summary>The old replication factor if the cluster can place it. Otherwise the highest one that it can, or its default, which also
+    /// uses drained nodes.</summary>
+    private async Task<(NewTopic Topic, int Replicas)> ChooseReplicasAsync(NewTopic old, CancellationToken ct)
     {
-        var first = new Dictionary<string, string>(settings.Where(setting => !IsDeferred(setting))) { [LinkNames.Source] = Token };
-        var nodes = (await admin.DescribeClusterAsync(ct: ct)).Nodes.Length;
-        await admin.CreateTopicAsync(new NewTopic(target, partitions, Math.Min(replicas, nodes), first), ct: ct);
+        if (await admin.PreviewReplicasAsync(old, ct) is > 0 and var same) return (old, same);
+        var byDefault = new NewTopic(old.Name, old.Partitions, -1, old.Configs);
+        var defaultReplicas = await admin.PreviewReplicasAsync(byDefault, ct);
+        for (var replicas = old.ReplicationFactor - 1; replicas > defaultReplicas; replicas--)
+        {
+            var fewer = new NewTopic(old.Name, old.Partitions, replicas, old.Configs);
+            if (await admin.PreviewReplicasAsync(fewer, ct) > 0) return (fewer, replicas);
+        }
+
+        return (byDefault, Math.Max(1, defaultReplicas));
+    }
+
+    /// <summary>Estimates from the offsets how much of each partition an earlier attempt has left to copy.</summary>
+    private async Task<long[]> MissingBytesAsync(RestoreRange[] sources, long[] sizes, CancellationToken ct)
+    {
+        TopicPartition[] partitions = [.. Enumerable.Range(0, sources.Length).Select(number => new TopicPartition(target, number))];
+        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.Latest, ct: ct);
+        return Array.ConvertAll(partitions, partition =>
+        {
+            var source = sources[partition.Partition];
+            var missingShare = (double)(source.End - ends[partition].Offset.Value) / Math.Max(1, source.End - source.Start);
+            return (long)(sizes[partition.Partition] * Math.Clamp(missingShare, 0, 1));
+        });
     }
 
     /// <summary>Makes the topic writable. As after a promotion, the old producers and leader epochs mean nothing in it: a producer that has
@@ -144,21 +190,38 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         return admin.AlterConfigsAsync(target, settings, [LinkNames.Source], ct: ct);
     }
 
-    private async Task RestoreOffsetsAsync(IEnumerable<TrashOffsetData> all, CancellationToken ct)
+    /// <summary>Running consumers would read the copy from its start, so they stop the restore before it copies.</summary>
+    private async Task<List<GroupOffsets>> ChooseGroupsAsync(IEnumerable<TrashOffsetData> all, CancellationToken ct)
     {
+        List<GroupOffsets> groups = [];
         foreach (var group in all.GroupBy(each => (each.GroupId, each.IsShare)).OrderBy(each => each.Key.GroupId, StringComparer.Ordinal))
         {
-            var offsets = group.OrderBy(each => each.PartitionIndex).GroupBy(each => new TopicPartition(target, each.PartitionIndex))
-                .ToDictionary(same => same.Key, same => new Offset(same.Max(each => each.Offset)));
             if (group.Key.GroupId is not { } id || !MayRestoreGroup(id))
             {
-                GiveUp("the offsets of a group are not restored, because you lack Read on it");
+                GiveUp("the offsets of a group cannot be restored, because you lack Read on it");
                 continue;
             }
 
+            if (!AcceptsLoss && (await admin.DescribeGroupAsync(id, ct: ct)).Members.Length is > 0 and var members)
+            {
+                GiveUp($"group {id} has {MessageFormat.Count(members, "member")}, which must be stopped before its offsets are restored");
+            }
+
+            var offsets = group.OrderBy(each => each.PartitionIndex).GroupBy(each => new TopicPartition(target, each.PartitionIndex))
+                .ToDictionary(same => same.Key, same => new Offset(same.Max(each => each.Offset)));
+            groups.Add(new(id, group.Key.IsShare, offsets));
+        }
+
+        return groups;
+    }
+
+    private async Task RestoreOffsetsAsync(List<GroupOffsets> groups, CancellationToken ct)
+    {
+        foreach (var (id, isShare, offsets) in groups)
+        {
             try
             {
-                await (group.Key.IsShare
+                await (isShare
                     ? admin.AlterShareGroupOffsetsAsync(id, offsets, ct: ct)
                     : admin.AlterGroupOffsetsAsync(id, offsets, ct: ct));
                 Groups++;
@@ -170,4 +233,6 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
             }
         }
     }
+
+    private sealed record GroupOffsets(string Id, bool IsShare, Dictionary<TopicPartition, Offset> Offsets);
 }

@@ -19,12 +19,16 @@ internal static class TrashCommand
 
     private static async Task ListAsync(CommandContext context)
     {
-        var entries = (await ReadAsync(context)).Select(item => item.Entry).ToArray();
-        var table = new TextTable("TOPIC", "KIND", "SINCE", "UNTIL", "ID", "REASON");
+        var list = await ReadListAsync(context);
+        var entries = Array.ConvertAll(list.Items, item => item.Entry);
+        var usage = await TrashUsage.ReadAsync(context.Admin, list, context.Cancellation);
+        var table = new TextTable("TOPIC", "KIND", "SINCE", "UNTIL", "ID", "SIZE", "RECORDS", "REASON");
         foreach (var entry in entries)
         {
+            var size = usage.BytesOf(entry.EntryId) is { } bytes ? MessageFormat.Size(bytes) : "";
             table.Add(
-                entry.Topic, entry.Kind, TimeOf(entry.AtMs) ?? "", TimeOf(entry.ExpiresAtMs) ?? "no limit", entry.EntryId, entry.Reason);
+                entry.Topic, entry.Kind, TimeOf(entry.AtMs) ?? "", TimeOf(entry.ExpiresAtMs) ?? "no limit", entry.EntryId, size,
+                $"{usage.RecordsOf(entry.EntryId)}", entry.Reason);
         }
 
         context.List(table, entries, entry => new()
@@ -35,6 +39,8 @@ internal static class TrashCommand
             ["until"] = TimeOf(entry.ExpiresAtMs),
             ["id"] = entry.EntryId,
             ["reason"] = entry.Reason.Length > 0 ? entry.Reason : null,
+            ["bytes"] = usage.BytesOf(entry.EntryId),
+            ["records"] = usage.RecordsOf(entry.EntryId),
         });
     }
 
@@ -131,12 +137,14 @@ internal static class TrashCommand
     private static async Task<TrashItem[]> ReadNamedAsync(CommandContext context, string name) =>
         Array.FindAll(await ReadAsync(context), item => item.Entry.EntryId == name || (name.Length > 0 && item.Entry.Topic == name));
 
-    private static async Task<TrashItem[]> ReadAsync(CommandContext context)
+    private static async Task<TrashItem[]> ReadAsync(CommandContext context) => (await ReadListAsync(context)).Items;
+
+    private static async Task<TrashList> ReadListAsync(CommandContext context)
     {
-        var (items, absent, obstacle) = await context.Admin.ListTrashAsync("", context.Cancellation);
-        if (obstacle is not null) await context.Io.Error.WriteLineAsync($"warning: {obstacle}");
-        if (absent.Length > 0) await context.Io.Error.WriteLineAsync($"warning: no response from {MessageFormat.Nodes(absent)}");
-        return items;
+        var list = await context.Admin.ListTrashAsync("", context.Cancellation);
+        if (list.Obstacle is not null) await context.Io.Error.WriteLineAsync($"warning: {list.Obstacle}");
+        if (list.Absent.Length > 0) await context.Io.Error.WriteLineAsync($"warning: no response from {MessageFormat.Nodes(list.Absent)}");
+        return list;
     }
 
     private static string? TimeOf(long ms) =>

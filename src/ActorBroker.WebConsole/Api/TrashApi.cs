@@ -14,7 +14,9 @@ internal sealed record TrashEntryView(
     string Kind,
     DateTimeOffset? Since,
     [property: Description("Absent if it stays until it is purged.")] DateTimeOffset? Until,
-    string? Reason);
+    string? Reason,
+    [property: Description("The disk space of all replicas. Absent if it is unknown.")] long? Bytes,
+    [property: Description("The number of offsets. Absent if it is unknown.")] long? Records);
 
 internal sealed record TrashRestoreRequest([property: Description("The name of the new topic.")] string Topic, bool AcceptLoss = false);
 
@@ -30,9 +32,12 @@ internal static class TrashApi
     public static async Task<Page<TrashEntryView>> ListAsync(ApiCall call)
     {
         var isWanted = call.Filter();
-        return call.PageOf((await ReadAsync(call)).Select(item => item.Entry).Where(entry => isWanted(entry.Topic)), entry =>
+        var list = await call.Admin.ListTrashAsync("", call.Ct);
+        var usage = await TrashUsage.ReadAsync(call.Admin, list, call.Ct);
+        return call.PageOf(VisibleIn(list, call).Select(item => item.Entry).Where(entry => isWanted(entry.Topic)), entry =>
             new TrashEntryView(
-                entry.EntryId, OrNull(entry.Topic), entry.Kind, TimeOf(entry.AtMs), TimeOf(entry.ExpiresAtMs), OrNull(entry.Reason)));
+                entry.EntryId, OrNull(entry.Topic), entry.Kind, TimeOf(entry.AtMs), TimeOf(entry.ExpiresAtMs), OrNull(entry.Reason),
+                usage.BytesOf(entry.EntryId), usage.RecordsOf(entry.EntryId)));
 
         static string? OrNull(string text) => text.Length > 0 ? text : null;
 
@@ -84,12 +89,12 @@ internal static class TrashApi
             new(isComplete, restore.OffsetsCopied, restore.OffsetsTotal, [.. restore.Losses]);
     }
 
-    private static async Task<IEnumerable<TrashItem>> ReadAsync(ApiCall call) => (await call.Admin.ListTrashAsync("", call.Ct)).Items
+    private static IEnumerable<TrashItem> VisibleIn(TrashList list, ApiCall call) => list.Items
         .Where(item => call.Caller.HasPermission(PermissionFor(item, AccessOperation.Describe, AccessOperation.Describe)));
 
     private static async Task<TrashItem> FindAsync(ApiCall call, AccessOperation operation)
     {
-        var item = (await ReadAsync(call)).FirstOrDefault(each => each.Entry.EntryId == call["entry"])
+        var item = VisibleIn(await call.Admin.ListTrashAsync("", call.Ct), call).FirstOrDefault(each => each.Entry.EntryId == call["entry"])
             ?? throw Refusal.NotFound("The trash has no such entry.");
         call.Details = item.Entry.Topic;
         call.Demand(PermissionFor(item, operation, AccessOperation.Alter));

@@ -1,7 +1,7 @@
 // The trash: deleted topics, and data that nodes have set aside.
 import { get, path, send } from './api.js';
 import { h } from './dom.js';
-import { moment, number } from './format.js';
+import { moment, number, size } from './format.js';
 import { actionDialog, field, input } from './forms.js';
 import { badge, button, card, empty, filterField, heading, live, muted, pager, table } from './widgets.js';
 
@@ -16,6 +16,8 @@ export const trashPage = view => [
     : table('Trash', [
       { title: 'Topic', style: 'half', cell: ({ topic, reason }) => [topic, reason && h('p', muted(reason))] },
       { title: 'Kind', cell: ({ kind }) => badge(kind, tones[kind]) },
+      { title: 'Size', style: 'number', cell: ({ bytes }) => size(bytes) },
+      { title: 'Records', style: 'number', cell: ({ records }) => number(records) },
       { title: 'Since', cell: ({ since }) => since && moment(since) },
       { title: 'Kept until', cell: ({ until }) => until ? moment(until) : 'it is purged' },
       { style: 'number', cell: entry => entry.topic && !isOnlyAlarm(entry) && button('Restore', () => restore(view, entry), 'small', `Restore ${entry.topic}`) },

@@ -73,6 +73,79 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_restore_refuses_before_it_creates_the_topic_while_a_group_has_members()
+    {
+        using var admin = new BrokerAdmin(_node.Bootstrap);
+        await CreateAsync("");
+        await SucceedAsync("topics create other");
+        await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(2) });
+        await SucceedAsync("topics delete orders");
+        using var member = await Why.ConsumerProtocolMember.ConnectAsync(_node, "billing", "consumer", topic: "other");
+        await member.HeartbeatAsync(epoch: 0);
+
+        var refusal = (await RunAsync("trash restore orders")).FailedWith(1).Error;
+
+        Assert.Null(await admin.FindTopicAsync("orders"));
+        Assert.Contains("group billing has 1 member", refusal, StringComparison.Ordinal);
+        await member.HeartbeatAsync(epoch: -1);
+        await SucceedAsync("trash restore orders");
+        Assert.Equal(2, await _node.CommittedAsync("billing", "orders"));
+    }
+
+    [Fact]
+    public async Task Uploaded_segments_bypass_the_trash_and_are_still_restored()
+    {
+        await CreateAsync(Tiered);
+        await SucceedAsync("topics alter orders --config retention.ms=86400000");
+
+        await WriteAsync("d");
+
+        await Eventually.TrueAsync(() => !File.Exists(Path.Combine(Data, "partitions", "orders-0", $"{3:D20}.log")));
+        Assert.DoesNotContain(FilesIn("trash"), file => file.EndsWith(".log", StringComparison.Ordinal));
+        await SucceedAsync("trash restore orders --as copy");
+        Assert.Equal(All + "3=d ", await ReadAsync("copy"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("--renumber")]
+    public async Task Restoring_a_backup_leaves_no_entry(string option)
+    {
+        await CreateAsync("");
+        (await RunAsync("backup", _folder["backup"])).Ok();
+
+        (await RunAsync($"restore {option} --prefix old-", _folder["backup"])).Ok();
+
+        Assert.Equal(All, await ReadAsync("old-orders"));
+        Assert.Empty((await RunAsync("trash list --json")).Ok().Json);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task A_benchmark_leaves_no_entry()
+    {
+        await SucceedAsync("bench produce --records 10");
+
+        Assert.Empty((await RunAsync("trash list --json")).Ok().Json);
+    }
+
+    [Theory]
+    [InlineData("", "topics delete orders")]
+    [InlineData(Tiered, "topics delete orders")]
+    [InlineData("", "topics alter orders --config retention.ms=1")]
+    public async Task The_list_shows_the_size_and_the_records_of_an_entry(string settings, string mistake)
+    {
+        await CreateAsync(settings);
+        await SucceedAsync(mistake);
+        await Eventually.TrueAsync(() => FilesIn("trash").Any(file => file.EndsWith(".log", StringComparison.Ordinal)));
+
+        var entry = (await RunAsync("trash list --json")).Json.Single();
+
+        var bytes = FilesIn("trash").Where(file => file.EndsWith(".log", StringComparison.Ordinal)).Sum(file => new FileInfo(file).Length);
+        Assert.Equal((3, bytes), (entry.GetProperty("records").GetInt64(), entry.GetProperty("bytes").GetInt64()));
+    }
+
+    [Fact]
     public async Task A_purge_erases_the_files_and_the_objects()
     {
         await CreateAsync(Tiered);

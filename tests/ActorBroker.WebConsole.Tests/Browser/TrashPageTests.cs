@@ -15,6 +15,7 @@ public sealed class TrashPageTests(ConsoleFixture fixture)
         await cluster.Admin.DeleteTopicAsync("mistyped");
         await using var tab = await browser.OpenAsync(cluster, "trash?filter=mistyped");
         await tab.SeeRowsAsync("Trash", "mistyped");
+        await tab.SeeAsync(" B");
         await tab.InspectAsync("trash");
 
         await tab.PressAsync("Restore mistyped");
