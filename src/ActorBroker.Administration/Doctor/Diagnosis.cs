@@ -37,9 +37,10 @@ internal static class Diagnosis
             CheckAsync("share groups", new ShareChecks(admin, sample, ct).FindAsync),
             CheckAsync("connectors", () => ConnectorChecks.FindAsync(client, sample, admin.Options.Clock, ct)),
             CheckAsync("dead letters", deadLetters ?? groups.OfDeadLettersAsync));
+        var trash = await DiskChecks.MeasureTrashAsync(admin, sample, ct);
         return
         [
-            .. NoticeChecks.Of(sample), .. NodeChecks.Of(sample, admin.Options.Security), .. TopicChecks.Of(sample, configs),
+            .. NoticeChecks.Of(sample), .. NodeChecks.Of(sample, admin.Options.Security, trash), .. TopicChecks.Of(sample, configs),
             .. found.SelectMany(each => each),
         ];
 

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using static ActorBroker.Administration.Doctor.Severity;
+using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Administration.Doctor;
 
@@ -10,7 +11,8 @@ internal static class NodeChecks
 {
     private static readonly TimeSpan UploadLagMax = TimeSpan.FromMinutes(5);
 
-    public static IEnumerable<Finding> Of(ClusterSample sample, ClientSecurity security)
+    /// <param name="trash">The entries of the nodes whose disks are filling, with their sizes.</param>
+    public static IEnumerable<Finding> Of(ClusterSample sample, ClientSecurity security, ILookup<NodeId, TrashEntryData>? trash = null)
     {
         var cluster = sample.State.Cluster;
         if (cluster.Controller == NodeId.None)
@@ -46,10 +48,10 @@ internal static class NodeChecks
                 ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
         }
 
-        foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(sample, node))) yield return finding;
+        foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(sample, node, trash?[node.Id] ?? []))) yield return finding;
     }
 
-    private static IEnumerable<Finding> OfNode(ClusterSample sample, NodeDescription node)
+    private static IEnumerable<Finding> OfNode(ClusterSample sample, NodeDescription node, IEnumerable<TrashEntryData> trash)
     {
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
@@ -69,9 +71,9 @@ internal static class NodeChecks
         }
 
         if (!sample.Metrics.TryGetValue(node.Id, out var metrics)) yield break;
-        if (metrics.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10))
+        if (DiskChecks.Of(sample, node.Id, name, trash) is { } disk)
         {
-            yield return OfDisk(sample, id, name, disk, metrics);
+            yield return disk;
         }
 
         if (OfUploads(id, name, metrics) is { } uploads)
@@ -149,26 +151,5 @@ internal static class NodeChecks
             : lag <= UploadLagMax ? null
             : new(Warning, "upload-lag", id, $"{name} lags behind with its uploads: {backlog}",
                 "the object store is slower than the producers; compare its bandwidth with their traffic", "top");
-    }
-
-    private static Finding OfDisk(ClusterSample sample, string id, string name, DiskFigures disk, NodeFigures metrics)
-    {
-        var text =
-            $"{name} has {MessageFormat.Size(disk.FreeBytes)} of {MessageFormat.Size(disk.Bytes)} "
-                + $"free{(disk.IsFull ? ", and refuses producers" : "")}";
-        var (severity, check) = disk.IsFull ? (Problem, "disk-full") : (Warning, "disk-nearly-full");
-        var own = sample.State.Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name).ToHashSet();
-        var largest = metrics.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
-        var bytes = largest?.Replicas.Sum(replica => replica.Bytes) ?? 0;
-
-        // Suggest deleting records only if that frees significant space.
-        return bytes < disk.Bytes / 20
-            ? new(severity, check, id, text, "no topic takes much of it: make room, or drain the node", "cluster", "drain", id, "--wait")
-            : new(
-                severity, check, id, text,
-                $"make room; or delete the older half of {largest!.Name}, which takes {MessageFormat.Size(bytes)} there. Only whole "
-                    + "segments are "
-                    + "deleted, so a partition below segment.bytes frees nothing until retention.ms expires all its records",
-                "topics", "alter", largest.Name, "--config", $"retention.bytes={largest.Replicas.Max(replica => replica.Bytes) / 2}");
     }
 }

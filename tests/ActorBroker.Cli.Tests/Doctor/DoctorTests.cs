@@ -188,7 +188,7 @@ public sealed class DoctorTests
         Assert.Equal(
             "node-draining: cluster drain 2 --undo; node-drained: cluster drain 3 --undo",
             Check(healthy with { State = healthy.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));
-        Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200", Check(healthy.With(Metrics(free: 99))));
+        Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200 --purge", Check(healthy.With(Metrics(free: 99))));
         Assert.Equal("disk-full: cluster drain 1 --wait", Check(healthy.With(Metrics(free: 1, bytes: 10))));
         Assert.Equal("storage-error: cluster drain 1 --wait", Check(healthy.With(Metrics(free: 500, isFenced: true))));
         Assert.Equal("object-store: doctor", Check(healthy.With(Metrics(free: 500) with { ObjectStoreProblem = "403" })));

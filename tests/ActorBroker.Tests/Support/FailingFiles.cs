@@ -46,6 +46,9 @@ internal sealed class FailingFiles(bool isDurable = true) : ILogFiles
     /// <summary>The reported disk space; null: the real values.</summary>
     public (long Total, long Usable)? DiskSpace { get; set; }
 
+    /// <summary>The reported size of a disk that holds only the data directory. Writes beyond it succeed.</summary>
+    public long? DiskBytes { get; set; }
+
     /// <summary>Called with a path before it is renamed; may throw any exception.</summary>
     public Action<string>? Renaming { get; set; }
 
@@ -112,7 +115,7 @@ internal sealed class FailingFiles(bool isDurable = true) : ILogFiles
     {
         Fail(_broken, folder);
         Measures++;
-        return DiskSpace ?? _disk.MeasureDisk(folder);
+        return DiskBytes is { } total ? (total, Math.Max(0, total - BytesIn(folder))) : DiskSpace ?? _disk.MeasureDisk(folder);
     }
 
     public byte[]? ReadAll(string path) => _disk.ReadAll(path);
@@ -122,6 +125,18 @@ internal sealed class FailingFiles(bool isDurable = true) : ILogFiles
         Fail(_broken, path);
         WaitingForDisk?.Invoke(path);
         _disk.Replace(path, bytes);
+    }
+
+    private static long BytesIn(string folder)
+    {
+        try
+        {
+            return new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+        }
+        catch (IOException) when (Directory.Exists(folder))
+        {
+            return BytesIn(folder);    // a file was moved meanwhile
+        }
     }
 
     private static void Fail(string? part, string path, string why = "no space left")

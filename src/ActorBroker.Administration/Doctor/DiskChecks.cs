@@ -1,0 +1,70 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using static ActorBroker.Administration.Doctor.Severity;
+using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
+
+namespace ActorBroker.Administration.Doctor;
+
+/// <summary>The check of a node's free disk space.</summary>
+internal static class DiskChecks
+{
+    /// <summary>Measures the trash of the nodes whose disks are filling.</summary>
+    public static async Task<ILookup<NodeId, TrashEntryData>> MeasureTrashAsync(
+        BrokerAdmin admin, ClusterSample sample, CancellationToken ct)
+    {
+        var filling = sample.Metrics.Where(node => IsFilling(node.Value.Disk)).Select(node => node.Key);
+        var responses = await Task.WhenAll(filling.Select(async node =>
+            (Node: node, Trash: await admin.MeasureTrashAsync(node, "", ClusterSample.TimeoutOf(admin), ct).OrNullAsync())));
+        return responses.SelectMany(each => each.Trash?.Entries ?? [], (each, entry) => (each.Node, Entry: entry))
+            .ToLookup(each => each.Node, each => each.Entry);
+    }
+
+    /// <returns>Null if the node has enough space.</returns>
+    public static Finding? Of(ClusterSample sample, NodeId node, string name, IEnumerable<TrashEntryData> trash)
+    {
+        var metrics = sample.Metrics[node];
+        if (metrics.Disk is not { } disk || !IsFilling(disk)) return null;
+        var trashBytes = trash.Sum(BytesOf);
+        var text = $"{name} has {MessageFormat.Size(disk.FreeBytes)} of {MessageFormat.Size(disk.Bytes)} free"
+            + (disk.IsFull ? ", and refuses producers" : "")
+            + (trashBytes > 0 ? $"; its trash takes {MessageFormat.Size(trashBytes)}" : "");
+        var (severity, check) = disk.IsFull ? (Problem, "disk-full") : (Warning, "disk-nearly-full");
+        var (remedy, command) = PurgeTrash(disk, metrics, trash) ?? DeleteRecords(sample, disk, metrics)
+            ?? ("no topic takes much of it: make room, or drain the node", ["cluster", "drain", $"{node}", "--wait"]);
+        return new(severity, check, $"{node}", text, remedy, command);
+    }
+
+    private static bool IsFilling(DiskFigures? disk) => disk is not null && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10);
+
+    private static long BytesOf(TrashEntryData entry) => entry.Sizes.Sum(size => size.Bytes);
+
+    /// <summary>What was deleted on purpose goes before live records. Data with an alarm may be the last copy, and is left out.</summary>
+    private static (string Remedy, string[] Command)? PurgeTrash(DiskFigures disk, NodeFigures metrics, IEnumerable<TrashEntryData> trash)
+    {
+        var restoredAs = metrics.Notices.Where(notice => notice.Kind == TrashNames.RestoreUnfinished)
+            .ToLookup(notice => notice.Text, notice => notice.Subject);
+        var entry = trash.Where(each => each.Kind is TrashNames.Deleted or TrashNames.Retention or TrashNames.Tail)
+            .Where(each => BytesOf(each) >= disk.Bytes / 100)
+            .OrderBy(each => restoredAs.Contains(each.EntryId)).ThenByDescending(BytesOf).FirstOrDefault();
+        if (entry is null) return null;
+        var what = $"the {entry.Kind} entry of {entry.Topic}, which takes {MessageFormat.Size(BytesOf(entry))} there";
+        return restoredAs[entry.EntryId].FirstOrDefault() is { } copy
+            ? ($"make room; or give up the unfinished restore of {what}. The node may then destroy that entry to free space",
+                ["topics", "delete", copy])
+            : ($"make room; or purge {what}, and can then no longer be restored", ["trash", "purge", entry.EntryId]);
+    }
+
+    /// <summary>Suggests deleting records only if that frees significant space.</summary>
+    private static (string Remedy, string[] Command)? DeleteRecords(ClusterSample sample, DiskFigures disk, NodeFigures metrics)
+    {
+        var own = sample.State.Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name).ToHashSet();
+        var largest = metrics.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
+        var bytes = largest?.Replicas.Sum(replica => replica.Bytes) ?? 0;
+        if (largest is null || bytes < disk.Bytes / 20) return null;
+        var half = largest.Replicas.Max(replica => replica.Bytes) / 2;
+        return (
+            $"make room; or delete the older half of {largest.Name} for good, which takes {MessageFormat.Size(bytes)} there. Only whole "
+                + "segments are deleted, so a partition below segment.bytes frees nothing until retention.ms expires all its records",
+            ["topics", "alter", largest.Name, "--config", $"retention.bytes={half}", "--purge"]);
+    }
+}
