@@ -73,7 +73,8 @@ public static class BrokerStreams
         ProducerFlow<TKey, TValue, T>(
         this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
         Flow.FromGraph(new ProduceStage<TKey, TValue, T>(
-            () => new Producer<TKey, TValue>(ProducerStart.Start(client, options ?? new(), isForStream: true))));
+            () => new Producer<TKey, TValue>(ProducerStart.Start(client, options ?? new(), isForStream: true)),
+            client.System.NamedLog("stream producer")));
 
     /// <summary>Produces records.</summary>
     /// <returns>Materializes to a task that is complete when all are acknowledged.</returns>

@@ -7,11 +7,12 @@ using Akka.Streams.Supervision;
 namespace ActorBroker.Streams;
 
 /// <summary>Produces records with a dedicated producer, which is closed when the stream ends.</summary>
-internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>> open)
+internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>> open, ILoggingAdapter log)
     : GraphStage<FlowShape<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With)>>
 {
     private readonly Inlet<(ProducerRecord<TKey, TValue> Record, T With)> _in = new("records");
     private readonly Outlet<(RecordMetadata Written, T With)> _out = new("written");
+    private readonly ILoggingAdapter _log = log;
 
     public override FlowShape<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With)> Shape => new(_in, _out);
 
@@ -147,14 +148,14 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
         /// <returns>False if the stage has failed instead.</returns>
         private bool TrySkip(Exception failure, T with)
         {
-            // A closed producer would drop every further record too.
-            if (failure is ClientClosedException || _decider(failure) == Directive.Stop)
+            // Neither is the record's own fault: a closed producer would drop every further one too.
+            if (failure is ClientClosedException or ProduceException { MayBeCollateral: true } || _decider(failure) == Directive.Stop)
             {
                 FailStage(failure);
                 return false;
             }
 
-            Log.Warning("The stream's supervision skips a record that was not written: {0}", failure.Message);
+            _stage._log.Warning("The stream's supervision skips a record that was not written: {0}", failure.Message);
             SkipOffsets(with);
             return true;
         }

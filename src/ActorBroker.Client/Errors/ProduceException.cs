@@ -12,4 +12,7 @@ public class ProduceException(
     public TopicPartition Partition { get; } = partition;
 
     public string Topic => Partition.Topic;
+
+    /// <summary>Whether a record may have failed only because another one has.</summary>
+    internal bool MayBeCollateral { get; init; }
 }

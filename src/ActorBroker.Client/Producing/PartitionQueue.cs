@@ -151,6 +151,31 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         BumpEpochWhenDrained(failed);
     }
 
+    /// <summary>Queues a batch again that was refused for its size or for one of its records, for <see cref="SplitRefused"/>.</summary>
+    public void OnRefusedAsWhole(QueuedBatch batch, SessionError error, string message, List<QueuedBatch> failed)
+    {
+        (batch.LastError, batch.LastMessage, batch.MustSplit) = (error, message, true);
+        Requeue(batch);
+        BumpEpochWhenDrained(failed);
+    }
+
+    /// <summary>Replaces those batches with their parts, and frees all sequence numbers. If a batch may have been written, they stay
+    /// whole, and fail at their next refusal.</summary>
+    public void SplitRefused(Func<QueuedBatch, IEnumerable<QueuedBatch>> split)
+    {
+        Check.That(InFlight == 0);
+        foreach (var batch in Withdraw())
+        {
+            foreach (var part in batch.MustSplit ? split(batch) : [batch])
+            {
+                (part.State, part.ProducerId, part.ProducerEpoch, part.BaseSequence) = (BatchState.Waiting, -1, -1, QueuedBatch.NoSequence);
+                Add(part);
+            }
+        }
+
+        _batches.ForEach(batch => batch.MustSplit = false);
+    }
+
     /// <summary>Takes all batches out, and frees their sequence numbers. Takes none if one is in flight or may have been written.</summary>
     /// <param name="isLogDeleted">Whether what may have been written is gone.</param>
     public QueuedBatch[] Withdraw(bool isLogDeleted = false)

@@ -23,6 +23,9 @@ internal sealed class PartitionSendState(PartitionBuffer buffer, PartitionQueue 
     /// <summary>The broker's message about a misplaced key, while the partition's batches wait to be routed again.</summary>
     public string? Misplaced { get; set; }
 
+    /// <summary>Whether a refused batch is to be split, once none is in flight.</summary>
+    public bool AwaitsSplit { get; set; }
+
     public TimeSpan Pause { get; set; }
 
     /// <summary>When its last batch was sent.</summary>

@@ -104,8 +104,11 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
         return new ProduceException(
             Partition, error, isLate || SessionErrors.IsRetriable(error),
             $"{MessageFormat.Count(RecordCount, "record")} for {Partition} {(RecordCount == 1 ? "was" : "were")} {why}; {last}.{maybe}")
-        { Reason = LastMessage };
+        { Reason = LastMessage, MayBeCollateral = IsRefusedAsWhole(LastError) || (MayBeWritten && !isLate) };
     }
+
+    /// <summary>Whether this error may be the fault of only some of its records, or of their number.</summary>
+    public bool IsRefusedAsWhole(SessionError error) => RecordCount > 1 && error is SessionError.BatchTooLarge or SessionError.InvalidBatch;
 
     /// <summary>Returns the buffer to the pool, unless an earlier attempt may still be sending from it.</summary>
     public void Release(BatchPool pool)

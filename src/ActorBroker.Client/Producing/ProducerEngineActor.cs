@@ -120,7 +120,13 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             Self.Tell(new Reroute(sendState));    // not now, because it adds to the partitions that a caller may be enumerating
         }
 
-        while (sendState is { IsBlocked: false, Misplaced: null })
+        if (sendState is { AwaitsSplit: true, Queue.InFlight: 0 })
+        {
+            sendState.AwaitsSplit = false;
+            sendState.Queue.SplitRefused(batch => Rerouting.Halve((ProducerBatch)batch));
+        }
+
+        while (sendState is { IsBlocked: false, Misplaced: null, AwaitsSplit: false })
         {
             Gather(sendState);
             if (sendState.Queue.Count == sendState.Queue.InFlight || LinkFor(sendState) is not { } link)
@@ -365,6 +371,11 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         {
             sendState.Queue.OnMisplaced(sent.Batch, sendState.Misplaced = refused.Message, _failed);
             RefreshLeader(sendState);
+        }
+        else if (_settings.SplitsRefusedBatches && Rerouting.HalvingMayHelp(sendState.Queue, sent.Batch, refused.Error))
+        {
+            sendState.AwaitsSplit = true;
+            sendState.Queue.OnRefusedAsWhole(sent.Batch, refused.Error, refused.Message, _failed);
         }
         else if (sendState.Queue.OnRefused(sent.Batch, refused.Error, refused.Message, _failed) && sent.Batch.State == BatchState.Waiting)
         {

@@ -35,6 +35,9 @@ internal sealed record ProducerSettings(
     /// <summary>Whether records outlast <see cref="DeliveryTimeout"/> while their partition exists.</summary>
     public bool WaitsThroughOutages { get; init; }
 
+    /// <summary>Whether a batch that is too large, or has an invalid record, is halved until only the records at fault fail.</summary>
+    public bool SplitsRefusedBatches { get; init; }
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static ProducerSettings Read(ActorSystem system) => Read(system.Settings.Config);
 
@@ -42,6 +45,7 @@ internal sealed record ProducerSettings(
     public ProducerSettings ForStream<TKey, TValue>(ProducerOptions<TKey, TValue> options) => this with
     {
         WaitsThroughOutages = options.DeliveryTimeout is null && DeliveryTimeout == Defaults.Value.DeliveryTimeout,
+        SplitsRefusedBatches = true,
         MaxBlock = options.MaxBlock is null && MaxBlock == Defaults.Value.MaxBlock ? DurationMax : MaxBlock,
     };
 

@@ -31,6 +31,9 @@ internal abstract class QueuedBatch
 
     public string LastMessage { get; internal set; } = "";
 
+    /// <summary>Whether it was refused for its content, and waits to be sent in halves.</summary>
+    internal bool MustSplit { get; set; }
+
     internal long Ordinal { get; set; }
 
     internal bool IsNumbered => BaseSequence != NoSequence;
