@@ -34,7 +34,7 @@ internal sealed class ConsumerLease
     public ConsumerLease(BrokerClient client, ConsumerSettings settings, SourceKind kind, LeasedConsumer consumer)
     {
         (_clock, _settings, Kind, _consumer) = (client.Cluster.Clock, settings, kind, consumer);
-        Log = Logging.GetLogger(client.System, settings.HasGroup ? $"stream of group {settings.GroupId}" : "stream");
+        Log = client.System.NamedLog(settings.HasGroup ? $"stream of group {settings.GroupId}" : "stream");
         Sinks = new SourceSinks(RunningSinks.Of(client), kind.IsPartitioned);
         Committer = new StreamCommitter(client, settings.GroupId, kind.IsStrict, consumer.Commit, OnRefused, Log);
     }
@@ -48,6 +48,9 @@ internal sealed class ConsumerLease
     public StreamCommitter Committer { get; }
 
     public bool IsClosed => _isClosed;
+
+    /// <summary>Why the consumer cannot commit or read, or null.</summary>
+    public string? Problem => Committer.Problem ?? _consumer.Shared.MissingTopics.Problem;
 
     /// <inheritdoc cref="StreamCommitter.FlushAsync"/>
     /// <remarks>The offsets of a failed source are dropped, because the stages behind a restart outlive it.</remarks>
@@ -151,7 +154,7 @@ internal sealed class ConsumerLease
                 + "of its source's end. Those records will be delivered again.");
         }
 
-        if (Committer.Any(each => each.HasUncommitted && each.Of.IsReleased) || (_hasLostOffsets && !_consumer.IsMember()))
+        if (Committer.Any(each => each.HasUncommitted && each.Of.IsReleased) || (_hasLostOffsets && _consumer.Shared.Member == GroupIdentity.None))
         {
             return new GroupException(SessionError.UnknownMember, $"Group {_settings.GroupId} took partitions from this member before "
                 + "its last commit. The uncommitted records will be delivered again.");
@@ -202,7 +205,7 @@ internal sealed class ConsumerLease
 }
 
 /// <summary>A consumer without its key and value types.</summary>
-internal sealed record LeasedConsumer(Func<ImmutableArray<GroupOffset>, Task> Commit, Func<Task> Close, Func<bool> IsMember);
+internal sealed record LeasedConsumer(Func<ImmutableArray<GroupOffset>, Task> Commit, Func<Task> Close, ConsumerSharedState Shared);
 
 /// <param name="Commits">Whether the stream commits, and not the consumer.</param>
 /// <param name="IsStrict">Whether each record must be committed or skipped by itself.</param>

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Telemetry;
+using ActorBroker.Log;
 using Akka.Event;
 using Akka.Streams.Supervision;
 
@@ -13,6 +14,8 @@ internal sealed record SourceSetup<TKey, TValue>(
 
 /// <param name="Of">The assignment under which the record was read.</param>
 internal readonly record struct ReadRecord<TKey, TValue>(ConsumeResult<TKey, TValue> Record, AssignedPartition Of);
+
+internal readonly record struct SkippedRecord(AssignedPartition Of, Offset Offset);
 
 /// <summary>Reads a consumer's records one at a time without blocking the stage.</summary>
 /// <remarks>Owner: the stage.</remarks>
@@ -44,7 +47,7 @@ internal sealed class ConsumerReader<TKey, TValue>
         };
         var consumer = Consumer = new Consumer<TKey, TValue>(client, settings, options);
         Lease = new ConsumerLease(client, settings, kind, new LeasedConsumer(
-            consumer.CommitAssignedAsync, () => consumer.CloseAsync(), () => consumer.Shared.Member != GroupIdentity.None));
+            consumer.CommitAssignedAsync, () => consumer.CloseAsync(), consumer.Shared));
         try
         {
             begin(consumer);
@@ -103,18 +106,17 @@ internal sealed class ConsumerReader<TKey, TValue>
         return null;
     }
 
-    /// <summary>Passes a record that cannot be deserialized, if the stream's supervision says so. The commit of a later record then
-    /// passes it too.</summary>
-    /// <returns>False if the stream must fail.</returns>
-    public bool TrySkip(Exception failure)
+    /// <summary>Passes a record that cannot be deserialized, if the stream's supervision says so.</summary>
+    /// <returns>Null if the stream must fail.</returns>
+    public SkippedRecord? TrySkip(Exception failure)
     {
-        if (failure is not RecordFormatException || _decider(failure) == Directive.Stop || _records.SkipUnreadable() is null)
+        if (failure is not RecordFormatException || _decider(failure) == Directive.Stop || _records.SkipUnreadable() is not { } offset)
         {
-            return false;
+            return null;
         }
 
         Lease.Log.Warning("The stream's supervision skips a record: {0}", failure.Message);
-        return true;
+        return new SkippedRecord(_records.CurrentOf!, offset);
     }
 
     /// <summary>Stops reading. The consumer closes once the stream has committed what it has processed.</summary>

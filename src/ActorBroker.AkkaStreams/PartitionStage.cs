@@ -83,6 +83,18 @@ internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> set
             return Failure is null;
         }
 
+        protected override void OnSkipped(SkippedRecord skipped)
+        {
+            if (_branches.GetValueOrDefault(skipped.Of.Partition) is { } branch && branch.Of == skipped.Of)
+            {
+                branch.Skip(skipped);
+            }
+            else if (!skipped.Of.IsRevoked)    // a revocation drops the buffered records before it
+            {
+                CommitPast(skipped);
+            }
+        }
+
         protected override void OnRevoked()
         {
             foreach (var branch in _branches.Values.Where(branch => branch.Of.IsRevoked).ToArray())
@@ -110,6 +122,8 @@ internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> set
             }
         }
 
+        private void CommitPast(SkippedRecord skipped) => base.OnSkipped(skipped);
+
         /// <summary>The source of one assignment.</summary>
         private sealed class Branch
         {
@@ -121,6 +135,9 @@ internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> set
             /// <summary>The failure of the partition's previous source, and the pause after it.</summary>
             private readonly (Exception? Failure, TimeSpan Pause) _before;
             private volatile Exception? _failure;
+
+            /// <summary>An unreadable record that follows the buffered ones.</summary>
+            private SkippedRecord? _skipped;
             private TimeSpan _pause;
             private bool _isPaused;
             private bool _isFinished;
@@ -154,6 +171,7 @@ internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> set
                     return;
                 }
 
+                _skipped = null;    // this record's commit passes it
                 _buffered.Enqueue(record);
                 if (_buffered.Count >= BufferedRecordsMax)
                 {
@@ -164,6 +182,12 @@ internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> set
                 {
                     PushNext();
                 }
+            }
+
+            public void Skip(SkippedRecord skipped)
+            {
+                _skipped = skipped;
+                CommitPastSkipped();
             }
 
             /// <summary>Drops the buffered records, which are redelivered to the partition's next owner.</summary>
@@ -225,6 +249,16 @@ internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> set
                 if (_logic.ToCommittable(record) is { } element)
                 {
                     _to.Push(element);
+                    CommitPastSkipped();
+                }
+            }
+
+            private void CommitPastSkipped()
+            {
+                if (_skipped is { } skipped && _buffered.Count == 0 && !_isFinished)
+                {
+                    _skipped = null;
+                    _logic.CommitPast(skipped);
                 }
             }
 

@@ -27,7 +27,7 @@ public sealed class SourceControl
     internal bool IsStopRequested => _isStopRequested;
 
     /// <summary>Why the running stream makes no progress, or null.</summary>
-    internal string? Problem => _lease?.Committer.Problem ?? _stall;
+    internal string? Problem => _lease?.Problem ?? _stall;
 
     internal bool HasCommitted => _lease?.Committer.HasCommitted == true;
 

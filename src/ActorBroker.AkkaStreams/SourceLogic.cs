@@ -1,4 +1,6 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Log;
 using Akka.Event;
 using Akka.Streams;
 using Akka.Streams.Stage;
@@ -70,6 +72,15 @@ internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, 
     /// <returns>Whether to read another record.</returns>
     protected abstract bool OnRecord(ReadRecord<TKey, TValue> read);
 
+    /// <summary>Lets a strict source commit past the record, which may be its partition's last. All earlier ones must be emitted.</summary>
+    protected virtual void OnSkipped(SkippedRecord skipped)
+    {
+        if (_setup.Kind.IsStrict)
+        {
+            Track(skipped.Of, skipped.Offset)?.Skip();
+        }
+    }
+
     protected virtual void OnRevoked()
     {
     }
@@ -92,11 +103,14 @@ internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, 
     }
 
     /// <returns>Null if the source has failed instead.</returns>
-    protected Committable<TKey, TValue>? ToCommittable(ReadRecord<TKey, TValue> read)
+    protected Committable<TKey, TValue>? ToCommittable(ReadRecord<TKey, TValue> read) =>
+        Track(read.Of, read.Record.Offset) is { } offset ? new(read.Record, offset) : null;
+
+    private CommittableOffset? Track(AssignedPartition of, Offset offset)
     {
         try
         {
-            return new(read.Record, Reader.Lease.Committer.Track(Reader.Lease, read.Of, read.Record.Offset));
+            return Reader.Lease.Committer.Track(Reader.Lease, of, offset);
         }
         catch (InvalidOperationException tooMany)
         {
@@ -138,9 +152,10 @@ internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, 
         }
 
         var failure = next.Exception?.InnerException;
-        if (failure is not null && Reader.TrySkip(failure))
+        if (failure is not null && Reader.TrySkip(failure) is { } skipped)
         {
-            return true;
+            OnSkipped(skipped);
+            return Failure is null;
         }
 
         End(failure);

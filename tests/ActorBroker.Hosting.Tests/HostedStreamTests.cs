@@ -3,7 +3,9 @@ using ActorBroker.Hosting.Tests.Support;
 using ActorBroker.Kafka;
 using ActorBroker.Streams;
 using ActorBroker.Tests.Support;
+using Akka.Streams;
 using Akka.Streams.Dsl;
+using Akka.Streams.Supervision;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -71,6 +73,51 @@ public sealed class HostedStreamTests(RegistryNode node)
     }
 
     [Fact]
+    public async Task The_warnings_of_the_stages_reach_the_log_of_the_host()
+    {
+        await node.WriteAsync<string>("skipping", null, "{", "[1]");
+        using var log = new RecordedLog();
+        var builder = node.Application();
+        builder.Logging.AddProvider(log);
+        builder.AddActorBrokerClient().AddStream("skipping", (client, _) => client
+            .StrictCommittableSource<string, int[]>(new() { GroupId = "skipping" }, "skipping")
+            .Select(each => (new ProducerRecord<string, string>("", null, "no topic"), each.Offset))
+            .Via(client.ProducerFlow<string, string, CommittableOffset>()).Select(written => written.With)
+            .ToMaterialized(client.CommitSink(), Keep.Both)
+            .WithAttributes(ActorAttributes.CreateSupervisionStrategy(Deciders.ResumingDecider)));
+        using var host = builder.Build();
+
+        await host.StartAsync();
+
+        await log.UntilAsync("Warning: The stream's supervision skips a record: ");
+        await log.UntilAsync("Warning: The stream's supervision skips a record that was not written");
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(GroupProtocol.Classic)]
+    [InlineData(GroupProtocol.Consumer)]
+    public async Task A_stream_is_degraded_while_its_topic_is_deleted(GroupProtocol protocol)
+    {
+        var name = $"deleted-{protocol}";
+        await node.WriteAsync<string>(name, null, "1");
+        using var log = new RecordedLog();
+        using var host = Build(name, _ => Task.CompletedTask, log, protocol);
+        await host.StartAsync();
+        await Eventually.TrueAsync(async () => await node.CommittedAsync(name, name) == 1);
+        await Task.Delay(TimeSpan.FromSeconds(3));    // past the consumer's first look for its topics
+
+        await node.Client.Admin.DeleteTopicAsync(name);
+
+        await log.UntilAsync($"Warning: Topic {name} does not exist");
+        var health = await HealthAsync(host, name, HealthStatus.Degraded);
+        Assert.Contains($"Topic {name} does not exist", health.Description, StringComparison.Ordinal);
+        await node.Client.Admin.CreateTopicAsync(new NewTopic(name, 1));
+        await HealthAsync(host, name, HealthStatus.Healthy);
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task Mistakes_fail_the_startup()
     {
         var builder = node.Application();
@@ -97,11 +144,12 @@ public sealed class HostedStreamTests(RegistryNode node)
         async () => (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries[$"actorbroker.stream.{name}"],
         entry => entry.Status == wanted, RegistryNode.TimeLimit);
 
-    private IHost Build(string name, Func<string, Task> handle, ILoggerProvider? log = null)
+    private IHost Build(string name, Func<string, Task> handle, ILoggerProvider? log = null, GroupProtocol? protocol = null)
     {
         var builder = node.Application();
         if (log is not null) builder.Logging.AddProvider(log);
-        builder.AddActorBrokerClient().AddStream(name, (client, _) => Graph(client, new() { GroupId = name }, name, handle), Backoff);
+        var options = new ConsumerOptions<string, string> { GroupId = name, GroupProtocol = protocol };
+        builder.AddActorBrokerClient().AddStream(name, (client, _) => Graph(client, options, name, handle), Backoff);
         return builder.Build();
     }
 }

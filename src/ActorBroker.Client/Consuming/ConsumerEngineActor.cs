@@ -67,8 +67,8 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         Receive<RevokeTick>(_ => ContinueRevocation());
         Receive<BrokerUnavailableException>(_dispatcher.FailUnavailable);
         Receive<GroupFailed>(OnGroupFailed);
-        Receive<TopicCheckTick>(tick => MissingTopics.Warn(
-            _cluster, _settings.GroupId, tick.Topics.Except(_partitions.All.Select(each => each.Partition.Topic)), _logging));
+        Receive<TopicCheckTick>(tick => _shared.MissingTopics.Check(
+            _cluster, _settings.GroupId, tick.Topics, _partitions.All.Select(each => each.Partition.Topic), _logging));
         Receive<RebalanceCallback>(OnCallbackCompleted);
         Receive<LeftGroup>(_ => End());
     }
@@ -122,7 +122,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
             case SubscribeCommand subscribe when !_isClosing:
                 _partitions.IsGroupManaged = true;
                 _group.Subscribe(subscribe.Topics);
-                Timers.StartSingleTimer(nameof(TopicCheckTick), new TopicCheckTick(subscribe.Topics), MissingTopics.CheckAfter);
+                Timers.StartPeriodicTimer(nameof(TopicCheckTick), new TopicCheckTick(subscribe.Topics), MissingTopics.CheckInterval);
                 break;
             case SeekCommand seek:
                 OnSeek(seek);

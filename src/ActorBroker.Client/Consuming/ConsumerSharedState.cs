@@ -22,6 +22,8 @@ internal sealed class ConsumerSharedState
 
     public ReadTopics Topics { get; } = new();
 
+    public MissingTopics MissingTopics { get; } = new();
+
     /// <summary>The consumer's identity in the group. Written by the engine only.</summary>
     public GroupIdentity Member
     {

@@ -31,7 +31,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncEnumerable<ShareRecord<T
         var records = Channel.CreateUnbounded<ShareRecord<TKey, TValue>>();    // MaxUnacked bounds it
         var ended = new TaskCompletionSource<BrokerException?>(TaskCreationOptions.RunContinuationsAsynchronously);
         (_records, _ended, _options) = (records.Reader, ended.Task, options);
-        _log = Logging.GetLogger(client.System, $"share group {options.GroupId}");
+        _log = client.System.NamedLog($"share group {options.GroupId}");
         var decoder = new RecordDecoder<TKey, TValue>(client, options.KeyDeserializer, options.ValueDeserializer);
         _reader = new AcquiredReader<TKey, TValue>(options.GroupId, decoder, records.Writer, _log);
         _engine = client.System.ActorOf(

@@ -29,6 +29,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     private readonly string _member;
     private readonly Dictionary<string, ShareLink> _links = [];
     private readonly Dictionary<Guid, string> _topicNames = [];
+    private readonly MissingTopics _missingTopics = new();
     private readonly List<(List<RecordLock> Locks, long FailuresBefore, TaskCompletionSource<bool> Done)> _commits = [];
     private readonly List<TaskCompletionSource> _drains = [];
     private IReadOnlyList<SharePartition> _assigned = [];
@@ -58,9 +59,9 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
         Receive<ShareAssigned>(OnAssigned);
         Receive<ViewRefreshed>(OnRefreshed);
         Receive<ShareTick>(_ => OnTick());
-        Receive<TopicCheckTick>(_ => MissingTopics.Warn(
-            client.Cluster, options.GroupId,
-            options.Topics.Except(_assigned.Select(each => _topicNames.GetValueOrDefault(each.TopicId, ""))), Context.GetLogger()));
+        Receive<TopicCheckTick>(_ => _missingTopics.Check(
+            client.Cluster, options.GroupId, options.Topics,
+            _assigned.Select(each => _topicNames.GetValueOrDefault(each.TopicId, "")), Context.GetLogger()));
         Receive<CommitShare>(commit => _commits.Add(([.. _links.Values.SelectMany(l => l.Unconfirmed)], _failuresReported, commit.Done)));
         Receive<DrainShare>(OnDrain);
         Receive<CloseShare>(_ => Close(null));
@@ -75,7 +76,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     {
         var self = Self;
         Timers.StartPeriodicTimer(nameof(ShareTick), new ShareTick(), TickInterval);
-        Timers.StartSingleTimer(nameof(TopicCheckTick), new TopicCheckTick(), MissingTopics.CheckAfter);
+        Timers.StartPeriodicTimer(nameof(TopicCheckTick), new TopicCheckTick(), MissingTopics.CheckInterval);
         new ShareMembership(_client.Admin, _options.GroupId, _member, _options.Topics)
             .RunAsync(assigned => self.Tell(assigned, ActorRefs.NoSender), _leave.Task)
             .PipeTo(self, self, () => new MembershipEnded(null), failure => new MembershipEnded(failure));

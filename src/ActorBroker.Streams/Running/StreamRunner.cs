@@ -12,7 +12,11 @@ internal static class StreamRunner
     public static async Task RunAsync(Topology topology, ActorSystem system, StreamOptions options, CancellationToken ct)
     {
         var client = BrokerClient.Get(system);
-        var log = options.Logger is { } logger ? new LoggerAdapter(logger) : Logging.GetLogger(system, $"streams-{topology.Name}");
+
+        // Without a class of ours, a host would take the events for Akka's own, and hide them.
+        ILoggingAdapter log = options.Logger is { } logger
+            ? new LoggerAdapter(logger)
+            : new BusLogging(system.EventStream, $"streams-{topology.Name}", typeof(StreamRunner), system.Settings.LogFormatter);
         try
         {
             var topics = await TopicPlan.ApplyAsync(topology, client.Admin, ct).ConfigureAwait(false);

@@ -78,6 +78,57 @@ public sealed class FailureTests(StreamNode node) : IClassFixture<StreamNode>
         Assert.Equal(5, await node.CommittedAsync(from, from));
     }
 
+    /// <summary>The broker refuses whole batches, for their size or for one record without a key.</summary>
+    [Theory]
+    [InlineData("max.message.bytes", "5000")]
+    [InlineData("cleanup.policy", "compact")]
+    public async Task A_producer_that_resumes_skips_no_record_for_being_in_the_batch_of_a_bad_one(string setting, string value)
+    {
+        const int Count = 3000;
+        var from = await node.NewTopicAsync();
+        var to = $"{from}-out";
+        var configs = new Dictionary<string, string> { [setting] = value };
+        await WithTimeout(node.Client.Admin.CreateTopicAsync(new NewTopic(to, 1, Configs: configs)));
+        await node.FillAsync(from, Count);
+        ProducerRecord<string, string> ToOutput(string text) => text == "1234" ? new(to, null, new string('x', 6000)) : new(to, text, text);
+
+        await WithTimeout(node.Client.StrictCommittableSource(Group(from), from).Take(Count)
+            .Select(each => (ToOutput(each.Record.Value), each.Offset))
+            .Via(node.Client.ProducerFlow<string, string, CommittableOffset>().WithAttributes(Resumes))
+            .Select(each => each.With).RunWith(node.Client.CommitSink(), node.Materializer));
+
+        Assert.Equal(Enumerable.Range(0, Count).Where(number => number != 1234).Select(number => $"{number}"), await node.ReadAsync(to));
+        Assert.Equal(Count, await node.CommittedAsync(from, from));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_strict_source_commits_an_unreadable_last_record_after_those_before_it(bool isPartitioned)
+    {
+        var topic = await node.NewTopicAsync();
+        await using var producer = node.Client.CreateProducer<string, string>(new() { Linger = TimeSpan.FromMilliseconds(50) });
+        string[] values = ["{", "[1]", "[2]", "[3]", "{"];
+        await WithTimeout(Task.WhenAll(values.Select(value => producer.SendAsync(new(topic, null, value)))));
+        var (options, mayFinish) = (new ConsumerOptions<string, int[]> { GroupId = topic }, new TaskCompletionSource());
+        var source = isPartitioned
+            ? node.Client.StrictPartitionedSource(options, topic).WithAttributes(Resumes).MergeMany(1, partition => partition.Records)
+            : node.Client.StrictCommittableSource(options, topic).WithAttributes(Resumes);
+
+        var control = source
+            .SelectAsync(1, async each =>
+            {
+                await (each.Record.Value[0] == 2 ? mayFinish.Task : Task.CompletedTask);
+                return each.Offset;
+            })
+            .To(node.Client.CommitSink()).Run(node.Materializer);
+
+        await Eventually.TrueAsync(async () => await node.CommittedAsync(topic, topic) == 2);
+        mayFinish.SetResult();
+        await Eventually.TrueAsync(async () => await node.CommittedAsync(topic, topic) == 5);
+        await WithTimeout(control.StopAsync());
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
