@@ -154,7 +154,8 @@ internal sealed class ConsumerLease
                 + "of its source's end. Those records will be delivered again.");
         }
 
-        if (Committer.Any(each => each.HasUncommitted && each.Of.IsReleased) || (_hasLostOffsets && _consumer.Shared.Member == GroupIdentity.None))
+        var isMember = _consumer.Shared.Member != GroupIdentity.None;
+        if (Committer.Any(each => each.HasUncommitted && each.Of.IsReleased) || (_hasLostOffsets && !isMember))
         {
             return new GroupException(SessionError.UnknownMember, $"Group {_settings.GroupId} took partitions from this member before "
                 + "its last commit. The uncommitted records will be delivered again.");

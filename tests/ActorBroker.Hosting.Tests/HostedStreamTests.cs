@@ -97,23 +97,22 @@ public sealed class HostedStreamTests(RegistryNode node)
     [Theory]
     [InlineData(GroupProtocol.Classic)]
     [InlineData(GroupProtocol.Consumer)]
-    public async Task A_stream_is_degraded_while_its_topic_is_deleted(GroupProtocol protocol)
+    public async Task A_stream_is_degraded_before_its_topic_is_created_and_after_it_is_deleted(GroupProtocol protocol)
     {
         var name = $"deleted-{protocol}";
-        await node.WriteAsync<string>(name, null, "1");
         using var log = new RecordedLog();
         using var host = Build(name, _ => Task.CompletedTask, log, protocol);
         await host.StartAsync();
+        await log.UntilAsync($"Warning: Topic {name} does not exist");
+        await HealthAsync(host, name, HealthStatus.Degraded);
+        await node.WriteAsync<string>(name, null, "1");
         await Eventually.TrueAsync(async () => await node.CommittedAsync(name, name) == 1);
-        await Task.Delay(TimeSpan.FromSeconds(3));    // past the consumer's first look for its topics
+        await HealthAsync(host, name, HealthStatus.Healthy);
 
         await node.Client.Admin.DeleteTopicAsync(name);
 
-        await log.UntilAsync($"Warning: Topic {name} does not exist");
         var health = await HealthAsync(host, name, HealthStatus.Degraded);
         Assert.Contains($"Topic {name} does not exist", health.Description, StringComparison.Ordinal);
-        await node.Client.Admin.CreateTopicAsync(new NewTopic(name, 1));
-        await HealthAsync(host, name, HealthStatus.Healthy);
         await host.StopAsync();
     }
 
