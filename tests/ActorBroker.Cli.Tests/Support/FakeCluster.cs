@@ -228,6 +228,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         Responses = [.. request.Topics.Select(topic => new FetchResponse.FetchableTopicResponse
         {
             Topic = topic.Topic,
+            TopicId = topic.TopicId,
             Partitions = [.. topic.Partitions.Select(partition => new FetchResponse.PartitionData
             {
                 PartitionIndex = partition.Partition,
