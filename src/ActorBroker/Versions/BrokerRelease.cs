@@ -12,15 +12,17 @@ internal sealed record BrokerRelease(string Name, int Version, int Format, param
     /// <summary>Every program writes at least its formats, so older directories and clusters move up to it by themselves.</summary>
     public static readonly BrokerRelease OldestRollbackTarget = new("1.3.0", 11, Format: 6);
 
-    /// <summary>The release that introduced this program's metadata version. Later releases that store nothing new share it, so their
-    /// nodes can return to this one at any time.</summary>
-    public static readonly BrokerRelease Current = new(
+    public static readonly BrokerRelease Previous = new(
         "1.4.0", 12, Format: 7, "broker.cluster.auto-finalize", "broker.cluster.trash-retention", "broker.disk-probe-dispatcher",
         "broker.flush-dispatcher", "broker.storage.ack-flush-threads", "broker.security.oauth.console",
         "broker.security.oauth.groups-claim");
 
+    /// <summary>The release that introduced this program's metadata version. Later releases that store nothing new share it, so their
+    /// nodes can return to this one at any time.</summary>
+    public static readonly BrokerRelease Current = new("1.5.0", 13, Format: 8);
+
     public static readonly IReadOnlyList<BrokerRelease> All =
-        [OldestPeer, new("1.1.0", 9, Format: 4), new("1.2.0", 10, Format: 5), OldestRollbackTarget, Current];
+        [OldestPeer, new("1.1.0", 9, Format: 4), new("1.2.0", 10, Format: 5), OldestRollbackTarget, Previous, Current];
 
     public static BrokerRelease Introducing(int version) => All.FirstOrDefault(release => release.Version >= version) ?? Current;
 

@@ -43,6 +43,8 @@ internal sealed record ClusterFeature(int Version, string Name)
     public static readonly ClusterFeature Erasure = Add(12, "the erasure of keys");
     public static readonly ClusterFeature GroupAcls = Add(12, "ACLs for the groups in a token");
 
+    public static readonly ClusterFeature HiddenTopics = Add(13, "undeleting a topic without a copy");
+
     public static IReadOnlyList<ClusterFeature> All => Table;
 
     /// <summary>Whether it waits for an operator. Earlier features begin as soon as all nodes have them.</summary>
