@@ -50,10 +50,11 @@ internal sealed record ClusterFeature(int Version, string Name)
     /// <summary>Whether it waits for an operator. Earlier features begin as soon as all nodes have them.</summary>
     public bool NeedsFinalization => Version > BrokerRelease.OldestRollbackTarget.Version;
 
-    /// <summary>The error for a request that needs this feature too early.</summary>
-    public string Refusal =>
-        $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Introducing(Version).Name} or later, "
-        + (NeedsFinalization ? $"and run `{UpgradeNames.FinalizeCommand}`" : "and start or decommission those that are offline");
+    /// <summary>The error for a request that needs this feature too early. The tool finalizes to the newest release that a node runs,
+    /// so the release that introduced the feature may not be enough.</summary>
+    public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to " + (NeedsFinalization
+        ? $"{BrokerRelease.Current.Name} or later, and run `{UpgradeNames.FinalizeCommand}`"
+        : $"{BrokerRelease.Introducing(Version).Name} or later, and start or decommission those that are offline");
 
     /// <param name="version">Of the cluster, or of a peer's program for a message that is not stored. 0 or null if it is unknown.</param>
     public bool IsIn(int? version) => Version <= Math.Max(version ?? 0, BrokerRelease.OldestPeer.Version);

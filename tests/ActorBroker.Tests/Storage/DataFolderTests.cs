@@ -50,7 +50,7 @@ public sealed class DataFolderTests : IDisposable
         File.WriteAllText(Identity, Content);
 
         Assert.Contains(
-            "written by a newer version of the broker (format 999; this one reads up to 7)", Refusal(1), StringComparison.Ordinal);
+            "written by a newer version of the broker (format 999; this one reads up to 8)", Refusal(1), StringComparison.Ordinal);
         Assert.Equal(Content, File.ReadAllText(Identity));
     }
 
@@ -58,6 +58,7 @@ public sealed class DataFolderTests : IDisposable
     [InlineData(0, 6)]
     [InlineData(11, 6)]
     [InlineData(12, 7)]
+    [InlineData(13, 8)]
     public void The_format_follows_the_cluster_version_and_never_decreases(int clusterVersion, int format)
     {
         foreach (var version in new[] { clusterVersion, 0 })
