@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Replication;
 using ActorBroker.Topics;
@@ -10,16 +11,19 @@ public sealed class HeldFormatMetadataTests
 {
     private readonly JsonSamples _samples = new(StateJson.Default.Options);
 
-    [Fact]
-    public void Every_event_and_state_keeps_its_json()
+    [Theory]
+    [InlineData(HeldFormat.MetadataVersion)]
+    [InlineData(HeldFormat.PreviousVersion)]
+    public void Every_event_and_state_keeps_its_json(int version)
     {
-        var golden = new GoldenFile("metadata-events");
-        foreach (var stored in JsonSamples.KindsOf<IStored>().Select(_samples.Of))
+        var golden = new GoldenFile("metadata-events", version);
+        var samples = new JsonSamples(StateJson.Default.Options, version);
+        foreach (var stored in JsonSamples.KindsOf<IStored>(version).Select(samples.Of))
         {
             golden.Add(StateSerializer.ManifestOf(stored), StateSerializer.Write(stored));
         }
 
-        golden.AddMembers(_samples.Enums);
+        golden.AddMembers(samples.Enums);
         golden.Verify();
     }
 
@@ -52,10 +56,31 @@ public sealed class HeldFormatMetadataTests
     }
 
     [Fact]
-    public void A_new_topic_setting_needs_a_newer_version()
+    public void A_deleted_topic_in_the_trash_keeps_the_snapshot_of_the_previous_release()
     {
-        var golden = new GoldenFile("topic-settings");
-        var held = TopicSetting.All.Values.Where(setting => setting.Since <= HeldFormat.MetadataVersion);
+        var golden = new GoldenFile("trash", HeldFormat.PreviousVersion);
+        var samples = new JsonSamples(StateJson.Default.Options, HeldFormat.PreviousVersion);
+        var topic = samples.Of<TopicCreated>() with { IsInternal = false, Configs = new() { ["retention.ms"] = "1000" } };
+        IMetadataEvent[] events =
+        [
+            samples.Of<ClusterCreated>(), new ClusterUpgraded(HeldFormat.PreviousVersion), samples.Of<NodeRegistered>(),
+            samples.Of<NodeSettingsDeclared>(), topic, samples.Of<TopicsTrashed>(), samples.Of<TopicDeleted>(),
+            samples.Of<TrashOffsetsSaved>(), samples.Of<TrashTrimmed>(),
+        ];
+
+        var deleted = MetadataState.Empty.Apply(events, version: 1);
+        golden.Add("deleted", StateSerializer.Write(deleted.ToSnapshot()));
+        golden.Add("purged", StateSerializer.Write(deleted.Apply(samples.Of<TrashPurged>()).ToSnapshot()));
+        golden.Verify();
+    }
+
+    [Theory]
+    [InlineData(HeldFormat.MetadataVersion)]
+    [InlineData(HeldFormat.PreviousVersion)]
+    public void A_new_topic_setting_needs_a_newer_version(int version)
+    {
+        var golden = new GoldenFile("topic-settings", version);
+        var held = TopicSetting.All.Values.Where(setting => setting.Since <= version);
         foreach (var setting in held.OrderBy(setting => setting.Name, StringComparer.Ordinal)) golden.Add(setting.Name, $"{setting.Type}");
         golden.Verify();
     }

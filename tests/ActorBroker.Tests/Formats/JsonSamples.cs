@@ -6,7 +6,7 @@ namespace ActorBroker.Tests.Formats;
 
 /// <summary>Fills every property of a stored JSON type from its contract, so that a new one changes the bytes even if its default is
 /// omitted. Collections get one item, which keeps hash order out of the bytes.</summary>
-internal sealed class JsonSamples(JsonSerializerOptions options)
+internal sealed class JsonSamples(JsonSerializerOptions options, int version = HeldFormat.MetadataVersion)
 {
     public static readonly Guid Id = new("01020304-0506-0708-090a-0b0c0d0e0f10");
 
@@ -16,8 +16,8 @@ internal sealed class JsonSamples(JsonSerializerOptions options)
     /// <summary>The enums that the samples so far contain.</summary>
     public IEnumerable<Type> Enums => _enums.OrderBy(type => type.Name, StringComparer.Ordinal);
 
-    public static IEnumerable<Type> KindsOf<T>() => typeof(T).Assembly.GetTypes()
-        .Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(T)) && HeldFormat.Includes(type))
+    public static IEnumerable<Type> KindsOf<T>(int version = HeldFormat.MetadataVersion) => typeof(T).Assembly.GetTypes()
+        .Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(T)) && HeldFormat.Includes(type, version))
         .OrderBy(type => type.Name, StringComparer.Ordinal);
 
     public T Of<T>() => (T)Of(typeof(T));
@@ -33,7 +33,8 @@ internal sealed class JsonSamples(JsonSerializerOptions options)
         var node = contract.Kind switch
         {
             JsonTypeInfoKind.Object => new JsonObject(contract.Properties
-                .Where(each => (each.Set is not null || each.AssociatedParameter is not null) && HeldFormat.Includes(type, each.Name))
+                .Where(each => each.Set is not null || each.AssociatedParameter is not null)
+                .Where(each => HeldFormat.Includes(type, each.Name, version))
                 .Select(each => KeyValuePair.Create(each.Name, NodeOf(each.PropertyType)))),
             JsonTypeInfoKind.Enumerable => new JsonArray(NodeOf(contract.ElementType!)),
             JsonTypeInfoKind.Dictionary => new JsonObject { [$"{ScalarOf(contract.KeyType!)}"] = NodeOf(contract.ElementType!) },
@@ -49,7 +50,8 @@ internal sealed class JsonSamples(JsonSerializerOptions options)
         if (type.IsEnum)
         {
             _enums.Add(type);
-            return JsonNode.Parse($"{Enum.Parse(type, Enum.GetNames(type).Last(member => HeldFormat.Includes(type, member))):D}")!;
+            var last = Enum.GetNames(type).Last(member => HeldFormat.Includes(type, member, version));
+            return JsonNode.Parse($"{Enum.Parse(type, last):D}")!;
         }
 
         return JsonSerializer.SerializeToNode<object>(Type.GetTypeCode(type) switch
