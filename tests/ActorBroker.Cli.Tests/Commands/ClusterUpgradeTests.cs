@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>A node of this version on the data directory of 1.3.0.</summary>
+/// <summary>A node of this version on the data directory of an earlier release.</summary>
 public sealed class ClusterUpgradeTests : IDisposable
 {
     private const string Hold = "broker.cluster.auto-finalize=off";
@@ -14,48 +14,67 @@ public sealed class ClusterUpgradeTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
-    public async Task An_upgrade_waits_and_says_so_until_it_is_finalized()
+    [Theory]
+    [InlineData("1.3.0", 6, @"remove broker.cluster.auto-finalize.*can return to 1\.3\.0.*the trash.*without a copy.*upgrade finalize")]
+    [InlineData("1.4.0", 7, @"can return to 1\.4\.0\s+waiting: undeleting a topic without a copy\s+next: verify.*upgrade finalize")]
+    public async Task An_upgrade_waits_and_says_so_until_it_is_finalized(string release, int format, string status)
     {
-        await using var node = await StartAsync(isUpgraded: true, Hold);
+        await using var node = await StartAsync(release, Hold);
 
-        var status = (await RunAsync(node, "cluster upgrade status")).Ok().Output;
-        Assert.Matches(@"(?s)remove broker.cluster.auto-finalize.*can return to 1\.3\.0.*the trash.*upgrade finalize", status);
-        Assert.Contains("upgrade-pending", (await RunAsync(node, "doctor --json")).Output, StringComparison.Ordinal);
-        Assert.Equal("format=6", FormatOf(node));
+        Assert.Matches($"(?s){status}", (await RunAsync(node, "cluster upgrade status")).Ok().Output);
+        Assert.Matches($"(?s)upgrade-pending.*can return to {release}", (await RunAsync(node, "doctor --json")).Output);
+        Assert.Equal($"format={format}", FormatOf(node));
 
         Assert.Contains("is finalized", (await RunAsync(node, "cluster upgrade finalize")).Ok().Output, StringComparison.Ordinal);
 
-        Assert.Equal("format=7", FormatOf(node));
+        Assert.Equal("format=8", FormatOf(node));
         Assert.Equal(
-            "finalized: any node can run 1.4.0 or a later release", (await RunAsync(node, "cluster upgrade status")).Ok().Lines[^1]);
+            "finalized: any node can run 1.5.0 or a later release", (await RunAsync(node, "cluster upgrade status")).Ok().Lines[^1]);
         Assert.Contains("was already", (await RunAsync(node, "cluster upgrade finalize")).Ok().Output, StringComparison.Ordinal);
         Assert.DoesNotContain("upgrade-pending", (await RunAsync(node, "doctor --json")).Output, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_new_cluster_and_an_embedded_node_start_finalized(bool isUpgraded)
+    [InlineData(null)]
+    [InlineData("1.3.0")]
+    [InlineData("1.4.0")]
+    public async Task A_new_cluster_and_an_embedded_node_start_finalized(string? release)
     {
-        await using var node = await StartAsync(isUpgraded, isUpgraded ? [] : [Hold]);
+        await using var node = await StartAsync(release, release is null ? [Hold] : []);
 
         var status = (await RunAsync(node, "cluster upgrade status --json")).Json.Single();
         Assert.True(status.GetProperty("finalized").GetBoolean());
-        Assert.Equal("1.4.0", status.GetProperty("oldestRelease").GetString());
-        Assert.Equal("format=7", FormatOf(node));
+        Assert.Equal("1.5.0", status.GetProperty("oldestRelease").GetString());
+        Assert.Equal("format=8", FormatOf(node));
     }
 
     [Fact]
-    public async Task A_lower_or_unknown_version_is_refused()
+    public async Task A_finalization_to_the_version_of_1_4_0_keeps_the_rollback_to_that_release()
     {
-        await using var node = await StartAsync(isUpgraded: true, Hold);
+        await using var node = await StartAsync("1.3.0", Hold);
         using var admin = new BrokerAdmin(node.Bootstrap);
 
-        foreach (var version in (int[])[-1, 10, 999])
+        await admin.FinalizeUpgradeAsync(new NodeId(1), 12, default);
+
+        var status = (await RunAsync(node, "cluster upgrade status --json")).Json.Single();
+        Assert.False(status.GetProperty("finalized").GetBoolean());
+        Assert.Equal("1.4.0", status.GetProperty("rollbackRelease").GetString());
+        Assert.Empty(status.GetProperty("nodes")[0].GetProperty("newSettings").EnumerateArray());
+        Assert.Equal("format=7", FormatOf(node));
+    }
+
+    [Theory]
+    [InlineData("1.3.0", 11)]
+    [InlineData("1.4.0", 12)]
+    public async Task A_lower_or_unknown_version_is_refused(string release, int held)
+    {
+        await using var node = await StartAsync(release, Hold);
+        using var admin = new BrokerAdmin(node.Bootstrap);
+
+        foreach (var version in (int[])[-1, held - 1, 999])
         {
             var refusal = await Assert.ThrowsAnyAsync<BrokerException>(() => admin.FinalizeUpgradeAsync(new NodeId(1), version, default));
-            Assert.Contains($"cannot become {version}: it is 11", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains($"cannot become {version}: it is {held}", refusal.Message, StringComparison.Ordinal);
         }
     }
 
@@ -64,11 +83,12 @@ public sealed class ClusterUpgradeTests : IDisposable
     private static Task<CliRun> RunAsync(BrokerNode node, string command) =>
         CliRun.OfAsync([.. command.Split(' '), "--bootstrap", node.Bootstrap]);
 
-    private async Task<BrokerNode> StartAsync(bool isUpgraded, params string[] settings)
+    /// <param name="release">The release that wrote the directory; null for a new cluster.</param>
+    private async Task<BrokerNode> StartAsync(string? release, params string[] settings)
     {
-        if (isUpgraded)
+        if (release is not null)
         {
-            await ZipFile.ExtractToDirectoryAsync(GetType().Assembly.GetManifestResourceStream("release-1.3.0.zip")!, _folder["data"]);
+            await ZipFile.ExtractToDirectoryAsync(GetType().Assembly.GetManifestResourceStream($"release-{release}.zip")!, _folder["data"]);
         }
 
         return await BrokerNode.StartAsync(new BrokerNodeOptions { DataFolder = _folder["data"], Set = settings });

@@ -14,18 +14,23 @@ public sealed class RollbackSpec(ITestOutputHelper output)
 {
     private static readonly string Current = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll");
 
-    /// <summary>That release has this version's formats, so there is nothing to finalize.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Gate)]
-    public Task Nodes_return_to_1_4_0_with_all_data_at_any_time() => RunAsync("89f73f31", async upgrade =>
+    public Task Nodes_return_to_1_4_0_with_all_data_until_the_finalization() => RunAsync("89f73f31", async upgrade =>
     {
         var cluster = upgrade.Cluster;
         await upgrade.ReplaceAsync(1, Current, isKilled: false);
-        Assert.Matches("upgrade to (?!1\\.4\\.0).* was already finalized", await RunToolAsync(cluster[2], "cluster upgrade finalize"));
-        Assert.Matches(@"(?s)2 +1\.4\.0.*any node can run 1\.4\.0 or", await RunToolAsync(cluster[2], "cluster upgrade status"));
-        await upgrade.CompleteAndRollBackAsync();
+        Assert.Matches("node 2 runs an older.*node 3 runs an older", await RunToolAsync(cluster[2], "cluster upgrade finalize", 1));
+        Assert.Matches(@"(?s)2 +1\.4\.0.*any node can return to 1\.4\.0", await RunToolAsync(cluster[2], "cluster upgrade status"));
+        await upgrade.CompleteAsync();
+        await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "mistake");
+        await RunToolAsync(cluster[1], "topics delete mistake");
+        await upgrade.RollBackAsync();
+        Assert.Contains("mistake", await RunToolAsync(cluster[2], "trash list"), StringComparison.Ordinal);
+        Assert.Matches(@"upgrade to 1\.4\.0 was already finalized", await RunToolAsync(cluster[2], "cluster upgrade finalize"));
         Assert.Matches(@"(?s)1 +1\.4\.0.*any node can run 1\.4\.0 or", await RunToolAsync(cluster[2], "cluster upgrade status"));
         await upgrade.RepeatAndFinalizeAsync();
+        await AssertLockedOutAsync(cluster[3], upgrade.Previous);
     });
 
     [Fact]
@@ -35,7 +40,8 @@ public sealed class RollbackSpec(ITestOutputHelper output)
         await upgrade.ReplaceAsync(1, Current, isKilled: false);
         Assert.Matches("node 2 runs an older.*node 3 runs an older", await RunToolAsync(cluster[2], "cluster upgrade finalize", 1));
         Assert.Matches(@"(?s)2 +1\.3\.0.*any node can return to 1\.3\.0", await RunToolAsync(cluster[2], "cluster upgrade status"));
-        await upgrade.CompleteAndRollBackAsync();
+        await upgrade.CompleteAsync();
+        await upgrade.RollBackAsync();
         await upgrade.RepeatAndFinalizeAsync();
         await AssertLockedOutAsync(cluster[3], upgrade.Previous);
     });
@@ -81,7 +87,7 @@ public sealed class RollbackSpec(ITestOutputHelper output)
         node.Launch();
 
         Assert.Equal(1, await node.Process.EndAsync(Cluster.TimeLimit));
-        Assert.Contains("was written by a newer version of the broker (format 7", node.Process.Tail(), StringComparison.Ordinal);
+        Assert.Contains("was written by a newer version of the broker (format 8", node.Process.Tail(), StringComparison.Ordinal);
         Assert.Equal(before, Hashes());
 
         Dictionary<string, string> Hashes() => Directory.GetFiles(node.DataFolder, "*", SearchOption.AllDirectories)
@@ -101,12 +107,15 @@ public sealed class RollbackSpec(ITestOutputHelper output)
     private sealed record Upgrade(Cluster Cluster, string Previous, FeatureLoad Features, ReplicatedLoad Load)
     {
         /// <summary>Node 1 is upgraded already.</summary>
-        public async Task CompleteAndRollBackAsync()
+        public async Task CompleteAsync()
         {
             await ReplaceAsync(2, Current, isKilled: true);
             await ReplaceAsync(3, Current, isKilled: false, node => Task.Run(() => Directory.Delete(node.DataFolder, recursive: true)));
             await Features.AwaitMaintenanceAsync();
+        }
 
+        public async Task RollBackAsync()
+        {
             await ReplaceAsync(3, Previous, isKilled: true);
             await ReplaceAsync(2, Previous, isKilled: false, FailToStartAsync);
             await ReplaceAsync(1, Previous, isKilled: true);
