@@ -8,6 +8,7 @@ using ActorBroker.Simulation.Workload;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Checks;
 
@@ -94,10 +95,11 @@ internal sealed class ReplicaCheck(ScriptContext run)
     /// <summary>Whether the faults call for an alarm, although the clients have noticed nothing.</summary>
     private bool IsDue(Node node, SetAside alarm)
     {
+        var beganWithoutNotes = !ClusterFeature.ReplicaFacts.IsIn(run.Cluster.FirstRelease.Version);
         return Says(LossLedger.Reason) || IsOfLostMarker(alarm)
             || (Says("nor of its deletion") && run.Budget.UnrecordedDeletions.Contains(alarm.Topic))
             || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
-            || (Says(RecordDisposal.UntrackedTail) && (run.Cluster.BeginsHeld || run.Budget.ChangedNotes.Contains(node)))
+            || (Says(RecordDisposal.UntrackedTail) && (beganWithoutNotes || run.Budget.ChangedNotes.Contains(node)))
             || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
 
         bool Says(string cause) => alarm.Reason.EndsWith(cause, StringComparison.Ordinal);

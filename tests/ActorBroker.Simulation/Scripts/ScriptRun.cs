@@ -97,9 +97,10 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         check.Upgrades.AddTo(verbs);
         new FileSteps(run, faults).AddTo(verbs);
         new OperatorSteps(run).AddTo(verbs);
-        verbs.Add("cluster NODES [tiered=all] [release=previous] [budget=unlimited] [bug=NAME] [SETTING=VALUE…]", step => step == first
-            ? run.RequireAsync("", "the first start", ClusterCheck.RecoveryMax, run.Cluster.AwaitReadyAsync)
-            : throw step.Invalid("a script has one cluster"));
+        verbs.Add("cluster NODES [tiered=all] [release=previous|1.4.0] [budget=unlimited] [bug=NAME] [SETTING=VALUE…]",
+            step => step == first
+                ? run.RequireAsync("", "the first start", ClusterCheck.RecoveryMax, run.Cluster.AwaitReadyAsync)
+                : throw step.Invalid("a script has one cluster"));
         verbs.Add("wait SECONDS", step => run.PauseAsync(step.Number(0)));
         verbs.Add("commit TOPIC", step => state.CommitAsync(run.TopicsOf(step)));
         verbs.Add("probe [via=WAY]", step => new SteadyFaultCheck(run, _verdict, writers, step.Choice<WayIn>("via")).RunAsync());

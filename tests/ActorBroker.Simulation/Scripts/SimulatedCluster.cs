@@ -29,14 +29,14 @@ internal sealed class SimulatedCluster
     public SimulatedCluster(VirtualWorld world, VirtualNetwork network, Step step, int firstId = 1)
     {
         (_world, Bug, TiersAllTopics) = (world, step.Choice<InjectedBug>("bug"), step.Text("tiered") == "all");
-        BeginsHeld = ReleaseOf(step) != BrokerRelease.Current;
+        FirstRelease = ReleaseOf(step);
         Bucket = new VirtualBucket(world) { IsFaulty = false };
         var gossip = new Gossip(world, network);
         var settings = string.Join('\n', step.Settings.Select(each => $"{each.Key} = {each.Value}").Prepend(Defaults));
         var count = step.Number(0) is >= 1 and <= 7 and var number ? (int)number : throw step.Invalid("a cluster has 1 to 7 nodes");
         Nodes = [.. Enumerable.Range(firstId, count).Select(
             id => new Node(world, network, gossip, new NodeId(id), settings, Bug) { Bucket = Bucket, TiersAllTopics = TiersAllTopics })];
-        Array.ForEach(Nodes, node => node.Release = ReleaseOf(step));
+        Array.ForEach(Nodes, node => node.Release = FirstRelease);
         Array.ForEach(Nodes, node => node.Start());
         gossip.Begin(Nodes);
         (ClientHost, Client) = Workload.ClientHost.Start(world, network, Nodes);
@@ -50,8 +50,8 @@ internal sealed class SimulatedCluster
 
     public bool TiersAllTopics { get; }
 
-    /// <summary>Whether the previous release has founded it.</summary>
-    public bool BeginsHeld { get; }
+    /// <summary>The release that has founded it.</summary>
+    public BrokerRelease FirstRelease { get; }
 
     public Host ClientHost { get; }
 
@@ -69,8 +69,13 @@ internal sealed class SimulatedCluster
     public Dictionary<TopicPartition, PartitionImage> Partitions => Image.Topics.Values
         .SelectMany(topic => topic.Partitions, (topic, each) => (new TopicPartition(topic.Name, each.Number), each)).ToDictionary();
 
-    public static BrokerRelease ReleaseOf(Step step) =>
-        step.Text("release") is null ? BrokerRelease.Current : BrokerRelease.OldestRollbackTarget;
+    /// <summary>In stored scripts, <c>previous</c> means 1.3.0.</summary>
+    public static BrokerRelease ReleaseOf(Step step) => step.Text("release") switch
+    {
+        null => BrokerRelease.Current,
+        "previous" => BrokerRelease.OldestRollbackTarget,
+        var name => BrokerRelease.All.FirstOrDefault(release => release.Name == name) ?? throw step.Invalid($"there is no release {name}"),
+    };
 
     /// <summary>Waits until the cluster can survive the loss of a node.</summary>
     public async Task AwaitReadyAsync()

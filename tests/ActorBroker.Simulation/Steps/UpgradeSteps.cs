@@ -16,7 +16,7 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
 
     public void AddTo(Verbs verbs)
     {
-        verbs.AddForNodes("install NODES [release=previous]", (node, step) =>
+        verbs.AddForNodes("install NODES [release=previous|1.4.0]", (node, step) =>
         {
             faults.Kill(node);
             node.Release = SimulatedCluster.ReleaseOf(step);
@@ -49,10 +49,13 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
             }
         }
 
-        if (run.Budget.IsExceeded || run.Budget.HasLostMetadata || !run.Cluster.BeginsHeld) return;
+        if (run.Budget.IsExceeded || run.Budget.HasLostMetadata || run.Cluster.FirstRelease == BrokerRelease.Current) return;
         var isFinalized = Nodes.Any(IsFinalized);
         if (isFinalized ? !_wasRequested : _wasAcknowledged) Report($"the upgrade is {(isFinalized ? "" : "not ")}finalized");
-        if (!isFinalized && Nodes.Any(IsRaised)) Report("a directory has the new format, although the upgrade is not finalized");
+        if (!isFinalized && Nodes.Any(node => node.Format > run.Cluster.FirstRelease.Format))
+        {
+            Report("a directory has the new format, although the upgrade is not finalized");
+        }
     }
 
     private static bool IsServing(Node node) => node.Machine is not null && node.Metadata.Current.Version > 0;
