@@ -136,7 +136,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _transactions = Context.ActorOf(
             Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, groupCoordinators, transport)),
             "transactions");
-        var trash = Context.ActorOf(TrashActor.Props(self, storage, image, defaults, settings.Space), "trash");
+        var trash = Context.ActorOf(TrashActor.Props(self, storage, image, directory, defaults, settings.Space), "trash");
         var deadLetters = Context.ActorOf(Props.Create(
             () => new DeadLettersActor(self, defaults, metadata, served, environment.NewId, transport, trash)), "dead-letters");
         var shares = StartShares(new(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters, storage.Disposal));
@@ -197,9 +197,12 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private void StartDiskWatch(NodeStorage disk, DiskSpaceSettings space, EventRecorder? events)
     {
         var (image, self) = (_image, _settings.NodeId);
+        var (metadata, directory) = (new ClusterMetadata(image, _controller), _views.Directory);
         var restoring = () => image.RestoreSourcesOn(self);
-        Context.ActorOf(
-            Props.Create(() => new DiskWatchActor(disk, space, events, restoring)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
+        var purger = Start(Props.Create(() => new PurgeRequesterActor(self, disk, metadata, directory)), "purges");
+        Start(Props.Create(() => new DiskWatchActor(disk, space, events, restoring, purger)), "disk-watch");
+
+        static IActorRef Start(Props props, string name) => Context.ActorOf(props.WithDispatcher("broker.io-dispatcher"), name);
     }
 
     private IActorRef StartController(NodeImage node, NodeEnvironment environment, LocalNode local)
@@ -269,7 +272,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     /// a node start rebuilds, or matches replies to requests by a counter that a restart would reset.</summary>
     protected override SupervisorStrategy SupervisorStrategy() =>
         new NodeSupervisor(
-            mayRestart: child => child.Path.Name is "transport" or "janitor" or "scrubber" or "trash" or "disk-watch" or "disk-speed");
+            mayRestart: child => child.Path.Name
+                is "transport" or "janitor" or "scrubber" or "trash" or "purges" or "disk-watch" or "disk-speed");
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -285,7 +289,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
         _started = started.Image;
         _clock.Tell(new CompareClocks());
-        foreach (var topic in started.Image.Topics.Values)
+        foreach (var topic in started.Image.ForClients().Topics.Values)
         {
             foreach (var partition in topic.Partitions)
             {
@@ -398,7 +402,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _transactions.Tell(elected);
         }
 
-        if (!_missingLeaders.ContainsKey(elected.Partition))
+        if (!_missingLeaders.ContainsKey(elected.Partition) || _image.Current.IsHidden(elected.TopicId))
         {
             return;
         }

@@ -254,20 +254,20 @@ public sealed class BrokerNode : IAsyncDisposable
 
         void CheckTopic()
         {
-            if (_views.Image.Current.Topic(topic) is not null) found.TrySetResult();
+            if (_views.Image.ForClients.Topic(topic) is not null) found.TrySetResult();
         }
     }
 
     /// <summary>The node's state in a few numbers, for the health endpoint.</summary>
     public NodeHealth Health()
     {
-        var image = _views.Image.Current;
+        var image = _views.Image.ForClients;
         var routes = _views.Directory.Routes;
         var fenced = routes.Where(route => route.Value.IsOffline)
             .Select(route => new FencedPartition(route.Key.ToString(), route.Value.OfflineReason!)).ToArray();
         var disk = NodeStorage.Of(System).Speed.Hang ?? NodeStorage.Of(System).Space.Shortage;
         var leaderless = LeaderlessPartitions.Find(_views.Image, _views.Directory, new NodeId(NodeId)).Count;
-        var damaged = NodeStorage.Of(System).Damage.Open.Count;
+        var damaged = NodeStorage.Of(System).Damage.Open.Count(each => !image.IsHidden(each.TopicId));
         var isIntact = fenced.Length == 0 && damaged == 0;
         return new NodeHealth(
             isIntact && leaderless == 0 && _views.Image.Substitute is null && disk is null ? "ok" : "degraded",

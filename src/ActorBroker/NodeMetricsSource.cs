@@ -26,7 +26,7 @@ internal sealed class NodeMetricsSource(
     {
         get
         {
-            foreach (var topic in published.Current.Topics.Values)
+            foreach (var topic in published.ForClients.Topics.Values)
             {
                 if (directory.Traffic.Find(topic.Id) is { } traffic)
                 {
@@ -64,7 +64,7 @@ internal sealed class NodeMetricsSource(
     {
         get
         {
-            var (routes, image, counted) = (directory.Routes, published.Current, Volatile.Read(ref _cachedCounts));
+            var (routes, image, counted) = (directory.Routes, published.ForClients, Volatile.Read(ref _cachedCounts));
             if (counted is null || counted.Routes != routes || counted.Image != image)
             {
                 counted = new CachedCounts(routes, image, Count(routes, image));
@@ -84,7 +84,7 @@ internal sealed class NodeMetricsSource(
                 return null;
             }
 
-            var image = published.Current;
+            var image = published.ForClients;
             var online = image.Nodes.Values.Count(each => each.IsOnline);
             var leaderless = image.Topics.Values.Sum(topic => topic.Partitions.Count(each => image.LeaderOf(each) == NodeId.None));
             return new ClusterCounts(online, image.Nodes.Count - online, leaderless);
@@ -103,7 +103,7 @@ internal sealed class NodeMetricsSource(
 
     public IEnumerable<GroupOffsetReading> Lags => LagsOf(Committed);
 
-    public IEnumerable<GroupOffsetReading> ShareLags => LagsOf(committedOffsets.OfShareGroups(published.Current));
+    public IEnumerable<GroupOffsetReading> ShareLags => LagsOf(committedOffsets.OfShareGroups(published.ForClients));
 
     public IEnumerable<KeyValuePair<(string Group, TopicPartition Partition), ShareCounters>> Shares => committedOffsets.ShareCounters;
 
@@ -146,12 +146,12 @@ internal sealed class NodeMetricsSource(
     public TimeSpan? CertificateLeft => node.Security.ReadExpiry?.Invoke().Left;
 
     public DamageReadings Damage => new(
-        node.Storage.Damage.Found, node.Storage.Damage.Repaired, node.Storage.Damage.Open.Count, node.Scrubs.Bytes,
+        node.Storage.Damage.Found, node.Storage.Damage.Repaired, OpenDamage, node.Scrubs.Bytes,
         TimeSpan.FromMilliseconds(Math.Max(0, Log.RetentionTime.Of(node.Clock).NowMs - node.Scrubs.DueMs)));
 
     public bool HasSlowDisk => node.Storage.Speed.Problem is not null;
 
-    public bool IsUpgradePending => published.Current.ClusterVersion < BrokerRelease.Current.Version;
+    public bool IsUpgradePending => published.ForClients.ClusterVersion < BrokerRelease.Current.Version;
 
     public int TrashAlarms => Undo.TrashContents.OwnOf(node.Metadata, node.Node, node.Storage)
         .Count(each => each.Kind is not (TrashNames.Tail or TrashNames.UncheckedRecords));
@@ -164,7 +164,7 @@ internal sealed class NodeMetricsSource(
     {
         get
         {
-            var image = published.Current;
+            var image = published.ForClients;
             return committedOffsets.All.Where(each => each.Offset.BelongsTo(image.Topic(each.Partition.Topic)));
         }
     }
@@ -182,7 +182,7 @@ internal sealed class NodeMetricsSource(
         // Request the end offsets for the next scrape. The request covers both consumer and share groups, because the actor forgets every
         // partition that it does not name.
         Dictionary<(Guid TopicId, int Partition), TopicPartition> elsewhere = [];
-        foreach (var (_, partition, offset) in Committed.Concat(committedOffsets.OfShareGroups(published.Current)))
+        foreach (var (_, partition, offset) in Committed.Concat(committedOffsets.OfShareGroups(published.ForClients)))
         {
             if (EndOf(partition, offset.TopicId) is null)
             {
@@ -196,6 +196,9 @@ internal sealed class NodeMetricsSource(
     /// <summary>Null if this node has no replica.</summary>
     private long? EndOf(TopicPartition partition, Guid topicId) =>
         directory.Find(partition) is { Metrics: { } metrics } route && route.TopicId == topicId ? metrics.HighWatermark : null;
+
+    /// <summary>Deleting a damaged topic ends its alert.</summary>
+    private int OpenDamage => node.Storage.Damage.Open.Count(each => !published.Current.IsHidden(each.TopicId));
 
     /// <summary>Whether this node leads the partition.</summary>
     private static bool IsLed(PartitionRoute route) => route is { Role: PartitionRole.Leader, IsOffline: false };

@@ -6,6 +6,9 @@ internal static class TrashNames
     /// <summary>The actions. <c>Open</c> begins a restore: it describes one entry and the node's copies of it, and is audited.</summary>
     public const sbyte List = 0, Open = 1, Read = 2, Purge = 3;
 
+    /// <summary>Makes a hidden topic visible again. The second action does so even if records may be missing.</summary>
+    public const sbyte Undelete = 4, UndeleteWithLoss = 5;
+
     /// <summary>The kinds of entries that the metadata records.</summary>
     public const string Deleted = "deleted", Retention = "retention";
 
@@ -26,6 +29,24 @@ internal static class TrashNames
     public const string TemporaryTopicPrefix = "bench-temporary-";
 
     private const string TokenPrefix = InternalNames.Prefix + "trash/";
+
+    /// <summary>No topic that a client creates has this character in its name.</summary>
+    private const char HiddenMark = '~';
+
+    /// <summary>What a deleted topic is called while it is hidden. This is also the ID of its entry.</summary>
+    public static string HiddenNameOf(string topic, Guid topicId) => $"{topic}{HiddenMark}{topicId:N}";
+
+    public static bool IsHiddenName(string name) => name.Contains(HiddenMark, StringComparison.Ordinal);
+
+    /// <summary>The name that a hidden topic had before its deletion. Any other name is returned as it is.</summary>
+    public static string OwnNameOf(string name) =>
+        name.IndexOf(HiddenMark, StringComparison.Ordinal) is >= 0 and var at ? name[..at] : name;
+
+    /// <summary>Null unless it is a hidden topic's name.</summary>
+    public static Guid? TopicIdOf(string name) =>
+        name.IndexOf(HiddenMark, StringComparison.Ordinal) is >= 0 and var at && Guid.TryParseExact(name.AsSpan(at + 1), "N", out var id)
+            ? id
+            : null;
 
     /// <summary>The <see cref="LinkNames.Source"/> of a topic while an entry is restored into it. Producers retry meanwhile.</summary>
     public static string TokenOf(string entryId) => $"{TokenPrefix}{entryId}{LinkNames.PromotingSuffix}";

@@ -48,6 +48,15 @@ public sealed record ClusterImage(
 
     internal DeletedTopics Deleted { get; init; } = DeletedTopics.Empty;
 
+    /// <summary>Null while no topic is hidden.</summary>
+    internal HiddenTopics? Hidden { get; init; }
+
+    /// <summary>The image that this one is the <see cref="ForClients"/> of, or else itself.</summary>
+    internal ClusterImage WithHidden { get => field ?? this; private init; }
+
+    internal IEnumerable<TopicImage> HiddenTopics =>
+        (Hidden?.Ids.Values ?? []).SelectMany(ids => ids, (_, id) => WithHidden.TopicsById[id]);
+
     /// <summary>By topic ID.</summary>
     internal ImmutableDictionary<Guid, TrashEntry> Trash { get; init; } = ImmutableDictionary<Guid, TrashEntry>.Empty;
 
@@ -134,8 +143,27 @@ public sealed record ClusterImage(
     /// <summary>Whether every current and future node understands the feature's peer messages and records.</summary>
     internal bool Supports(ClusterFeature feature) => feature.IsIn(ClusterVersion);
 
+    /// <summary>The image without its hidden topics. The controller and the replicas treat those like all others.</summary>
+    internal ClusterImage ForClients() =>
+        Hidden is null ? this : this with { Topics = Hidden.VisibleByName, TopicsById = Hidden.VisibleById, WithHidden = this };
+
+    internal bool HasHiddenTopic(string ownName) => Hidden?.Ids.ContainsKey(ownName) == true;
+
+    /// <summary>The latest first.</summary>
+    internal IEnumerable<TopicImage> HiddenTopicsNamed(string ownName)
+    {
+        var ids = Hidden?.Ids.GetValueOrDefault(ownName) ?? [];
+        return Enumerable.Range(1, ids.Count).Select(back => WithHidden.TopicsById[ids[^back]]);
+    }
+
+    internal bool IsHidden(Guid topicId) => Hidden is not null && WithHidden.Topic(topicId) is { IsHidden: true };
+
+    /// <summary>The name that a partition's directory is named after.</summary>
+    internal TopicPartition StoredNameOf(TopicPartition name) =>
+        WithHidden.Topic(name.Topic) is { } topic ? new(topic.StoredName, name.Partition) : name;
+
     internal TopicFate FateOf(Guid topicId) =>
-        TopicsById.ContainsKey(topicId) ? TopicFate.Exists
+        WithHidden.TopicsById.ContainsKey(topicId) ? TopicFate.Exists
         : Trash.ContainsKey(topicId) ? TopicFate.Trashed
         : Deleted.Contains(topicId) ? TopicFate.Deleted
         : TopicFate.Unknown;
@@ -144,13 +172,17 @@ public sealed record ClusterImage(
     {
         Topics = Topics.SetItem(topic.Name, topic),
         TopicsById = TopicsById.SetItem(topic.Id, topic),
+        Hidden = (Hidden ?? (topic.IsHidden ? new([], Topics, TopicsById) : null))?.With(topic, isNew: !Topics.ContainsKey(topic.Name)),
     };
 
-    internal ClusterImage Without(TopicImage topic) => this with
+    internal ClusterImage Without(TopicImage topic) => WithoutName(topic) with { Deleted = Deleted.With(topic.Id) };
+
+    /// <summary>Removes a topic that is about to be added under another name.</summary>
+    internal ClusterImage WithoutName(TopicImage topic) => this with
     {
         Topics = Topics.Remove(topic.Name),
         TopicsById = TopicsById.Remove(topic.Id),
-        Deleted = Deleted.With(topic.Id),
+        Hidden = Hidden?.Without(topic),
     };
 }
 
@@ -213,6 +245,20 @@ public sealed record TopicImage(
     Guid Id, string Name, bool IsInternal, ImmutableArray<PartitionImage> Partitions, ImmutableDictionary<string, string> Configs,
     int FirstEpoch = 1)
 {
+    /// <summary>Null unless the topic is hidden. Its <see cref="Name"/> is then a <see cref="TrashNames.HiddenNameOf"/>.</summary>
+    internal TopicDeletion? Deletion { get; init; }
+
+    /// <summary>Null unless a hidden topic had the directories of this name when this topic was created.</summary>
+    internal string? FolderName { get; init; }
+
+    internal bool IsHidden => Deletion is not null;
+
+    /// <summary>The name that clients know it by.</summary>
+    internal string OwnName => Deletion?.Name ?? Name;
+
+    /// <summary>What its directories and its replicas' hard states are named after. It never changes.</summary>
+    internal string StoredName => FolderName ?? OwnName;
+
     /// <summary>Whether the partition still has its initial epoch, leader and replicas. Only then can a node start an empty replica from
     /// this metadata alone. After any change, an empty replica may lack records that the other replicas have.</summary>
     public bool IsAsCreated(PartitionImage partition)

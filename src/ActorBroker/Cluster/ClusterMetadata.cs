@@ -34,7 +34,7 @@ public interface IClusterMetadata
 /// <summary>Holds the controller's latest image for readers on other threads.</summary>
 internal sealed class PublishedImage : IDeletionDecisions
 {
-    private ClusterImage _current = ClusterImage.Empty;
+    private ClusterImage _forClients = ClusterImage.Empty;
     private int _leader = NodeId.None.Value;
     private IActorRef? _substitute;
     private ImmutableDictionary<NodeId, int> _versions = ImmutableDictionary<NodeId, int>.Empty;
@@ -42,7 +42,10 @@ internal sealed class PublishedImage : IDeletionDecisions
     /// <summary>Raised on the controller's thread for each new image, so handlers must return quickly.</summary>
     public event Action? Published;
 
-    public ClusterImage Current => Volatile.Read(ref _current);
+    /// <summary>Includes the hidden topics.</summary>
+    public ClusterImage Current => ForClients.WithHidden;
+
+    public ClusterImage ForClients => Volatile.Read(ref _forClients);
 
     public NodeId Leader
     {
@@ -81,7 +84,7 @@ internal sealed class PublishedImage : IDeletionDecisions
 
     public TopicFate FateOf(Guid topicId) => Current.FateOf(topicId);
 
-    public string? NameOf(Guid topicId) => Current.Topic(topicId)?.Name ?? Current.Trash.GetValueOrDefault(topicId)?.Name;
+    public string? NameOf(Guid topicId) => Current.Topic(topicId)?.OwnName ?? Current.Trash.GetValueOrDefault(topicId)?.Name;
 
     public bool IsRebuilding(Guid topicId, int partition) => Current.Topic(topicId)?.Partition(partition)?.Move?.Kind == MoveKind.Rebuild;
 
@@ -98,7 +101,7 @@ internal sealed class PublishedImage : IDeletionDecisions
     public void Publish(ClusterImage image)
     {
         Check.That(image.Version >= Current.Version);
-        Volatile.Write(ref _current, image);
+        Volatile.Write(ref _forClients, image.ForClients());
         Published?.Invoke();
     }
 }
@@ -106,7 +109,7 @@ internal sealed class PublishedImage : IDeletionDecisions
 /// <summary>The metadata of a node as its client connections see it.</summary>
 internal sealed class ClusterMetadata(PublishedImage image, IActorRef controller) : IClusterMetadata
 {
-    public ClusterImage Current => image.Current;
+    public ClusterImage Current => image.ForClients;
 
     public NodeId Leader => image.Leader;
 

@@ -220,4 +220,16 @@ public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged S
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredTopic(
     TopicCreated Topic, int[] Leaders, int[] Epochs, StartedMove[] Moves, int[]? Placed = null, LaggingReplicas[]? Lagging = null,
-    int[][]? PlacedOn = null, int[]? Moved = null);
+    int[][]? PlacedOn = null, int[]? Moved = null)
+{
+    [JsonPropertyName("Deletion")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal TopicDeletion? Deletion { get; init; }
+
+    /// <summary>See <see cref="TopicImage.FolderName"/>.</summary>
+    [JsonPropertyName("HasIdInFolders")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool HasIdInFolders { get; init; }
+}

@@ -55,6 +55,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             Deleted = DeletedTopics.Of(snapshot.DeletedTopics ?? []),
             IsrResetCount = snapshot.IsrResetCount,
         };
+        image = image with { Hidden = HiddenTopics.Of(image) };
         var state = new MetadataState(image, snapshot.ProducerIdsEnd, snapshot.MoveNumbersEnd, snapshot.DeletedEpochsEnd);
         state = state.WithLostLogs(snapshot.ReplicasWithLostLog ?? []).WithBalanced(snapshot.Balanced ?? []);
         return state with { GivenUpFolders = [.. snapshot.GivenUpFolders ?? []] };
@@ -104,9 +105,14 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         NodeSettingsDeclared declared => WithImage(Image with { Agreed = Image.Agreed.With(declared) }),
         NodeRemoved removed =>
             WithImage(Image with { Nodes = Image.Nodes.Remove(new NodeId(removed.Node)), Agreed = Image.Agreed.Without(removed.Node) }),
-        TopicCreated created =>
-            Image.Topic(created.TopicId) is null && Image.Topic(created.Name) is null ? WithImage(Image.With(ImageOf(created))) : this,
-        TopicDeleted deleted => Image.Topic(deleted.TopicId) is { } topic ? Without(topic) : this,
+        TopicCreated created => Image.Topic(created.TopicId) is null && Image.Topic(created.Name) is null
+            ? WithImage(TopicVisibility.Create(Image, ImageOf(created)))
+            : this,
+        TopicDeleted deleted => Image.Topic(deleted.TopicId) is { } topic ? WithEpochsOf(topic).WithImage(Image.Without(topic)) : this,
+        TopicHidden hidden => Image.Topic(hidden.TopicId) is { IsHidden: false } topic
+            ? WithEpochsOf(topic).WithImage(TopicVisibility.Hide(Image, topic, hidden))
+            : this,
+        TopicUndeleted undeleted => WithImage(TopicVisibility.Undelete(Image, undeleted.TopicId)),
         TopicsTrashed or TrashPurged or TrashOffsetsSaved or TrashTrimmed => WithImage(TrashEntry.Apply(Image, change)),
         PartitionsAdded added =>
             Image.Topic(added.Name) is { } topic ? WithImage(Image.With(WithAddedPartitions(topic, added.Replicas))) : this,
@@ -125,10 +131,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             WithReassignmentEnded(finished.TopicId, finished.Partition, finished.Number, each => each.With(finished, KeepsIsr)),
         MoveCancelled cancelled =>
             WithReassignmentEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
-        ReplicasGivenUp given => WithPartitions(given.Partitions, each => (each.TopicId, each.Partition), WithSoleReplica) with
-        {
-            GivenUpFolders = GivenUpFolders.Union(given.Folders ?? []),
-        },
+        ReplicasGivenUp given => WithUncleanElections(given),
         PartitionsPlaced placed => WithPartitions(placed.Partitions, each => (each.TopicId, each.Partition), WithPlacement),
         PartitionsBalanced balanced => WithBalanced(balanced.Partitions),
         QuotaConfigured quota => WithImage(Image with
@@ -158,10 +161,20 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     private MetadataState WithImage(ClusterImage image) => this with { Image = image };
 
-    private MetadataState Without(TopicImage topic) => WithImage(Image.Without(topic)) with
+    private MetadataState WithEpochsOf(TopicImage topic) => this with
     {
         DeletedEpochsEnd = topic.Partitions.Aggregate(DeletedEpochsEnd, (end, partition) => Math.Max(end, partition.Epoch.Value + 1)),
     };
+
+    private MetadataState WithUncleanElections(ReplicasGivenUp given)
+    {
+        var elected = WithPartitions(given.Partitions, each => (each.TopicId, each.Partition), WithSoleReplica).Image;
+        return this with
+        {
+            Image = given.Partitions.Select(each => each.TopicId).Distinct().Aggregate(elected, TopicVisibility.OnUncleanElection),
+            GivenUpFolders = GivenUpFolders.Union(given.Folders ?? []),
+        };
+    }
 
     private MetadataState WithNode(NodeImage node)
     {
@@ -313,7 +326,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     private static StoredTopic ToStored(TopicImage topic) => new(
         new TopicCreated(
             topic.Id,
-            topic.Name,
+            topic.OwnName,
             topic.IsInternal,
             [.. topic.Partitions.Select(partition => partition.Replicas.Select(node => node.Value).ToArray())],
             topic.Configs.ToDictionary(),
@@ -331,7 +344,11 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             : null,
         topic.Partitions.Any(partition => partition.HasMoved)
             ? [.. topic.Partitions.Where(partition => partition.HasMoved).Select(partition => partition.Number)]
-            : null);
+            : null)
+    {
+        Deletion = topic.Deletion,
+        HasIdInFolders = topic.FolderName is not null,
+    };
 
     private static IEnumerable<LaggingReplicas> Lagging(Guid topic, PartitionImage partition) => partition.OutOfSync is { } nodes
         ? [new LaggingReplicas(topic, partition.Number, partition.Epoch.Value, ToNodeNumbers(nodes))]
@@ -351,8 +368,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         var lagging = (stored.Lagging ?? []).ToLookup(each => each.Partition, each => Nodes(each.Nodes));
         var moved = (stored.Moved ?? []).ToHashSet();
         var placed = stored.PlacedOn ?? stored.Placed?.Select(node => node < 0 ? Array.Empty<int>() : [node]).ToArray();
-        return topic with
+        return (stored.Deletion is { } deletion ? TopicVisibility.AsHidden(topic, deletion) : topic) with
         {
+            FolderName = stored.HasIdInFolders ? TrashNames.HiddenNameOf(topic.Name, topic.Id) : null,
             Partitions = [.. topic.Partitions.Select(partition => partition with
             {
                 Leader = new NodeId(stored.Leaders[partition.Number]),

@@ -29,6 +29,8 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
         ("node-removed-1", typeof(NodeRemoved)),
         ("topic-created-1", typeof(TopicCreated)),
         ("topic-deleted-1", typeof(TopicDeleted)),
+        ("topic-hidden-1", typeof(TopicHidden)),
+        ("topic-undeleted-1", typeof(TopicUndeleted)),
         ("topics-trashed-1", typeof(TopicsTrashed)),
         ("trash-purged-1", typeof(TrashPurged)),
         ("trash-offsets-saved-1", typeof(TrashOffsetsSaved)),
@@ -100,6 +102,8 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 [JsonSerializable(typeof(ClusterUpgraded))]
 [JsonSerializable(typeof(TopicCreated))]
 [JsonSerializable(typeof(TopicDeleted))]
+[JsonSerializable(typeof(TopicHidden))]
+[JsonSerializable(typeof(TopicUndeleted))]
 [JsonSerializable(typeof(TopicsTrashed))]
 [JsonSerializable(typeof(TrashPurged))]
 [JsonSerializable(typeof(TrashOffsetsSaved))]

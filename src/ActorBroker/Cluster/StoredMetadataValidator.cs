@@ -57,7 +57,7 @@ internal static class StoredMetadataValidator
         snapshot.Nodes.Contains(null!) ? "a node is null"
         : Array.Exists(snapshot.Nodes, node => node.Registration.Listeners?.Contains(null!) == true) ? "a listener is null"
         : snapshot.Topics.Contains(null!) ? "a topic is null"
-        : snapshot.Topics.DistinctBy(topic => topic.Topic.Name).Count() < snapshot.Topics.Length ? "two topics have the same name"
+        : snapshot.Topics.DistinctBy(NameOf).Count() < snapshot.Topics.Length ? "two topics have the same name"
         : snapshot.Topics.DistinctBy(topic => topic.Topic.TopicId).Count() < snapshot.Topics.Length ? "two topics have the same id"
         : snapshot.ReplicasWithLostLog?.Contains(null!) == true ? "a replica is null"
         : snapshot.Quotas?.Contains(null!) == true ? "a quota is null"
@@ -70,6 +70,9 @@ internal static class StoredMetadataValidator
         : (snapshot.Users ?? []).Select(ProblemOf).FirstOrDefault(IsProblem) ?? ProblemOf(snapshot.Access ?? [])
             ?? ProblemOf(snapshot.Balanced ?? []) ?? ProblemOf(snapshot.TopicDefaults ?? [])
             ?? snapshot.Topics.Select(ProblemOf).FirstOrDefault(IsProblem);
+
+    private static string NameOf(StoredTopic stored) =>
+        stored.Deletion is { } deletion ? TrashNames.HiddenNameOf(deletion.Name, stored.Topic.TopicId) : stored.Topic.Name;
 
     private static string? ProblemOf(StoredTopic stored)
     {

@@ -108,6 +108,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["RestoreMetadata"] = typeof(RestoreMetadata),
         ["FinalizeUpgrade"] = typeof(FinalizeUpgrade),
         ["ChangeTrash"] = typeof(ChangeTrash),
+        ["UndeleteTopic"] = typeof(UndeleteTopic),
+        ["PurgeTopics"] = typeof(PurgeTopics),
         ["ReportKeyPlacement"] = typeof(ReportKeyPlacement),
     };
 

@@ -30,6 +30,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     private readonly NodeRegistry _registry;
     private readonly UpgradeManager _upgrades;
     private readonly TrashManager _trash;
+    private readonly HiddenTopicManager _hidden;
     private readonly IsrManager _isr;
     private readonly ReassignmentManager _reassignments;
     private readonly UncleanElectionManager _uncleanElections;
@@ -51,6 +52,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _registry = new NodeRegistry(this, () => StoredMembership.Of(new MembershipAt(-1, -1, metadata.Replica.Membership)));
         _upgrades = new UpgradeManager(this);
         _trash = new TrashManager(this);
+        _hidden = new HiddenTopicManager(this);
         _isr = new IsrManager(this, AwaitsVote);
         _reassignments = new ReassignmentManager(this);
         _uncleanElections = new UncleanElectionManager(this);
@@ -138,6 +140,12 @@ internal sealed class MetadataLeader : IMetadataLeader
                 break;
             case ReserveProducerId reserve:
                 _topics.ReserveProducerId(reserve, sender);
+                break;
+            case UndeleteTopic undelete:
+                _hidden.Undelete(undelete, sender);
+                break;
+            case PurgeTopics purge:
+                _hidden.Purge(purge, sender);
                 break;
             case ChangeTrash change:
                 _trash.Execute(change, sender);
@@ -238,6 +246,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _registry.OnTick();
         _upgrades.Advance();
         _trash.OnTick();
+        _hidden.OnTick();
         _isr.OnTick();
         _reassignments.OnTick();
         _uncleanElections.OnTick();

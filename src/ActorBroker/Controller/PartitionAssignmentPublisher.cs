@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using Akka.Actor;
@@ -45,22 +46,22 @@ internal sealed class PartitionAssignmentPublisher(IActorRef partitions, IActorR
             PublishDrainedNodes(after);
         }
 
-        var isDeleted = events is null || events.Any(change => change is TopicDeleted);
-        foreach (var gone in isDeleted ? before.Topics.Values.Where(topic => after.Topic(topic.Id) is null) : [])
+        var deleted = events is null ? before.TopicsById.Keys : events.OfType<TopicDeleted>().Select(change => change.TopicId);
+        foreach (var gone in deleted.Where(id => after.Topic(id) is null).Select(before.Topic).OfType<TopicImage>())
         {
             _dropping.TryAdd(gone.Id, []);
             _shared.Forget(gone.Id);
             partitions.Tell(new DropTopic(gone), self);
         }
 
-        foreach (var topicId in events is null || before.Agreed.TopicOverrides != after.Agreed.TopicOverrides
+        var changed = events is null || before.Agreed.TopicOverrides != after.Agreed.TopicOverrides
             ? after.TopicsById.Keys
-            : Changed(before, after, events))
+            : Changed(before, after, events);
+
+        // A hidden topic gives up its routes before a namesake takes them.
+        foreach (var topic in changed.Select(after.Topic).OfType<TopicImage>().OrderBy(topic => !topic.IsHidden))
         {
-            if (after.Topic(topicId) is { } topic)
-            {
-                partitions.Tell(new HostPartitions(_shared.In(after, topic)), self);
-            }
+            partitions.Tell(new HostPartitions(_shared.In(after, topic)), self);
         }
     }
 
@@ -85,14 +86,15 @@ internal sealed class PartitionAssignmentPublisher(IActorRef partitions, IActorR
         }
     }
 
-    /// <summary>Delivers a reply once the change has taken effect on this node: new settings are in force, deleted data is gone.</summary>
+    /// <summary>Delivers a reply once the change has taken effect on this node: new settings are in force, deleted data is gone
+    /// or hidden.</summary>
     public void Deliver(ClusterImage image, IActorRef client, IReply reply)
     {
         if (reply is TopicGone gone && _dropping.TryGetValue(gone.TopicId, out var waiting))
         {
             waiting.Add((client, reply));
         }
-        else if (reply is TopicReady ready && image.Topic(ready.Topic.Id) is { } topic)
+        else if (image.Topic((reply as TopicReady)?.Topic.Id ?? (reply as TopicGone)?.TopicId ?? Guid.Empty) is { } topic)
         {
             partitions.Tell(new HostPartitions(_shared.In(image, topic), new ReplyToClient(client, reply)), self);
         }
@@ -118,6 +120,8 @@ internal sealed class PartitionAssignmentPublisher(IActorRef partitions, IActorR
         .SelectMany(change => change switch
         {
             TopicCreated created => [created.TopicId],
+            TopicHidden hidden => [hidden.TopicId],
+            TopicUndeleted undeleted => [undeleted.TopicId],
             PartitionsAdded added => IdOf(after, added.Name),
             TopicConfigured { Name: "" } => after.TopicsById.Keys,
             TopicConfigured configured => IdOf(after, configured.Name),

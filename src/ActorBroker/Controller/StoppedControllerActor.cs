@@ -140,7 +140,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         {
             foreach (var name in topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)))
             {
-                if (_node.Directory.FindLeader(name) is { IsOffline: false } route)
+                if (_node.Directory.FindAnyLeader(name) is { IsOffline: false } route)
                 {
                     reports.Add(new LeaderElected(name, topic.Id, _settings.Node.Id, route.Epoch), Image);
                 }

@@ -237,6 +237,11 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             return;
         }
 
+        if (image.Hidden is not null)
+        {
+            accepted = [.. HiddenOffsetsOf(command.GroupId).DisplacedBy(accepted.Select(each => each.Partition)), .. accepted];
+        }
+
         var records = accepted.Select(
             each => (GroupRecords.OffsetKey(command.GroupId, each.Partition), (byte[]?)GroupRecords.OffsetValue(each.Offset)));
         if (!image.Trash.IsEmpty && _store.OffsetsOf(command.GroupId) is var stored)
@@ -256,6 +261,32 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
             var refusal = written.IsStored ? GroupError.None : ErrorOf(written.Error);
             client.Tell(new OffsetsCommitted(command.Id, [.. outcomes.Select(outcome => outcome == GroupError.None ? refusal : outcome)]));
+        });
+    }
+
+    private HiddenOffsets HiddenOffsetsOf(string group) => new(_store.OffsetsOf(group), _metadata.Current.WithHidden);
+
+    /// <summary>Moves the offsets of undeleted topics back under their names, where metrics and snapshots look for them.</summary>
+    private void MoveReturnedOffsets(string group)
+    {
+        var (hidden, stored) = (HiddenOffsetsOf(group), _store.OffsetsOf(group));
+        if (hidden.FindReturned() is not [_, ..] returned || _store.HasUnfinishedCommits(group))
+        {
+            return;
+        }
+
+        (TopicPartition Partition, CommittedOffset Offset)[] moved =
+            [.. returned.Where(each => !each.IsOutdated).Select(each => (each.To, stored[each.From]))];
+        moved = [.. hidden.DisplacedBy(moved.Select(each => each.Partition)), .. moved];
+        var records = moved.Select(each => (GroupRecords.OffsetKey(group, each.Partition), (byte[]?)GroupRecords.OffsetValue(each.Offset)))
+            .Concat(returned.Select(each => (GroupRecords.OffsetKey(group, each.From), (byte[]?)null)));
+        _store.BeginCommit(group);
+        Records.Write(records, isStored =>
+        {
+            _store.EndCommit(group);
+            if (!isStored) return;
+            Array.ForEach(moved, each => _store.Set(group, each.Partition, each.Offset));
+            returned.ForEach(each => _store.Forget(group, each.From));
         });
     }
 
@@ -301,6 +332,12 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         var known = _store.OffsetsOf(command.GroupId)
             .Where(offset => image.Topic(offset.Key.Topic) is { } topic ? offset.Value.BelongsTo(topic) : offset.Value.IsAheadOf(image))
             .ToDictionary();
+        foreach (var (from, to, _) in HiddenOffsetsOf(command.GroupId).FindReturned())
+        {
+            known.TryAdd(to, _store.OffsetsOf(command.GroupId)[from]);
+        }
+
+        MoveReturnedOffsets(command.GroupId);
         var offsets = command.Partitions is { } wanted
             ? wanted.Select(partition => (partition, known.GetValueOrDefault(partition)))
             : known.Select(offset => (offset.Key, (CommittedOffset?)offset.Value));
@@ -325,7 +362,10 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             : subscribed?.Contains(partition.Topic) != false ? GroupError.SubscribedToTopic
             : GroupError.None).ToArray();
         var isBeingDeleted = _transitions.Contains(id);
-        Delete(id, [.. command.Partitions.Where((_, i) => outcomes[i] == GroupError.None)], alsoGroup: false, error =>
+        var deleted = command.Partitions.Where((_, i) => outcomes[i] == GroupError.None).ToHashSet();
+        var returned = HiddenOffsetsOf(id).FindReturned().Where(each => deleted.Contains(each.To)).Select(each => each.From);
+        var ofNamesakes = deleted.Where(each => _store.OffsetsOf(id).TryGetValue(each, out var kept) && image.IsHidden(kept.TopicId));
+        Delete(id, [.. deleted.Except(ofNamesakes), .. returned], alsoGroup: false, error =>
         {
             if (!_store.ContainsGroup(id) && !isBeingDeleted)
             {
@@ -533,7 +573,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnExpiry()
     {
         OnTick();    // removes timed-out members first; after a clock jump they would otherwise keep their offsets from expiring
-        var image = _metadata.Current;
+        var image = _metadata.Current.WithHidden;
+        _store.Offsets.Where(each => TrashNames.IsHiddenName(each.Partition.Topic)).Select(each => each.Group).Distinct().ToList()
+            .ForEach(MoveReturnedOffsets);
         var unsaved = TrashedOffsets.Save(_metadata.Controller, image, TrashedOffsets.In(_store));
         _shares.ForgetDeletedTopics(image, unsaved);
         foreach (var (group, partitions, alsoGroup) in _store.Expired(image, RetentionTime.Of(Clock).DeletionMs, unsaved).ToArray())

@@ -65,6 +65,8 @@ internal sealed class GroupTable(GroupSettings settings)
     /// delete them.</summary>
     public void BeginCommit(string group) => _commits[group] = _commits.GetValueOrDefault(group) + 1;
 
+    public bool HasUnfinishedCommits(string group) => _commits.ContainsKey(group) || _pending.Groups.Contains(group);
+
     public void EndCommit(string group)
     {
         if (--_commits[group] == 0)
@@ -142,7 +144,8 @@ internal sealed class GroupTable(GroupSettings settings)
             var offsets = OffsetsOf(id);
             var old = offsets.Where(offset => !offset.Value.BelongsTo(image.Topic(offset.Key.Topic)) && !offset.Value.IsAheadOf(image))
                 .Where(offset => keptTopics?.Contains(offset.Value.TopicId) != true)
-                .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now, retention)).ToImmutableArray();
+                .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now, retention))
+                .Where(key => !new HiddenOffsets(offsets, image).IsKept(key, offsets[key])).ToImmutableArray();
             var isUnused = old.Length == offsets.Count && group is null or { State: GroupState.Empty, NeedsTicks: false }
                 && Consumers.FindAlive(id) is null;
             if (old.Length > 0 || isUnused)

@@ -2,12 +2,13 @@ using ActorBroker.Cluster;
 using ActorBroker.Cluster.Trash;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
+using ActorBroker.Storage.Disposal;
 using Akka.Actor;
 
 namespace ActorBroker.Groups;
 
-/// <summary>The offsets in deleted topics that can still be restored. A coordinator saves them in the topic's entry in the trash before it
-/// drops them, and before a commit for a new topic of the same name replaces them.</summary>
+/// <summary>The offsets in deleted topics that are in the trash, but not <see cref="HiddenOffsets">hidden</see>. A coordinator saves them
+/// in the topic's entry before it drops them, and before a commit for a new topic of the same name replaces them.</summary>
 internal static class TrashedOffsets
 {
     private const int OffsetsPerCommand = 1000;
@@ -29,7 +30,7 @@ internal static class TrashedOffsets
     public static HashSet<Guid> Save(IActorRef controller, ClusterImage image, IEnumerable<(Guid TopicId, TrashOffset Offset)> offsets)
     {
         HashSet<Guid> unsaved = [];
-        var trashed = offsets.Where(each => image.Trash.ContainsKey(each.TopicId) && image.Topic(each.TopicId) is null);
+        var trashed = offsets.Where(each => image.FateOf(each.TopicId) == TopicFate.Trashed);
         foreach (var topic in image.Trash.IsEmpty ? [] : trashed.GroupBy(each => each.TopicId, each => each.Offset))
         {
             var missing = topic.Except(image.Trash[topic.Key].Offsets ?? []).OrderBy(each => each.Group, StringComparer.Ordinal);

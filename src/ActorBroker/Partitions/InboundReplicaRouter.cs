@@ -14,7 +14,7 @@ internal sealed class InboundReplicaRouter(PublishedImage image, PartitionDirect
     public static void Deliver(IReplicaRpc message, ClusterImage image, PartitionDirectory partitions)
     {
         if (image.Topic(message.TopicId) is { } topic
-            && partitions.Find(new TopicPartition(topic.Name, message.Partition)) is { } route && route.TopicId == message.TopicId)
+            && partitions.FindAny(new TopicPartition(topic.Name, message.Partition)) is { } route && route.TopicId == message.TopicId)
         {
             route.Actor.Tell(message, ActorRefs.NoSender);
         }
@@ -30,7 +30,7 @@ internal sealed class InboundReplicaRouter(PublishedImage image, PartitionDirect
     public void Deliver(ReplicaEnvelope envelope)
     {
         if (image.Current.Topic(envelope.TopicId) is { } topic
-            && partitions.Find(new TopicPartition(topic.Name, envelope.Partition)) is { } route && route.TopicId == envelope.TopicId)
+            && partitions.FindAny(new TopicPartition(topic.Name, envelope.Partition)) is { } route && route.TopicId == envelope.TopicId)
         {
             route.Actor.Tell(envelope, ActorRefs.NoSender);
         }

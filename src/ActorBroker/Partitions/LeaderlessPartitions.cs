@@ -16,7 +16,7 @@ internal sealed class LeaderlessPartitions(ILoggingAdapter log)
     public static List<TopicPartition> Find(PublishedImage metadata, PartitionDirectory directory, NodeId node)
     {
         // Without a metadata leader the image is frozen, and only this node's replicas know that their leaders are gone.
-        var (image, isFrozen) = (metadata.Current, metadata.Leader == NodeId.None);
+        var (image, isFrozen) = (metadata.ForClients, metadata.Leader == NodeId.None);
         List<TopicPartition> leaderless = [];
         foreach (var topic in image.Topics.Values)
         {

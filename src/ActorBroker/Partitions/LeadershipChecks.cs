@@ -14,7 +14,7 @@ internal sealed class LeadershipChecks(NodeId node, PublishedImage metadata, Par
     private readonly LeadershipReconciler _reconciler = new(node, directory);
     private readonly LostLeaderships _lost = new(node, directory);
     private readonly LeaderlessPartitions _warnings = new(log);
-    private (object Topics, object Nodes, object Routes, NodeId MetadataLeader)? _inputs;
+    private (object Topics, object Nodes, object Routes, object HiddenRoutes, NodeId MetadataLeader)? _inputs;
     private List<TopicPartition> _leaderless = [];
     private int _cleanScans;
 
@@ -28,7 +28,8 @@ internal sealed class LeadershipChecks(NodeId node, PublishedImage metadata, Par
     public List<object> Run()
     {
         var image = metadata.Current;
-        (object, object, object, NodeId) inputs = (image.Topics, image.Nodes, directory.Routes, metadata.Leader);
+        (object, object, object, object, NodeId) inputs =
+            (image.Topics, image.Nodes, directory.Routes, directory.HiddenRoutes, metadata.Leader);
         (_cleanScans, _inputs) = (inputs == _inputs ? _cleanScans : 0, inputs);
         List<object> reports = [];
         if (_cleanScans < ScansToConfirm)

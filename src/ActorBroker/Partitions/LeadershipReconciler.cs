@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -10,24 +11,26 @@ namespace ActorBroker.Partitions;
 /// leads.</remarks>
 internal sealed class LeadershipReconciler(NodeId node, PartitionDirectory directory)
 {
-    private readonly Dictionary<TopicPartition, FollowersLag> _lags = [];
+    private readonly Dictionary<(Guid TopicId, int Partition), FollowersLag> _lags = [];
 
-    public void OnLag(FollowersLag lag) => _lags[lag.Partition] = lag;
+    public void OnLag(FollowersLag lag) => _lags[(lag.TopicId, lag.Partition.Partition)] = lag;
 
     /// <returns>A <see cref="LeaderElected"/> or <see cref="FollowersLag"/> for each difference.</returns>
     public List<object> Corrections(ClusterImage image)
     {
-        var routes = directory.Routes;
-        foreach (var (name, lag) in _lags)
+        foreach (var (key, lag) in _lags)
         {
-            if (!routes.TryGetValue(name, out var route) || (route.TopicId, route.Epoch) != (lag.TopicId, lag.Epoch))
+            var route = directory.Find(lag.Partition) is { } visible && visible.TopicId == lag.TopicId
+                ? visible
+                : directory.FindAny(lag.Partition.AsHidden(lag.TopicId));
+            if (route?.Epoch != lag.Epoch)
             {
-                _lags.Remove(name);
+                _lags.Remove(key);
             }
         }
 
         List<object> corrections = [];
-        foreach (var (name, route) in routes)
+        foreach (var (name, route) in directory.AllRoutes)
         {
             if (route is { Role: PartitionRole.Leader, IsOffline: false }
                 && image.Topic(route.TopicId)?.Partition(name.Partition) is { } partition && partition.Epoch <= route.Epoch
@@ -46,7 +49,7 @@ internal sealed class LeadershipReconciler(NodeId node, PartitionDirectory direc
                 return new LeaderElected(name, topicId, node, epoch);
             }
 
-            var lag = _lags.GetValueOrDefault(name) ?? new FollowersLag(name, topicId, epoch, []);
+            var lag = _lags.GetValueOrDefault((topicId, name.Partition)) ?? new FollowersLag(name, topicId, epoch, []);
             return lag.Correction(image, partition, directory.Peers) is null ? null : lag;
         }
     }

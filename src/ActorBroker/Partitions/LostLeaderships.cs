@@ -22,7 +22,7 @@ internal sealed class LostLeaderships(NodeId node, PartitionDirectory directory)
             foreach (var partition in topic.Partitions)
             {
                 var name = new TopicPartition(topic.Name, partition.Number);
-                if (partition.Leader == node && partition.Replicas.Length > 1 && !partition.IsLeaderless && IsLost(directory.Find(name)))
+                if (partition.Leader == node && partition.Replicas.Length > 1 && !partition.IsLeaderless && IsLost(directory.FindAny(name)))
                 {
                     found.Add((name, partition.Epoch));
                     if (_lostInLastScan.Contains((name, partition.Epoch)))

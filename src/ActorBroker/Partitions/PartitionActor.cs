@@ -36,7 +36,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
         State = new RecoveringState(this, stored: null);
     }
 
-    public override string PersistenceId => NodeStorage.PersistenceIdOf(PartitionContext.Name, PartitionContext.TopicId);
+    public override string PersistenceId => NodeStorage.PersistenceIdOf(PartitionContext.StoredName, PartitionContext.TopicId);
 
     public PartitionContext PartitionContext { get; }
 

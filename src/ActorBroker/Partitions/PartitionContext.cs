@@ -24,7 +24,10 @@ internal sealed record PartitionContext(
     IActorRef Cleaner,
     ReplicationThrottle Throttle, UnreadableBatches Unreadable, IReplicaPeers Peers, IActorRef Coordinators)
 {
-    public string Folder => Storage.FolderOf(Name);
+    /// <summary>See <see cref="Cluster.TopicImage.StoredName"/>.</summary>
+    public required TopicPartition StoredName { get; init; }
+
+    public string Folder => Storage.FolderOf(StoredName);
 
     /// <summary>Kept up to date by the partition's actor.</summary>
     public required PartitionMetrics Metrics { get; init; }

@@ -54,16 +54,18 @@ public sealed record PartitionRoute(
 /// <param name="Node"><see cref="NodeId.None"/> if it was this node.</param>
 internal sealed record KnownLeader(NodeId Node, LeaderEpoch Epoch);
 
-/// <summary>The partitions of this node by name.</summary>
+/// <summary>The partitions of this node by name. Those of hidden topics are apart, so that no client reaches them by mistake.</summary>
 /// <remarks>A route is written only by its shard, or by the host after that shard has failed. Read from any thread.</remarks>
 internal class PartitionDirectory
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionRoute> _routes = new(concurrencyLevel: 1, capacity: 31);
+    private readonly ConcurrentDictionary<TopicPartition, PartitionRoute> _hidden = new(concurrencyLevel: 1, capacity: 31);
     private RouteView _view;
+    private RouteView _hiddenView;
     private long _elections;
     private PeerLiveness _peers = PeerLiveness.Empty;
 
-    public PartitionDirectory() => _view = new RouteView(_routes);
+    public PartitionDirectory() => (_view, _hiddenView) = (new RouteView(_routes), new RouteView(_hidden));
 
     /// <summary>The traffic of every topic that this node has hosted.</summary>
     public virtual TopicTrafficTable Traffic { get; } = new();
@@ -82,6 +84,18 @@ internal class PartitionDirectory
     /// same object.</summary>
     public virtual IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes => Volatile.Read(ref _view);
 
+    /// <summary>As <see cref="Routes"/>, for the hidden topics.</summary>
+    public virtual IReadOnlyDictionary<TopicPartition, PartitionRoute> HiddenRoutes => Volatile.Read(ref _hiddenView);
+
+    public IEnumerable<KeyValuePair<TopicPartition, PartitionRoute>> AllRoutes => Routes.Concat(HiddenRoutes);
+
+    /// <summary>As <see cref="Find"/>, also for a hidden topic's name.</summary>
+    public PartitionRoute? FindAny(TopicPartition partition) => Find(partition) ?? HiddenRoutes.GetValueOrDefault(partition);
+
+    /// <summary>As <see cref="FindLeader"/>, also for a hidden topic's name.</summary>
+    public PartitionRoute? FindAnyLeader(TopicPartition partition) =>
+        FindLeader(partition) ?? (HiddenRoutes.GetValueOrDefault(partition) is { Role: PartitionRole.Leader } leader ? leader : null);
+
     /// <summary>This node's replica, whatever its role.</summary>
     public PartitionRoute? Find(TopicPartition partition) => Routes.GetValueOrDefault(partition);
 
@@ -97,7 +111,7 @@ internal class PartitionDirectory
     public virtual (NodeId Leader, LeaderEpoch Epoch) LeaderOf(ClusterImage image, TopicImage topic, PartitionImage partition, NodeId self)
     {
         var leader = image.LeaderOf(partition);
-        if (Find(new TopicPartition(topic.Name, partition.Number)) is not { } route || route.TopicId != topic.Id)
+        if (FindAny(new TopicPartition(topic.Name, partition.Number)) is not { } route || route.TopicId != topic.Id)
         {
             return (leader, partition.Epoch);
         }
@@ -115,14 +129,23 @@ internal class PartitionDirectory
 
     public void Set(TopicPartition partition, PartitionRoute route)
     {
-        _routes[partition] = route;
-        Volatile.Write(ref _view, new RouteView(_routes));
+        TableOf(partition)[partition] = route;
+        OnChanged(partition);
     }
 
     public void Remove(TopicPartition partition)
     {
-        _routes.TryRemove(partition, out _);
-        Volatile.Write(ref _view, new RouteView(_routes));
+        TableOf(partition).TryRemove(partition, out _);
+        OnChanged(partition);
+    }
+
+    private ConcurrentDictionary<TopicPartition, PartitionRoute> TableOf(TopicPartition partition) =>
+        TrashNames.IsHiddenName(partition.Topic) ? _hidden : _routes;
+
+    private void OnChanged(TopicPartition partition)
+    {
+        var table = TableOf(partition);
+        Volatile.Write(ref table == _hidden ? ref _hiddenView : ref _view, new RouteView(table));
     }
 
     /// <summary>Not an <see cref="ICollection{T}"/>, because LINQ would count it and then copy it while it grows.</summary>

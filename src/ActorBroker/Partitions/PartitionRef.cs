@@ -36,6 +36,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     private int _idleTicks;
     private ImmutableList<IInternalActorRef>? _watchers;
 
+    /// <summary>See <see cref="Cluster.TopicImage.StoredName"/>.</summary>
     public TopicPartition Name => name;
 
     /// <summary>The partition's metrics, which survive passivation.</summary>
@@ -128,6 +129,15 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         }
 
         return false;
+    }
+
+    /// <summary>Fails the fetches that wait at the end of a passivated log.</summary>
+    public void RefuseParkedFetches()
+    {
+        if (Volatile.Read(ref _state) is Waiting { Passivated: { } log })
+        {
+            _ = TryPassivate(log);
+        }
     }
 
     /// <summary>The partition has left this node or has failed: buffered and future messages are refused.</summary>

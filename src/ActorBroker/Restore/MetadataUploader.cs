@@ -15,6 +15,7 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
 
     private readonly Queue<Guid> _deletedTopics = [];
     private ImmutableDictionary<Guid, TrashEntry> _trash = ClusterImage.Empty.Trash;
+    private DeletedTopics _deleted = DeletedTopics.Empty;
     private long _savedVersion = -1;
     private byte[] _savedContent = [];
     private string? _savedName;
@@ -24,8 +25,8 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
     {
         var image = node.Image;
         var hasChanged = image.Version != _savedVersion && !ContentOf(image).AsSpan().SequenceEqual(_savedContent);
-        var wasPurged = image.Trash != _trash && _trash.Keys.Any(id => !image.Trash.ContainsKey(id));
-        _trash = image.Trash;
+        var wasPurged = image.Deleted != _deleted || (image.Trash != _trash && _trash.Keys.Any(id => !image.Trash.ContainsKey(id)));
+        (_trash, _deleted) = (image.Trash, image.Deleted);
         if (hasChanged || isDue || wasPurged)
         {
             var (older, unknown) = (await node.Store.NamesAsync(node.Names.Metadata, ct), await FindUnknownTopicsAsync());

@@ -13,7 +13,7 @@ internal sealed class ClosedSegments(ScrubContext node, TopicPartition name)
     /// <returns>Null if no file holds the next offset.</returns>
     public SegmentCheck? Open(ScrubTarget log, Offset next)
     {
-        var (files, folder) = (node.Storage.Files, node.Storage.FolderOf(name));
+        var (files, folder) = (node.Storage.Files, node.FolderOf(name));
         if (_files is not { } known || (known.Start, known.End) != (log.Start, log.End))
         {
             _files = known = (log.Start, log.End, [.. files.ListFiles(folder).Select(BaseOffsetOf).OfType<Offset>()]);

@@ -82,7 +82,7 @@ internal sealed class DigestServer(ScrubContext node, IActorRef scrubber) : IDis
 
     private void FindSegment(Job job)
     {
-        if (node.Partitions.Find(job.Name) is { IsOffline: false } route && route.TopicId == job.Request.TopicId)
+        if (node.Partitions.FindAny(job.Name) is { IsOffline: false } route && route.TopicId == job.Request.TopicId)
         {
             route.Actor.Tell(new FindScrubTarget(job.Id, job.Next), scrubber);
         }

@@ -54,7 +54,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     /// <summary>All local records before it are checked.</summary>
     public Offset Checked { get; private set; } = from;
 
-    private bool IsIndexed => node.Partitions.Find(name) is { Settings.Keys.IsIndexed: true };
+    private bool IsIndexed => node.Partitions.FindAny(name) is { Settings.Keys.IsIndexed: true };
 
     public ScrubStep Next()
     {
@@ -136,14 +136,14 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     /// <returns>Null if there is no index, or all of it is checked.</returns>
     private ScrubStep.Continue? CheckKeyIndex()
     {
-        if (_keyIndex is { IsDone: true } || node.Partitions.Find(name) is not { Settings.Keys.IsIndexed: true, IsOffline: false } route)
+        if (_keyIndex is { IsDone: true } || node.Partitions.FindAny(name) is not { Settings.Keys.IsIndexed: true, IsOffline: false } route)
         {
             return null;
         }
 
         try
         {
-            return new((_keyIndex ??= new RunCheck(node.Storage.Files, node.Storage.FolderOf(name))).Advance(SliceBytes));
+            return new((_keyIndex ??= new RunCheck(node.Storage.Files, node.FolderOf(name))).Advance(SliceBytes));
         }
         catch (RunDamagedException damage)
         {
@@ -154,7 +154,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
 
     private ScrubStep Ask(Func<RequestId, object> request, TimeSpan timeout)
     {
-        var route = node.Partitions.Find(name);
+        var route = node.Partitions.FindAny(name);
         _topicId = route?.TopicId ?? _topicId;
         return route is null ? Failed("the replica has not started")
             : route.OfflineReason is { } why ? new ScrubStep.Done($"the replica is offline: {why}")
@@ -198,7 +198,7 @@ internal sealed class ReplicaScrub(ScrubContext node, TopicPartition name, Offse
     /// <summary>Opening the log finds and lists the gap. The check then continues in the open log.</summary>
     private ScrubStep RequestRepairOfMissingSegments(ScrubTarget log)
     {
-        var missing = new DamagedRange(Checked, log.End, node.Storage.FolderOf(name), 0, 0, "the segment is missing");
+        var missing = new DamagedRange(Checked, log.End, node.FolderOf(name), 0, 0, "the segment is missing");
         (_files, _damaged) = (null, ([missing], Checked));
         return ++_failures >= FailuresMax ? new ScrubStep.Done($"no segment has offset {Checked}") : new ScrubStep.Continue();
     }

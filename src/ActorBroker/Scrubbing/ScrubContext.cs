@@ -26,7 +26,7 @@ internal sealed record ScrubContext(
     /// <summary>Each replica compacts by itself, so compacted logs have different batches.</summary>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public bool IsComparable(TopicPartition name) =>
-        Partitions.Find(name) is { Settings.IsCompacted: false } && !LogFolders.WasCompacted(Storage.Files, Storage.FolderOf(name));
+        Partitions.FindAny(name) is { Settings.IsCompacted: false } && !LogFolders.WasCompacted(Storage.Files, FolderOf(name));
 
     /// <summary>The next replica in sync. Each one is compared with its successor, so the nodes together compare all.</summary>
     public NodeId? PeerToCompare(TopicPartition name) =>
@@ -34,6 +34,8 @@ internal sealed record ScrubContext(
             ? partition.Replicas.Where(other => other != Node && image.IsInSync(partition, other))
                 .Cast<NodeId?>().MinBy(other => (other?.Value < Node.Value, other?.Value))
             : null;
+
+    public string FolderOf(TopicPartition name) => Storage.FolderOf(Image.Current.StoredNameOf(name));
 
     public bool Holds(TopicPartition name) => Image.Current.Partition(name)?.Involves(Node) == true;
 }

@@ -128,7 +128,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
 
     private ScrubPass Begin(Guid id, string? topic, long bytesPerSecond) => new(
         id, topic, bytesPerSecond, NowMs,
-        _node.Partitions.Routes.Where(each => topic is null || each.Key.Topic == topic).Sum(each => each.Value.Metrics?.Bytes ?? 0));
+        _node.Partitions.AllRoutes.Where(each => topic is null || each.Key.Topic == topic).Sum(each => each.Value.Metrics?.Bytes ?? 0));
 
     private void SwitchPass()
     {

@@ -8,7 +8,7 @@ namespace ActorBroker.Storage;
 /// <remarks>Thread-safe. Each partition writes only its own entries.</remarks>
 internal sealed class DamageRegistry
 {
-    private readonly ConcurrentDictionary<(TopicPartition Partition, Offset From), OpenDamage> _open = [];
+    private readonly ConcurrentDictionary<(Guid TopicId, TopicPartition Partition, Offset From), OpenDamage> _open = [];
     private readonly long[] _counts = new long[Enum.GetValues<DamageEventKind>().Length];
 
     /// <summary>Raised on the thread of the partition, or of its work on the object store.</summary>
@@ -29,8 +29,8 @@ internal sealed class DamageRegistry
             .ThenBy(each => each.Range.From),
     ];
 
-    public bool IsUnrepairable(TopicPartition partition, DamagedRange range) =>
-        _open.TryGetValue((partition, range.From), out var open) && open.IsUnrepairable;
+    public bool IsUnrepairable(Guid topicId, TopicPartition partition, DamagedRange range) =>
+        _open.TryGetValue((topicId, partition, range.From), out var open) && open.IsUnrepairable;
 
     /// <summary>Counts and publishes an event. It does not change <see cref="Open"/>.</summary>
     public void Report(DamageEvent change)
@@ -39,9 +39,10 @@ internal sealed class DamageRegistry
         Changed?.Invoke(change);
     }
 
-    public void Set(OpenDamage open) => _open[(open.Partition, open.Range.From)] = open;
+    public void Set(OpenDamage open) => _open[(open.TopicId, open.Partition, open.Range.From)] = open;
 
-    public void Remove(TopicPartition partition, DamagedRange range) => _open.TryRemove((partition, range.From), out _);
+    public void Remove(Guid topicId, TopicPartition partition, DamagedRange range) =>
+        _open.TryRemove((topicId, partition, range.From), out _);
 
     private long CountOf(DamageEventKind kind) => Interlocked.Read(ref _counts[(int)kind]);
 }
@@ -59,6 +60,7 @@ internal enum DamageEventKind
 /// <param name="Detail">The source of a repair, such as "node 2", or why there is none.</param>
 internal sealed record DamageEvent(DamageEventKind Kind, TopicPartition Partition, DamagedRange Range, string Detail);
 
+/// <param name="TopicId">Tells a hidden topic from its namesakes. Empty for the metadata log.</param>
 /// <param name="IsUnrepairable">See <see cref="DamageEventKind.Unrepairable"/>. False while an offline replica may have a copy.</param>
 /// <param name="Detail">Why the last attempt failed; empty before the first has ended.</param>
-internal sealed record OpenDamage(TopicPartition Partition, DamagedRange Range, bool IsUnrepairable, string Detail);
+internal sealed record OpenDamage(Guid TopicId, TopicPartition Partition, DamagedRange Range, bool IsUnrepairable, string Detail);

@@ -8,6 +8,9 @@ using Akka.Event;
 
 namespace ActorBroker.Storage;
 
+/// <summary>Event: the disk has less than this much free space, although the node has destroyed what it may.</summary>
+internal sealed record SpaceWanted(long FreeBytes);
+
 /// <summary>Periodically measures the free space of the data disk, and publishes in <see cref="NodeStorage.Space"/> whether producers may
 /// write.</summary>
 /// <remarks>It also builds the <c>DiskReserve</c> files while there is room, and releases the one for deletions when the disk is
@@ -21,13 +24,16 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
     private readonly DiskReserve _forDeletion;
     private readonly DiskReserve _forStartup;
     private readonly Func<RestoreSources?> _restoring;
+    private readonly IActorRef _purger;
     private readonly Action _checkNow;
     private bool _hasReserveFailed;
 
     /// <param name="restoring">Returns null until the node knows the metadata.</param>
-    public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings, EventRecorder? events, Func<RestoreSources?> restoring)
+    /// <param name="purger">Gets <see cref="SpaceWanted"/>.</param>
+    public DiskWatchActor(
+        NodeStorage storage, DiskSpaceSettings settings, EventRecorder? events, Func<RestoreSources?> restoring, IActorRef purger)
     {
-        (_storage, _settings, _events, _restoring) = (storage, settings, events, restoring);
+        (_storage, _settings, _events, _restoring, _purger) = (storage, settings, events, restoring, purger);
         (_forDeletion, _forStartup) = (DiskReserve.ForDeletion(storage), DiskReserve.ForStartup(storage));
         var self = Self;
         _checkNow = () => self.Tell(new CheckTick(IsPeriodic: false), ActorRefs.NoSender);
@@ -57,6 +63,7 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
         var threshold = _settings.MarkOf(total);
         var enough = threshold + (threshold / 4);    // hysteresis prevents flapping
         free = EvictTrash(total, free);
+        if (free < _settings.EvictionMarkOf(total)) _purger.Tell(new SpaceWanted(_settings.EvictionMarkOf(total)));
         free = AdjustReserves(total, free, spare: mayReserve ? free - enough : 0);
         UpdateShortage(total, free, threshold, enough);
         _storage.Space.OnMeasured(free, threshold, _checkNow);

@@ -21,11 +21,11 @@ internal sealed class MetadataDamage(DamageRegistry registry, string file, long 
     public void Found() => registry.Report(new DamageEvent(DamageEventKind.Found, Name, _range, ""));
 
     /// <summary>Lists the damage in the registry as unrepaired, with what the repair waits for, until <c>Repaired</c> is called.</summary>
-    public void Awaits(string what) => registry.Set(new OpenDamage(Name, _range, IsUnrepairable: false, what));
+    public void Awaits(string what) => registry.Set(new OpenDamage(Guid.Empty, Name, _range, IsUnrepairable: false, what));
 
     public void Repaired(string source)
     {
-        registry.Remove(Name, _range);
+        registry.Remove(Guid.Empty, Name, _range);
         registry.Report(new DamageEvent(DamageEventKind.Repaired, Name, _range, source));
     }
 

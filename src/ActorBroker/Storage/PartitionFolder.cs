@@ -6,7 +6,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Storage;
 
 /// <summary>Names a partition's folder after the partition. A topic name with capital letters gets a checksum suffix
-/// (<c>Orders~2f0c8a51d3e6b794-0</c>), so that <c>Orders</c> and <c>orders</c> differ on case-insensitive file systems.</summary>
+/// (<c>Orders~2f0c8a51d3e6b794-0</c>), so that <c>Orders</c> and <c>orders</c> differ on case-insensitive file systems. So does a
+/// <see cref="Cluster.TopicImage.FolderName"/>, whose checksum covers the topic's ID.</summary>
 internal static class PartitionFolder
 {
     /// <summary>The file name limit of common file systems, in bytes.</summary>
@@ -18,13 +19,14 @@ internal static class PartitionFolder
     public static string NameOf(TopicPartition partition)
     {
         var topic = partition.Topic;
-        if (!topic.AsSpan().ContainsAnyInRange('A', 'Z'))
+        if (!topic.AsSpan().ContainsAnyInRange('A', 'Z') && !TrashNames.IsHiddenName(topic))
         {
             return partition.ToString();
         }
 
         var ending = string.Create(CultureInfo.InvariantCulture, $"{ChecksumSeparator}{Checksum(topic)}-{partition.Partition}");
-        return string.Concat(topic.AsSpan(0, Math.Min(topic.Length, LengthMax - ending.Length)), ending);
+        var name = TrashNames.OwnNameOf(topic);
+        return string.Concat(name.AsSpan(0, Math.Min(name.Length, LengthMax - ending.Length)), ending);
     }
 
     /// <summary>The topic's name, which is cut short if it has capitals and is very long.</summary>

@@ -3,6 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Storage;
 
+/// <param name="Partition">Its <see cref="Cluster.TopicImage.StoredName"/>.</param>
 /// <param name="PendingBytes">Not yet in the object store.</param>
 /// <param name="Overdue">How long the oldest upload that is due has waited.</param>
 /// <param name="Error">Why the last attempt failed.</param>

@@ -60,6 +60,8 @@ internal sealed class LostLeaders
 
         public override IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes => directory.Routes;
 
+        public override IReadOnlyDictionary<TopicPartition, PartitionRoute> HiddenRoutes => directory.HiddenRoutes;
+
         public override PartitionRoute? FindLeader(TopicPartition partition) =>
             directory.FindLeader(partition) is { } route && !lost.IsLost(route.TopicId, partition.Partition, route.Epoch) ? route : null;
 

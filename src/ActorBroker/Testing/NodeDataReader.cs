@@ -19,14 +19,14 @@ internal sealed class NodeDataReader(ActorSystem system, PublishedImage image, P
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     public IReadOnlyDictionary<string, int> Topics =>
-        image.Current.Topics.Values.Where(topic => !topic.IsInternal)
+        image.ForClients.Topics.Values.Where(topic => !topic.IsInternal)
             .ToImmutableSortedDictionary(topic => topic.Name, topic => topic.Partitions.Length);
 
     // DoorRecord is the record type of the Akka gateway, which the public API calls Door.
     public async Task<IReadOnlyList<DoorRecord>> ReadAsync(string topic, int? partition)
     {
         ThrowIfStopped();
-        var known = image.Current.Topic(topic)
+        var known = image.ForClients.Topic(topic)
             ?? throw new ArgumentException($"There is no topic {topic}; there are: {string.Join(", ", Topics.Keys)}.");
         List<DoorRecord> records = [];
         foreach (var number in partition is { } one ? [one] : known.Partitions.Select(each => each.Number))
@@ -104,7 +104,7 @@ internal sealed class NodeDataReader(ActorSystem system, PublishedImage image, P
         where T : class, IReply
     {
         ThrowIfStopped();
-        var hasState = image.Current.Topic(TopicNames.ConsumerOffsets) is not null;
+        var hasState = image.ForClients.Topic(TopicNames.ConsumerOffsets) is not null;
         return await system.ActorSelection("/user/broker/groups").Ask<IReply>(request, TimeLimit).ConfigureAwait(false) switch
         {
             T response => response,

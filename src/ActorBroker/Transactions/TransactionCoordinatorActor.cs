@@ -1,3 +1,4 @@
+using ActorBroker.Cluster;
 using ActorBroker.Coordination;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -25,13 +26,15 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private const int QueuedAddsMax = 1000;
 
     private readonly TransactionSettings _settings;
+    private readonly IClusterMetadata _metadata;
     private readonly Dictionary<string, TransactionEntry> _entries = new(StringComparer.Ordinal);
     private bool _ticks;
 
     /// <param name="leader">The partition's route in the coordinator's leader epoch.</param>
     public TransactionCoordinatorActor(
-        TopicPartition partition, PartitionRoute leader, TransactionSettings settings, PartitionDirectory directory, TimeProvider clock)
-        : base(partition, leader, directory, clock) => _settings = settings;
+        TopicPartition partition, PartitionRoute leader, TransactionSettings settings, IClusterMetadata metadata,
+        PartitionDirectory directory, TimeProvider clock)
+        : base(partition, leader, directory, clock) => (_settings, _metadata) = (settings, metadata);
 
     private TimeSpan Now => Clock.GetElapsedTime(0, Clock.GetTimestamp());
 
@@ -79,7 +82,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         {
             if (entry.State.IsEnding)
             {
-                entry.PendingMarkers = [.. entry.State.Partitions];
+                entry.PendingMarkers = new(entry.State.Partitions);
                 SendMarkers(entry);
             }
             else if (entry.State.Status == TransactionStatus.Ongoing)
@@ -284,7 +287,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             (entry.State, _entries[entry.Id]) = (next, entry);
             if (next.IsEnding)
             {
-                (entry.DecisionOffset, entry.PendingMarkers) = (written.At.Value, [.. next.Partitions]);
+                (entry.DecisionOffset, entry.PendingMarkers) = (written.At.Value, new(next.Partitions));
                 SendMarkers(entry);
             }
 
@@ -312,8 +315,10 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             state.IsCommitted ? ControlType.Commit : ControlType.Abort, state.ProducerId, state.Epoch, Records.Epoch.Value, WallNow,
             entry.DecisionOffset);
         entry.MarkersSentAt = Now;
-        Context.Parent.Tell(
-            new WriteMarkers(entry.Id, entry.DecisionOffset, state.ProducerId, state.IsCommitted, marker, [.. entry.PendingMarkers]));
+        entry.PendingMarkers.FollowDeletions(state, _metadata.Current, WallNow);
+        Context.Parent.Tell(new WriteMarkers(
+            entry.Id, entry.DecisionOffset, state.ProducerId, state.IsCommitted, marker, [.. entry.PendingMarkers.Partitions]));
+        if (entry.PendingMarkers.Partitions.Count == 0) Self.Tell(new MarkersWritten(entry.Id, entry.DecisionOffset, []));
     }
 
     /// <summary>Completes the transaction once all markers are written. The next transaction can begin before the completion is stored,
@@ -326,8 +331,9 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             return;
         }
 
-        entry.PendingMarkers.ExceptWith(markers.Partitions);
-        if (entry.PendingMarkers.Count > 0)
+        entry.PendingMarkers.Partitions.ExceptWith(markers.Partitions);
+        if (entry.PendingMarkers.Partitions.Count == 0) entry.PendingMarkers.FollowDeletions(entry.State, _metadata.Current, WallNow);
+        if (entry.PendingMarkers.Partitions.Count > 0)
         {
             return;
         }

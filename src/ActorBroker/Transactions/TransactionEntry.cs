@@ -25,7 +25,7 @@ internal sealed class TransactionEntry(string id)
     public long DecisionOffset { get; set; } = -1;
 
     /// <summary>The partitions that have not acknowledged their marker.</summary>
-    public HashSet<TopicPartition> PendingMarkers { get; set; } = [];
+    public PendingMarkers PendingMarkers { get; set; } = new([]);
 
     /// <summary>When the markers were last sent, on the monotonic clock.</summary>
     public TimeSpan MarkersSentAt { get; set; }

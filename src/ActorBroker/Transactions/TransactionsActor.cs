@@ -69,8 +69,9 @@ internal sealed class TransactionsActor : CoordinatorsActor
 
     protected override Props PropsOf(TopicPartition partition, PartitionRoute leader)
     {
-        var (settings, directory, clock) = (_settings, _directory, _clock);    // with fields, Props.Create would compile a lambda
-        return Props.Create(() => new TransactionCoordinatorActor(partition, leader, settings, directory, clock));
+        // With fields, Props.Create would compile a lambda.
+        var (settings, metadata, directory, clock) = (_settings, Metadata, _directory, _clock);
+        return Props.Create(() => new TransactionCoordinatorActor(partition, leader, settings, metadata, directory, clock));
     }
 
     private IActorRef? FindLocalCoordinator(string transactionalId) => Topic is { } topic ? Find(topic, transactionalId) : null;
@@ -184,7 +185,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
             {
                 foreach (var partition in byLeader)
                 {
-                    WriteMarkerLocally(markers, partition);
+                    WriteMarkerLocally(markers, partition, isFromLocalCoordinator);
                 }
             }
             else if (byLeader.Key != NodeId.None)
@@ -194,17 +195,23 @@ internal sealed class TransactionsActor : CoordinatorsActor
         }
     }
 
+    /// <summary>A hidden topic's name also finds the topic after its undelete.</summary>
+    private TopicImage? TopicOf(TopicPartition partition) =>
+        (TrashNames.TopicIdOf(partition.Topic) is { } id ? Metadata.Current.WithHidden.Topic(id) : Metadata.Current.Topic(partition.Topic))
+            is { } topic && topic.Partition(partition.Partition) is not null ? topic : null;
+
     /// <summary>The partition's leader; this node if the partition is unknown here.</summary>
     private NodeId LeaderOf(TopicPartition partition) =>
-        Metadata.Current.Topic(partition.Topic) is { } topic && partition.Partition < topic.Partitions.Length
-            ? LeaderOf(topic, topic.Partitions[partition.Partition])
-            : Node;
+        TopicOf(partition) is { } topic ? LeaderOf(topic, topic.Partitions[partition.Partition]) : Node;
 
-    private void WriteMarkerLocally(WriteMarkers markers, TopicPartition partition)
+    private void WriteMarkerLocally(WriteMarkers markers, TopicPartition partition, bool isFromLocalCoordinator)
     {
         var id = new RequestId(++_lastCorrelationId, 0);
-        if (Metadata.Current.Partition(partition) is null)
+        if (TopicOf(partition) is not { } topic)
         {
+            // The coordinator has yet to learn that the topic is hidden. It will then send the marker to that name.
+            if (!isFromLocalCoordinator && Metadata.Current.HasHiddenTopic(partition.Topic)) return;
+
             // The topic is deleted, or this node's metadata is stale. The controller can tell which.
             Metadata.Controller.Tell(new ConfigureTopic(id, partition.Topic, [], IsWhole: false, ValidateOnly: true), Self);
         }
@@ -212,7 +219,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         {
             _groups.Tell(new EndGroupTransaction(id, partition.Partition, markers.ProducerId, markers.IsCommitted, markers.Marker));
         }
-        else if (_directory.FindLeader(partition) is { } leader)
+        else if (_directory.FindAnyLeader(partition with { Topic = topic.Name }) is { } leader)
         {
             leader.Actor.Tell(new EndTransaction(id, markers.ProducerId, markers.Marker, LeaderEpoch.None), Self);
         }

@@ -4,7 +4,7 @@ using ActorBroker.Storage.Disposal;
 
 namespace ActorBroker.Undo;
 
-/// <summary>Reads batches from the segment files of a directory that is no open log, and needs no index.</summary>
+/// <summary>Reads batches from the segment files of a directory that takes no appends, and needs no index.</summary>
 /// <remarks>Owner: <see cref="TrashActor"/>.</remarks>
 internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
 {
@@ -14,7 +14,7 @@ internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
     private const int CursorsMax = 1000;
 
     /// <summary>Where the last read of each file has ended, so that a sequential read skips nothing.</summary>
-    private readonly Dictionary<string, (long Offset, long Position)> _cursors = [];
+    private readonly Dictionary<string, (long Offset, long Position, long Length)> _cursors = [];
 
     /// <summary>Whole, verified batches from the first one that ends after the offset. Damage hides the rest of its file.</summary>
     /// <param name="buffer">Holds the result, unless the first batch is larger.</param>
@@ -47,7 +47,10 @@ internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
     private ReadOnlyMemory<byte> ReadFile(string path, long offset, Memory<byte> buffer)
     {
         using var file = files.OpenExisting(path);
-        for (var position = _cursors.Remove(path, out var cursor) && cursor.Offset == offset ? cursor.Position : 0; ;)
+
+        // An erasure or a repair may have rewritten the file of a hidden topic.
+        var continues = _cursors.Remove(path, out var cursor) && (cursor.Offset, cursor.Length) == (offset, file.Length);
+        for (var position = continues ? cursor.Position : 0; ;)
         {
             var window = ReadAt(file, position, buffer);
             if (BatchView.ReadHeader(window.Span, Topics.TopicSetting.BatchBytesMax, out var first) == BatchError.None && !first.IsWhole)
@@ -60,7 +63,7 @@ internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
             if (intact == 0 || skipped < intact)
             {
                 if (_cursors.Count == CursorsMax) _cursors.Clear();
-                _cursors[path] = (next, position);
+                _cursors[path] = (next, position, file.Length);
                 return window[skipped..intact];
             }
         }

@@ -3,6 +3,7 @@ using ActorBroker.Cluster.Trash;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
+using ActorBroker.Partitions;
 using ActorBroker.Partitions.Keys.Index;
 using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Tiering;
@@ -55,13 +56,16 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     private readonly PublishedImage _image;
     private readonly SegmentFileReader _reader;
     private readonly TrashSizes _sizes;
+    private readonly HiddenReplicas _hidden;
     private readonly TopicSettings _defaults;
     private readonly DiskSpaceSettings _space;
 
-    public TrashActor(NodeId self, NodeStorage storage, PublishedImage image, TopicSettings defaults, DiskSpaceSettings space)
+    public TrashActor(
+        NodeId self, NodeStorage storage, PublishedImage image, PartitionDirectory directory, TopicSettings defaults,
+        DiskSpaceSettings space)
     {
         (_self, _storage, _image, _reader) = (self, storage, image, new SegmentFileReader(storage.Files, storage.Disposal.Trash));
-        (_sizes, _defaults, _space) = (new TrashSizes(self, storage), defaults, space);
+        (_sizes, _hidden, _defaults, _space) = (new TrashSizes(self, storage), new HiddenReplicas(directory), defaults, space);
         Receive<MeasureTrash>(request => Sender.Tell(Measure(request), ActorRefs.NoSender));
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
         Receive<EraseCopies>(request => Sender.Tell(Erase(request), ActorRefs.NoSender));
@@ -77,8 +81,11 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
 
     private RecordDisposal Disposal => _storage.Disposal;
 
-    public static Props Props(NodeId self, NodeStorage storage, PublishedImage image, TopicSettings defaults, DiskSpaceSettings space) =>
-        Akka.Actor.Props.Create(() => new TrashActor(self, storage, image, defaults, space)).WithDispatcher("broker.io-dispatcher");
+    public static Props Props(
+        NodeId self, NodeStorage storage, PublishedImage image, PartitionDirectory directory, TopicSettings defaults,
+        DiskSpaceSettings space) =>
+        Akka.Actor.Props.Create(() => new TrashActor(self, storage, image, directory, defaults, space))
+            .WithDispatcher("broker.io-dispatcher");
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(CollectTick), new CollectTick(), CollectInterval);
 
@@ -88,7 +95,11 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
     private TrashServed Measure(MeasureTrash request)
     {
         var image = _image.Current;
-        request.Entries.ForEach(entry => entry.Sizes = _sizes.Of(entry, image));
+        foreach (var entry in request.Entries)
+        {
+            entry.Sizes = image.Topic(entry.EntryId) is { IsHidden: true } topic ? _hidden.SizesOf(topic) : _sizes.Of(entry, image);
+        }
+
         var data = new TrashData { Entries = request.Entries, IsDrained = image.Nodes.GetValueOrDefault(_self)?.IsDrained == true };
         try
         {
@@ -183,7 +194,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
             var before = _defaults.With(image.AllDefaults.SetItems(entry.Configs));
             for (var number = 0; number < live.Partitions.Length; number++)
             {
-                var folder = _storage.FolderOf(new(entry.Name, number));
+                var folder = _storage.FolderOf(new(live.StoredName, number));
                 try
                 {
                     if (!Holds(entry.TopicId, number) || IsTiered(folder)) continue;
@@ -204,7 +215,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         try
         {
             var (entry, setAside) = (
-                _image.Current.Trash.GetValueOrDefault(request.Entry.TopicId),
+                TrashNames.IsHiddenName(request.Entry.EntryId) ? null : _image.Current.Trash.GetValueOrDefault(request.Entry.TopicId),
                 Disposal.SetAside.Entries.Find(each => each.IdOn(_self) == request.Entry.EntryId));
             if (request.Action == TrashNames.Purge && setAside is not null)
             {
@@ -215,6 +226,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
             client.Tell(request.Action switch
             {
                 TrashNames.Purge => new TrashServed(request.Id, new TrashData()),
+                _ when _image.Current.Topic(request.Entry.EntryId) is { IsHidden: true } topic => await ServeAsync(request, topic),
                 _ when entry is not null => await ServeAsync(request, entry),
                 _ when setAside is not null && _storage.Files.ListFolders(Disposal.SetAside.PathOf(setAside)) is [var name] =>
                     await ServeAsync(request, Path.Combine(Disposal.SetAside.PathOf(setAside), name), PartitionFolder.NumberOf(name)),
@@ -227,6 +239,19 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
             var isTransient = cause is ObjectStoreException { Error: ObjectStoreError.Unavailable };
             client.Tell(new TrashServed(request.Id, null, cause.Message, isTransient), ActorRefs.NoSender);
         }
+    }
+
+    /// <summary>Serves a copy of a hidden topic. Its logs take no writes, so their files can be read beside their replicas.</summary>
+    private async Task<TrashServed> ServeAsync(ServeTrash request, TopicImage topic)
+    {
+        if (request.Action != TrashNames.Read)
+        {
+            return new(request.Id, new TrashData { Partitions = [.. topic.Partitions.Select(each => _hidden.Describe(topic, each))] });
+        }
+
+        var folder = _storage.FolderOf(new(topic.StoredName, request.Partition));
+        var objects = IsTiered(folder) ? ObjectsOf($"{topic.Name}-{topic.Deletion!.AtMs}", topic.Id, request.Partition) : null;
+        return await ReadAsync(request, new TrashedPartition(_storage, Removed: null, folder, objects), startMin: 0);
     }
 
     private async Task<TrashServed> ServeAsync(ServeTrash request, TrashEntry entry)
@@ -251,7 +276,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
 
         TrashedPartition PartitionOf(int number) => new(
             _storage, trash.RemovedOf(entry.Id, number), trash.LogOf(entry.Id, number),
-            IsTiered(live is null ? trash.LogOf(entry.Id, number) : _storage.FolderOf(new(entry.Name, number)))
+            IsTiered(live is null ? trash.LogOf(entry.Id, number) : _storage.FolderOf(new(live.StoredName, number)))
                 ? ObjectsOf(entry.Id, entry.TopicId, number)
                 : null);
 

@@ -12,14 +12,30 @@ internal static class TrashContents
 {
     public static IEnumerable<TrashEntryData> Of(IClusterMetadata metadata, NodeId self, NodeStorage storage)
     {
-        var image = metadata.Current;
-        return image.Trash.Values.Select(entry => Of(image, entry)).Concat(OwnOf(metadata, self, storage));
+        var image = metadata.Current.WithHidden;
+        var entries = image.Trash.Values.Select(entry => Of(image, entry));
+        return [.. image.HiddenTopics.Select(Of), .. entries, .. OwnOf(metadata, self, storage)];
     }
 
-    public static TrashEntryData? Find(IClusterMetadata metadata, NodeId self, NodeStorage storage, string id) =>
-        metadata.Current is var image && Guid.TryParseExact(id.Split('-')[0], "N", out var topicId)
+    public static TrashEntryData? Find(IClusterMetadata metadata, NodeId self, NodeStorage storage, string id)
+    {
+        var image = metadata.Current.WithHidden;
+        if (TrashNames.IsHiddenName(id))
+        {
+            return image.Topic(id) is { } topic ? Of(topic) : null;
+        }
+
+        return Guid.TryParseExact(id.Split('-')[0], "N", out var topicId)
             ? image.Trash.GetValueOrDefault(topicId) is { } entry && entry.Id == id ? Of(image, entry) : null
             : OwnOf(metadata, self, storage).FirstOrDefault(each => each.EntryId == id);
+    }
+
+    /// <summary>What a copy of a listed entry needs of the metadata; null for data that a node has set aside.</summary>
+    public static TrashEntry? EntryOf(ClusterImage image, TrashEntryData listed) =>
+        !TrashNames.IsHiddenName(listed.EntryId) ? image.Trash.GetValueOrDefault(listed.TopicId)
+        : image.WithHidden.Topic(listed.EntryId) is { } topic
+            ? new(topic.Id, topic.OwnName, Replicas: [], topic.Configs.ToDictionary(), listed.AtMs, listed.ExpiresAtMs)
+        : null;
 
     /// <summary>The entries that no operator has asked for.</summary>
     public static IEnumerable<TrashEntryData> OwnOf(IClusterMetadata metadata, NodeId self, NodeStorage storage) =>
@@ -51,6 +67,17 @@ internal static class TrashContents
                 Reason = $"the object store holds topics/{id:N}, and the metadata knows neither of that topic nor of its deletion",
             }),
     ];
+
+    private static TrashEntryData Of(TopicImage hidden) => new()
+    {
+        EntryId = hidden.Name,
+        Kind = TrashNames.Deleted,
+        Topic = hidden.OwnName,
+        TopicId = hidden.Id,
+        AtMs = hidden.Deletion!.AtMs,
+        ExpiresAtMs = hidden.Deletion.ExpiresAtMs,
+        WasNameReused = hidden.Deletion.WasNameReused,
+    };
 
     private static TrashEntryData Of(ClusterImage image, TrashEntry entry) => new()
     {

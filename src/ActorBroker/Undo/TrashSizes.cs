@@ -48,7 +48,7 @@ internal sealed class TrashSizes(NodeId self, NodeStorage storage)
         TrashSizeData OfPartition(int number)
         {
             var (removed, log) = (Trash.RemovedOf(entry.Id, number), Trash.LogOf(entry.Id, number));
-            var lastLog = live is null ? log : storage.FolderOf(new(entry.Name, number));
+            var lastLog = live is null ? log : storage.FolderOf(new(live.StoredName, number));
             var hasRemovedObjects = (live is not null || entry.IsExtended) && TieredLog.ReadRoot(Files, lastLog) is not null;
             var startMin = Trash.OffsetsIn(removed, TrashFolder.StartSuffix).Append(entry.StartOf(number)).Max();
             return new()

@@ -126,6 +126,8 @@ internal static class ControllerSamples
         new MetadataBarrier(Request),
         new FinalizeUpgrade(Request, 12, ValidateOnly: true),
         new ChangeTrash(Request, new([Id]), new(Id, [new("billing", IsShare: false, 1, 7)]), new(Id, 1, 5)),
+        new UndeleteTopic(Request, Id, AcceptsLoss: true),
+        new PurgeTopics(Request, [Id], "an operator has asked for it"),
         new ReportKeyPlacement(Request, new(Id, 2, "checking: 1", "crc32", -1, 17)),
         new RestoreMetadata(Request, new StoredCluster(Id, 7, 1, [], []), [new(Id, "orders", 3, 2, true, Configs.ToDictionary())]),
         new ElectRemaining(Request, [new TopicPartition("orders", 1)]),

@@ -143,6 +143,7 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
         Bytes int64 0+
         LiveBytes int64 0+
         Offsets int64 0+
+      WasNameReused bool 0+ tag=1:0+ default=false
     Configs []string 0+
     Partitions []TrashPartitionData 0+
       Replicas []int32 0+

@@ -3,6 +3,7 @@ request ListPartitionReassignmentsRequest key=46 versions=0 flexible=0+
   Topics []ListPartitionReassignmentsTopics 0+ null=0+ default=null
     Name string 0+
     PartitionIndexes []int32 0+
+  IncludeHiddenTopics bool 0+ tag=1000:0+ default=false
 
 response ListPartitionReassignmentsResponse key=46 versions=0 flexible=0+
   ThrottleTimeMs int32 0+

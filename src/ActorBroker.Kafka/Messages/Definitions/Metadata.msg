@@ -6,6 +6,7 @@ request MetadataRequest key=3 versions=0-13 flexible=9+
   IncludeClusterAuthorizedOperations bool 8-10
   IncludeTopicAuthorizedOperations bool 8+
   IncludeKeyPartitioners bool 9+ tag=1000:9+ default=false
+  IncludeHiddenTopics bool 9+ tag=1001:9+ default=false
 
 response MetadataResponse key=3 versions=0-13 flexible=9+
   ThrottleTimeMs int32 3+

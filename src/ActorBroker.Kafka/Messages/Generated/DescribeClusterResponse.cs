@@ -1713,6 +1713,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public List<TrashSizeData> Sizes { get => _sizes ??= []; set => _sizes = value; }
 
+        public bool WasNameReused { get; set; }
+
         public static TrashEntryData Read(ref WireReader reader, short version)
         {
             var message = new TrashEntryData();
@@ -1757,6 +1759,10 @@ public sealed class DescribeClusterResponse : IResponse
                         }
                         reader.ExpectAt(end);
                         break;
+                    case 1:
+                        message.WasNameReused = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -1788,6 +1794,11 @@ public sealed class DescribeClusterResponse : IResponse
                 tags++;
             }
 
+            if (WasNameReused)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (_sizes?.Count > 0)
             {
@@ -1798,6 +1809,14 @@ public sealed class DescribeClusterResponse : IResponse
                     {
                         element.Write(inner, state.Version);
                     }
+                });
+            }
+
+            if (WasNameReused)
+            {
+                writer.WriteTag(1, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.WasNameReused);
                 });
             }
 

@@ -18,6 +18,8 @@ public sealed class ListPartitionReassignmentsRequest : IRequest
 
     public List<ListPartitionReassignmentsTopics>? Topics { get; set; }
 
+    public bool IncludeHiddenTopics { get; set; }
+
     public static ListPartitionReassignmentsRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 0)
@@ -46,7 +48,22 @@ public sealed class ListPartitionReassignmentsRequest : IRequest
             }
         }
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 1000:
+                    message.IncludeHiddenTopics = reader.ReadBool();
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -68,7 +85,21 @@ public sealed class ListPartitionReassignmentsRequest : IRequest
             }
         }
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (IncludeHiddenTopics)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (IncludeHiddenTopics)
+        {
+            writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteBool(state.Message.IncludeHiddenTopics);
+            });
+        }
+
 
     }
 

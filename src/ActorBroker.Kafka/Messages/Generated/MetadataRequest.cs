@@ -24,6 +24,8 @@ public sealed class MetadataRequest : IRequest
 
     public bool IncludeKeyPartitioners { get; set; }
 
+    public bool IncludeHiddenTopics { get; set; }
+
     public static MetadataRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 13)
@@ -82,6 +84,10 @@ public sealed class MetadataRequest : IRequest
                         message.IncludeKeyPartitioners = reader.ReadBool();
                         reader.ExpectAt(end);
                         break;
+                    case 1001 when version >= 9:
+                        message.IncludeHiddenTopics = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -130,12 +136,25 @@ public sealed class MetadataRequest : IRequest
                 tags++;
             }
 
+            if (version >= 9 && IncludeHiddenTopics)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (version >= 9 && IncludeKeyPartitioners)
             {
                 writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteBool(state.Message.IncludeKeyPartitioners);
+                });
+            }
+
+            if (version >= 9 && IncludeHiddenTopics)
+            {
+                writer.WriteTag(1001, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.IncludeHiddenTopics);
                 });
             }
 

@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Cluster.Trash;
 
-/// <summary>A topic as it was before it was deleted, or before its retention was shortened. In the second case the topic still exists.
-/// </summary>
+/// <summary>A topic as it was before its retention was shortened. In a cluster without <see cref="HiddenTopics"/>, a deleted topic has
+/// such an entry too.</summary>
 /// <param name="Replicas">The nodes of each partition.</param>
 /// <param name="Configs">Its own settings, and the defaults of its retention if they were about to change.</param>
 /// <param name="AtMs">When the entry was made. A further deletion only extends it.</param>
@@ -84,7 +84,7 @@ internal sealed record TrashEntry(
 
         var defaults = image.AllDefaults.Where(each => trashed.KeepsDefaults && RetentionSettings.Contains(each.Key));
         return new(
-            topic.Id, topic.Name, replicas, defaults.ToImmutableDictionary().SetItems(topic.Configs).ToDictionary(), trashed.AtMs,
+            topic.Id, topic.OwnName, replicas, defaults.ToImmutableDictionary().SetItems(topic.Configs).ToDictionary(), trashed.AtMs,
             trashed.ExpiresAtMs);
     }
 }

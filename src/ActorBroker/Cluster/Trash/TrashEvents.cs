@@ -2,6 +2,16 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Cluster.Trash;
 
+/// <summary>Event: a topic is deleted, but stays as a hidden topic until a <see cref="TopicDeleted"/> purges it. Times are in ms since
+/// 1970.</summary>
+internal sealed record TopicHidden(
+    [property: JsonPropertyName("TopicId")] Guid TopicId,
+    [property: JsonPropertyName("AtMs")] long AtMs,
+    [property: JsonPropertyName("ExpiresAtMs")] long ExpiresAtMs) : IMetadataEvent;
+
+/// <summary>Event: a hidden topic is visible again.</summary>
+internal sealed record TopicUndeleted([property: JsonPropertyName("TopicId")] Guid TopicId) : IMetadataEvent;
+
 /// <summary>Event: what the following events of this record take from these topics goes to the trash. Times are in ms since 1970.</summary>
 /// <param name="KeepsDefaults">Those events change the defaults, so the entries need the present ones.</param>
 internal sealed record TopicsTrashed(

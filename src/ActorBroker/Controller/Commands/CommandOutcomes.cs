@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Controller.Nodes;
 using ActorBroker.Controller.Replication;
@@ -18,10 +19,12 @@ internal static class CommandOutcomes
         {
             ([ProducerIdsReserved], _) => null,    // a repetition only skips ids
             _ when forwarded.Command is RestoreMetadata or ReportKeyPlacement or FinalizeUpgrade or ChangeTrash => null,    // idempotent
+            _ when forwarded.Command is UndeleteTopic or PurgeTopics => null,    // these too
             _ when forwarded.Command is RebalanceCluster => null,    // a repetition plans from the result of the first
             (_, null) when forwarded.Command is MovePartitions => null,    // cancellations precede the command's own record
             ([TopicCreated created, ..], _) => receipt with { TopicId = created.TopicId },
             ([.., TopicDeleted deleted], _) => receipt with { TopicId = deleted.TopicId },
+            ([TopicHidden hidden], _) => receipt with { TopicId = hidden.TopicId },
             (_, MovesPlanned { Refusals: var all }) when all.Any(refusal => refusal is not null) => receipt with { Refusals = [.. all] },
             (_, NodeChanged changed) => receipt with { Loss = changed.Loss },
             _ => receipt,

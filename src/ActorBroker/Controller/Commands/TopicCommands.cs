@@ -72,13 +72,13 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     public void Delete(DeleteTopic command, CommandSender sender)
     {
-        if ((command.TopicId is { } id ? ProposedImage.Topic(id) : ProposedImage.Topic(command.Name)) is not { } topic)
+        if ((command.TopicId is { } id ? ProposedImage.Topic(id) : ProposedImage.Topic(command.Name)) is not { IsHidden: false } topic)
         {
             Refuse(sender, command.Id, ControllerError.UnknownTopic, $"Topic '{TopicNames.Shorten(command.Name)}' does not exist.");
             return;
         }
 
-        leadership.Propose([new TopicDeleted(topic.Id, topic.Name)], isCommitted =>
+        leadership.Propose(HiddenTopicManager.DeletionOf(topic, leadership), isCommitted =>
         {
             if (isCommitted)
             {
@@ -100,7 +100,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     public void CreatePartitions(CreatePartitions command, CommandSender sender)
     {
-        if (ProposedImage.Topic(command.Name) is not { } topic)
+        if (ProposedImage.Topic(command.Name) is not { IsHidden: false } topic)
         {
             Refuse(sender, command.Id, ControllerError.UnknownTopic, $"Topic '{TopicNames.Shorten(command.Name)}' does not exist.");
             return;
@@ -173,7 +173,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         var replaced = topic.Configs.Keys.Where(
             name => command.IsWhole && !LinkNames.IsSetting(name) && !(name == KeyNames.Index && KeySettings.IsIndexedIn(topic.Configs)));
         var wrong = SettingChange.Apply(topic.Configs.RemoveRange(replaced), command.Changes, defaults, out var configs)
-            ?? defaults.Validate(configs) ?? ValidateForTopic(topic.Name, topic.Configs, configs)
+            ?? defaults.Validate(configs) ?? ValidateForTopic(topic.OwnName, topic.Configs, configs)
             ?? KeyIndexRules.ValidateChange(topic, command.IsWhole, Settings.NewId, ref configs)
             ?? TieredStorageRules.ValidateChange(Settings, ProposedImage, isForAll ? null : topic, configs);
         if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy

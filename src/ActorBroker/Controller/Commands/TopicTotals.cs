@@ -20,7 +20,7 @@ internal sealed class TopicTotals
         }
     }
 
-    /// <summary>The number of partitions in the cluster, not counting internal topics.</summary>
+    /// <summary>The number of partitions in the cluster, not counting internal and hidden topics.</summary>
     public int Partitions { get; private set; }
 
     /// <summary>The number of replicas on each node, in the order of a <see cref="NodeTable"/>.</summary>
@@ -38,7 +38,7 @@ internal sealed class TopicTotals
     {
         _image = image;
         _namesInMetrics[topic.Name.Replace('.', '_')] = topic.Name;
-        Partitions += topic.IsInternal ? 0 : topic.Partitions.Length;
+        Partitions += topic.IsInternal || topic.IsHidden ? 0 : topic.Partitions.Length;
         foreach (var partition in topic.Partitions)
         {
             _nodes.CountReplicas(partition, Replicas);

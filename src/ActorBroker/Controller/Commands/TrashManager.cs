@@ -16,15 +16,31 @@ internal sealed record ChangeTrash(
     [property: JsonPropertyName("Trimmed")] TrashTrimmed? Trimmed = null) : IControllerCommand;
 
 /// <summary>On the metadata leader: gives an entry in the trash to each topic that a change would take records from, and ends the entries
-/// that expire.</summary>
+/// that expire. <see cref="HiddenTopicManager"/> takes deleted topics over once the cluster supports that.</summary>
 internal sealed class TrashManager(IMetadataLeader leader)
 {
     /// <summary>Beyond this many deleted topics, the oldest leave the trash early.</summary>
-    private const int DeletedMax = DeletedTopics.CountMax / 2;
+    public const int DeletedMax = DeletedTopics.CountMax / 2;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private TimeSpan _nextCheck;
+
+    /// <summary>The times of an entry that is made now; null if the cluster keeps no trash.</summary>
+    public static (long AtMs, long ExpiresAtMs)? LifetimeOfEntry(IMetadataLeader leader)
+    {
+        var retention = leader.ProposedState.Image.Agreed.DurationOf(AgreedSettings.TrashRetention, leader.Settings.Cluster.TrashRetention);
+        var nowMs = RetentionTime.Of(leader.Settings.Clock).NowMs;
+        return retention == TimeSpan.Zero ? null : (nowMs, nowMs + (long)retention.TotalMilliseconds);
+    }
+
+    public static bool BypassesTrash(TopicImage topic, ClusterImage image)
+    {
+        // An entry for an abandoned restore would be newer than its source, so a node that is short of space would destroy that first.
+        var isPartialCopy = TrashEntry.RestoredInto(topic) is { } id
+            && (image.Topic(id) is not null || image.Trash.Values.Any(each => each.Id == id));
+        return topic.IsInternal || isPartialCopy || topic.Name.StartsWith(TrashNames.TemporaryTopicPrefix, StringComparison.Ordinal);
+    }
 
     /// <summary>The events, preceded by the entries that they need. Every proposal passes here, so it does not matter whether a topic's
     /// setting, the cluster's default, a node's file or the removal of a node has shortened a retention.</summary>
@@ -33,32 +49,30 @@ internal sealed class TrashManager(IMetadataLeader leader)
         var before = leader.ProposedState.Image;
         var changesDefaults = events.Any(change => change is TopicConfigured { Name: "" } or NodeSettingsDeclared or NodeRemoved);
         TopicImage[] affected = [.. changesDefaults ? before.Topics.Values : events.Select(TopicOf).OfType<TopicImage>()];
-        var retention = before.Agreed.DurationOf(AgreedSettings.TrashRetention, leader.Settings.Cluster.TrashRetention);
-        if (affected.Length == 0 || retention == TimeSpan.Zero || !leader.Committed.Supports(ClusterFeature.Trash))
+        if (affected.Length == 0 || !leader.Committed.Supports(ClusterFeature.Trash) || LifetimeOfEntry(leader) is not var (atMs, untilMs))
         {
             return events;
         }
 
         var after = leader.ProposedState.Apply(events, before.Version).Image;
         var (oldDefaults, newDefaults) = (DefaultsIn(before), DefaultsIn(after));
-        var nowMs = RetentionTime.Of(leader.Settings.Clock).NowMs;
 
         // An entry needs the earlier defaults, and in the first moments of a cluster or a finalization no node has declared them.
         IMetadataEvent[] own =
             before.Agreed.Nodes.IsEmpty ? [new NodeSettingsDeclared(leader.Settings.Node.Id.Value, leader.Settings.Declared)] : [];
         return affected.Where(LosesRecords).Select(topic => topic.Id).Order().ToArray() is [_, ..] ids
-            ? [.. own, new TopicsTrashed(ids, nowMs, nowMs + (long)retention.TotalMilliseconds, changesDefaults), .. events]
+            ? [.. own, new TopicsTrashed(ids, atMs, untilMs, changesDefaults), .. events]
             : events;
 
-        TopicImage? TopicOf(IMetadataEvent change) =>
-            change is TopicDeleted deleted ? before.Topic(deleted.TopicId) : change is TopicConfigured set ? before.Topic(set.Name) : null;
+        TopicImage? TopicOf(IMetadataEvent change) => change switch
+        {
+            TopicDeleted deleted when !leader.Committed.Supports(ClusterFeature.HiddenTopics) => before.Topic(deleted.TopicId),
+            TopicConfigured configured => before.Topic(configured.Name),
+            _ => null,
+        };
 
-        bool LosesRecords(TopicImage topic) => !topic.IsInternal && !IsPartialCopy(topic)
-            && !topic.Name.StartsWith(TrashNames.TemporaryTopicPrefix, StringComparison.Ordinal)
+        bool LosesRecords(TopicImage topic) => !BypassesTrash(topic, before)
             && (after.Topic(topic.Id) is not { } changed || KeepsLess(oldDefaults.With(topic.Configs), newDefaults.With(changed.Configs)));
-
-        // An entry for an abandoned restore would be newer than its source, so a node that is short of space would destroy that first.
-        bool IsPartialCopy(TopicImage topic) => TrashEntry.RestoredInto(topic) is { } id && before.Trash.Values.Any(each => each.Id == id);
     }
 
     public void Execute(ChangeTrash command, CommandSender sender)

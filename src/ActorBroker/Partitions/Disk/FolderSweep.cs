@@ -53,7 +53,7 @@ internal sealed class FolderSweep(NodeStorage storage, ClusterImage image, NodeI
 
     private IEnumerable<string> OwnFolders(TopicImage topic) => topic.Partitions
         .Where(partition => partition.Involves(node))
-        .Select(partition => PartitionFolder.NameOf(new TopicPartition(topic.Name, partition.Number)));
+        .Select(partition => PartitionFolder.NameOf(new TopicPartition(topic.StoredName, partition.Number)));
 
     private bool TrySweepFolders()
     {

@@ -14,6 +14,11 @@ internal static class Assignments
     public static TopicSettings SettingsOf(TopicImage topic, TopicSettings defaults)
     {
         var settings = defaults.With(topic.Configs);
+        if (topic.IsHidden)
+        {
+            settings = settings.With(AgreedSettings.KeepingAll) with { IsHidden = true };
+        }
+
         if (KeySettings.IsConfiguredIn(topic.Configs))
         {
             var partitions = settings.Keys.IsIndexed ? topic.Partitions.Length : 1;

@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Storage;
@@ -15,7 +16,14 @@ internal sealed class HostedPartition(
 {
     private bool _isRedated;
 
+    /// <summary>As clients know it, even while its topic is hidden.</summary>
     public TopicPartition Name => name;
+
+    /// <summary>See <see cref="TopicImage.StoredName"/>. Unlike <see cref="Name"/>, it is unique on the node.</summary>
+    public TopicPartition StoredName => Route.Name;
+
+    /// <summary>Its name in the metadata and in the <see cref="PartitionDirectory"/>.</summary>
+    public TopicPartition RouteName => Settings.IsHidden ? name.AsHidden(topicId) : name;
 
     public Guid TopicId => topicId;
 
@@ -55,7 +63,7 @@ internal sealed class HostedPartition(
     /// <summary>Null until its actor first stops unexpectedly.</summary>
     public ReopenBackoff? Retry { get; set; }
 
-    /// <summary>The topic that takes over this partition's name once it is deleted, if any.</summary>
+    /// <summary>The topic that takes over this partition's folder once it is deleted, if any.</summary>
     public TopicImage? Next { get; set; }
 
     public bool IsDeleting => State == HostedState.Deleting;

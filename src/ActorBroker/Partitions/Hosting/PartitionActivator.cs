@@ -47,11 +47,12 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Sh
             partition.Name, partition.TopicId, node.Id, partition.Settings, node.Settings, node.Storage,
             node.Workers.FlusherOf(partition.Name), node.Workers.Cleaner, node.Throttle, node.Unreadable, node.Peers, node.Broker)
         {
+            StoredName = partition.StoredName,
             Metrics = partition.Route.Metrics,
             Tiering = node.Tiering,
             KeyMemory = node.KeyMemory,
         };
-        var actor = host.ActorOf(PartitionActor.Props(context), partition.Name.ToString());
+        var actor = host.ActorOf(PartitionActor.Props(context), partition.StoredName.ToString());
         host.Watch(actor);
         OpenLimiter.Begin(actor);
         partition.Begin(actor);

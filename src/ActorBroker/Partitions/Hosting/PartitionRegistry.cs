@@ -17,6 +17,7 @@ internal sealed class PartitionRegistry(
     IActorContext host, HostedNode node, ShardId shard, int generation, PartitionActivator activator, ActiveReplicaTicker groups,
     StartupLogSummaries known, RoutePublisher routes, PassivatedReplicaScheduler passivated, SummaryJournal journal)
 {
+    /// <summary>By <see cref="HostedPartition.StoredName"/>, which is what "name" means in this class.</summary>
     private readonly Dictionary<TopicPartition, HostedPartition> _partitions = [];
     private readonly Dictionary<Guid, TopicImage> _topics = [];
     private readonly DroppedTopics _dropping = new();
@@ -31,7 +32,7 @@ internal sealed class PartitionRegistry(
     public HostedPartition? Find(TopicPartition name) => _partitions.GetValueOrDefault(name);
 
     public HostedPartition? Find(Guid topicId, int number) =>
-        _topics.TryGetValue(topicId, out var topic) ? Find(new TopicPartition(topic.Name, number)) : null;
+        _topics.TryGetValue(topicId, out var topic) ? Find(new TopicPartition(topic.StoredName, number)) : null;
 
     public void OnTopic(HostPartitions command)
     {
@@ -47,7 +48,7 @@ internal sealed class PartitionRegistry(
         for (var i = shard.FirstOf(topic); i < topic.Partitions.Length; i += shard.Count)
         {
             // Every change brings the whole topic, but usually affects few of its partitions.
-            var isUnchanged = before is not null && i < before.Partitions.Length
+            var isUnchanged = before is not null && i < before.Partitions.Length && before.IsHidden == topic.IsHidden
                 && ReferenceEquals(before.Configs, topic.Configs) && ReferenceEquals(before.Partitions[i], topic.Partitions[i]);
             if (!isUnchanged)
             {
@@ -83,7 +84,7 @@ internal sealed class PartitionRegistry(
         for (var i = shard.FirstOf(topic); i < topic.Partitions.Length; i += shard.Count)
         {
             var image = topic.Partitions[i];
-            if ((Find(new TopicPartition(topic.Name, image.Number)) ?? TakeUnopened(topic, image)) is not { } partition)
+            if ((Find(new TopicPartition(topic.StoredName, image.Number)) ?? TakeUnopened(topic, image)) is not { } partition)
             {
                 continue;
             }
@@ -109,7 +110,7 @@ internal sealed class PartitionRegistry(
     /// <summary>Forgets a deleted or stopped partition, and adds the one that waited for its name.</summary>
     public void Remove(HostedPartition partition)
     {
-        _partitions.Remove(partition.Name);
+        _partitions.Remove(partition.StoredName);
         groups.MayHaveFewerPeers = true;
         _dropping.OnGone(partition.TopicId);
         if (partition.Next is { } topic && !activator.IsClosing)
@@ -138,7 +139,7 @@ internal sealed class PartitionRegistry(
         if (partition is { State: HostedState.Failed, Actor: null } && !activator.IsClosing)
         {
             partition.Retry?.OnAttempt();
-            partition.Route = NewRoute(partition.Name, partition.TopicId);
+            partition.Route = NewRoute(partition.StoredName, partition.TopicId);
             activator.Activate(partition);
         }
     }
@@ -166,7 +167,7 @@ internal sealed class PartitionRegistry(
     /// <param name="created">Receives the partition if it is a new replica with peers.</param>
     private void Reconcile(TopicImage topic, PartitionImage image, TopicSettings settings, List<HostedPartition>? created = null)
     {
-        var name = new TopicPartition(topic.Name, image.Number);
+        var name = new TopicPartition(topic.StoredName, image.Number);
         var wanted = Assignments.Of(topic, image, node.Id, _drained);
         if (!_partitions.TryGetValue(name, out var partition))
         {
@@ -182,9 +183,9 @@ internal sealed class PartitionRegistry(
             {
                 Delete(unopened);
             }
-            else if (node.Directory.Find(name)?.TopicId == topic.Id)
+            else
             {
-                node.Directory.Remove(name);
+                routes.Remove(new TopicPartition(topic.Name, image.Number), topic.Id);
             }
         }
         else if (partition.IsDeleting || partition.TopicId != topic.Id)
@@ -241,7 +242,7 @@ internal sealed class PartitionRegistry(
         {
             Check.That(partition.Route.TryPassivate(log));
             routes.SetLeader(partition, log.Epoch);
-            node.Broker.Tell(new LeaderElected(name, topicId, node.Id, log.Epoch));
+            node.Broker.Tell(new LeaderElected(partition.Name, topicId, node.Id, log.Epoch));
             if (!isStored && SingleReplicaSummary.CanStore(log))
             {
                 journal.Write(partition, SingleReplicaSummary.Encode(log));    // the summary came from an earlier release's file
@@ -296,7 +297,8 @@ internal sealed class PartitionRegistry(
 
     private HostedPartition Register(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned)
     {
-        var partition = new HostedPartition(name, topicId, settings, assigned, NewRoute(name, topicId));
+        var ownName = new TopicPartition(TrashNames.OwnNameOf(name.Topic), name.Partition);
+        var partition = new HostedPartition(ownName, topicId, settings, assigned, NewRoute(name, topicId));
         _partitions.Add(name, partition);
         known.OnRegistered(name);
         return partition;
@@ -326,7 +328,6 @@ internal sealed class PartitionRegistry(
         groups.MayHaveFewerPeers |= isReassigned;
         if (partition.Settings != settings)
         {
-            partition.Settings = settings;
             partition.Actor?.Tell(new Reconfigure(settings));
             routes.SetSettings(partition, settings);
         }
@@ -360,14 +361,14 @@ internal sealed class PartitionRegistry(
     /// <summary>Makes the partition unreachable at once, and deletes its data in the background.</summary>
     private void Delete(HostedPartition partition)
     {
-        node.Directory.Remove(partition.Name);
+        routes.Remove(partition.RouteName, partition.TopicId);
         partition.Route.End();
         partition.Enter(HostedState.Deleting);
         partition.DropReplica();
         journal.Write(partition, summary: null);
         if (partition.Actor is null)
         {
-            node.Workers.DeleteFolder(partition.Name);
+            node.Workers.DeleteFolder(partition.StoredName);
         }
         else
         {
@@ -379,7 +380,7 @@ internal sealed class PartitionRegistry(
     /// its data can be deleted.</summary>
     private HostedPartition? TakeUnopened(TopicImage topic, PartitionImage image)
     {
-        var name = new TopicPartition(topic.Name, image.Number);
+        var name = new TopicPartition(topic.StoredName, image.Number);
         return activator.OpenLimiter.Forget(topic.Id, image.Number) || known.IsLeftover(name, topic.Id)
             ? Register(name, topic.Id, node.Defaults, new ReplicaAssignment(image.Epoch, Move: null))
             : null;

@@ -258,7 +258,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
     /// new.</summary>
     private void Publish(HostedPartition partition, PartitionFenced failure)
     {
-        var before = _node.Directory.Find(partition.Name);
+        var before = _node.Directory.FindAny(partition.RouteName);
         (partition.Role, partition.IsQuiesced) = (ReportedRole.NotLeader, true);
         _routes.SetFailed(partition, failure);
         if (partition.HasPeers && before is not { IsOffline: true })
@@ -328,7 +328,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         _idle.OnPassivationEnded(partition);
         if (partition.IsDeleting)
         {
-            _node.Workers.DeleteFolder(partition.Name);    // it still exists if the actor closed its log instead, or crashed
+            _node.Workers.DeleteFolder(partition.StoredName);    // it still exists if the actor closed its log instead, or crashed
         }
         else if (partition.Passivation is var (summary, role))
         {
@@ -378,7 +378,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         partition.Enter(HostedState.Failed);
         partition.Route.End(AppendError.DiskFailed, FetchError.DiskFailed);
         Publish(partition, new PartitionFenced(partition.Name, "it failed; see the log", IsReadable: false));
-        Timers.StartSingleTimer(partition.Name, new RetryPartition(partition), retry.Delay);
+        Timers.StartSingleTimer(partition.StoredName, new RetryPartition(partition), retry.Delay);
     }
 
     private void OnClose()

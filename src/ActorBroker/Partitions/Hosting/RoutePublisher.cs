@@ -8,7 +8,8 @@ namespace ActorBroker.Partitions.Hosting;
 internal sealed class RoutePublisher(PartitionDirectory directory)
 {
     public bool IsLeader(HostedPartition partition, LeaderEpoch epoch) =>
-        directory.FindLeader(partition.Name) is { } route && route.Epoch == epoch && ReferenceEquals(route.Actor, partition.Route);
+        directory.FindAny(partition.RouteName) is { Role: PartitionRole.Leader } route && route.Epoch == epoch
+        && ReferenceEquals(route.Actor, partition.Route);
 
     public void SetLeader(HostedPartition partition, LeaderEpoch epoch)
     {
@@ -24,29 +25,48 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
         Set(partition, PartitionRole.Follower, epoch, leader);
 
     /// <summary>A failed partition keeps its route, so that clients get a storage error instead of an unknown partition.</summary>
-    public void SetFailed(HostedPartition partition, PartitionFenced fenced) => directory.Set(partition.Name, new PartitionRoute(
+    public void SetFailed(HostedPartition partition, PartitionFenced fenced) => directory.Set(partition.RouteName, new PartitionRoute(
         partition.Route, PartitionRole.Leader, LeaderEpoch.None, partition.TopicId, partition.Settings, fenced.Reason, fenced.IsReadable));
 
     /// <summary>The replica is still failed, but clients are redirected to the new leader.</summary>
     public void SetRedirected(HostedPartition partition, ClientsRedirected by)
     {
-        if (directory.Find(partition.Name) is { } route)
+        if (directory.FindAny(partition.RouteName) is { } route)
         {
-            directory.Set(partition.Name, route with { Role = PartitionRole.Follower, Epoch = by.Epoch, Followed = by.Leader });
+            directory.Set(partition.RouteName, route with { Role = PartitionRole.Follower, Epoch = by.Epoch, Followed = by.Leader });
         }
     }
 
+    /// <summary>Gives the partition new settings. If they hide or undelete its topic, its route moves to the other name.</summary>
     public void SetSettings(HostedPartition partition, TopicSettings settings)
     {
-        if (directory.Find(partition.Name) is { } route)
+        var (before, isRenamed) = (partition.RouteName, partition.Settings.IsHidden != settings.IsHidden);
+        partition.Settings = settings;
+        if (directory.FindAny(before) is not { } route || route.TopicId != partition.TopicId)
         {
-            directory.Set(partition.Name, route with { Settings = settings });
+            return;
+        }
+
+        directory.Set(partition.RouteName, route with { Settings = settings });
+        if (isRenamed)
+        {
+            directory.Remove(before);
+            partition.Route.RefuseParkedFetches();
+        }
+    }
+
+    /// <summary>Leaves the route of a namesake alone.</summary>
+    public void Remove(TopicPartition name, Guid topicId)
+    {
+        if (directory.FindAny(name)?.TopicId == topicId)
+        {
+            directory.Remove(name);
         }
     }
 
     private void Set(HostedPartition partition, PartitionRole role, LeaderEpoch epoch, NodeId followed) =>
         directory.Set(
-            partition.Name,
+            partition.RouteName,
             new PartitionRoute(partition.Route, role, epoch, partition.TopicId, partition.Settings, null)
             {
                 Followed = followed,
@@ -54,7 +74,7 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
             });
 
     private KnownLeader? LastLeaderOf(HostedPartition partition) =>
-        directory.Find(partition.Name) is not { } route || route.TopicId != partition.TopicId ? null
+        directory.FindAny(partition.RouteName) is not { } route || route.TopicId != partition.TopicId ? null
         : route.Role == PartitionRole.Leader || route.Followed != NodeId.None ? new KnownLeader(route.Followed, route.Epoch)
         : route.FormerLeader;
 }

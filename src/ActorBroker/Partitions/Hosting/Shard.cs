@@ -50,7 +50,7 @@ internal sealed class Shard(ShardId id)
     public void OnFailed(PartitionDirectory directory)
     {
         IsRunning = false;
-        foreach (var (name, route) in directory.Routes)
+        foreach (var (name, route) in directory.AllRoutes)
         {
             if (!id.Holds(name))
             {
@@ -59,7 +59,7 @@ internal sealed class Shard(ShardId id)
 
             if (route is { Role: PartitionRole.Leader, IsOffline: false })
             {
-                LedEpochs[name] = route.Epoch.Value;
+                LedEpochs[((PartitionRef)route.Actor).Name] = route.Epoch.Value;
             }
 
             directory.Remove(name);

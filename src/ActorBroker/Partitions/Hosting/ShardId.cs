@@ -5,8 +5,9 @@ using ActorBroker.Messages;
 namespace ActorBroker.Partitions.Hosting;
 
 /// <summary>One of a node's shards, and the rule that says which partitions it holds.</summary>
-/// <remarks>A topic's partitions are assigned to the shards round-robin, beginning at a hash of its name. A recreated topic therefore waits
-/// in the shard that still deletes its predecessor's folder. Nothing stored depends on the rule.</remarks>
+/// <remarks>A topic's partitions are assigned to the shards round-robin, beginning at a hash of its own name. One shard therefore
+/// has all namesakes of a partition, hidden or not, which take each other's folders and routes. Nothing stored depends on the
+/// rule.</remarks>
 internal readonly record struct ShardId(int Index, int Count)
 {
     /// <summary>With more shards, a shard's failure would affect fewer partitions, but each shard handles ten ticks a second even on an
@@ -22,7 +23,7 @@ internal readonly record struct ShardId(int Index, int Count)
     public static ShardId Of(TopicPartition partition, int count)
     {
         var hash = 0U;
-        foreach (var character in partition.Topic)
+        foreach (var character in TrashNames.OwnNameOf(partition.Topic))
         {
             hash = unchecked((31 * hash) + character);
         }
@@ -35,7 +36,7 @@ internal readonly record struct ShardId(int Index, int Count)
     public bool HoldsAnyOf(TopicImage topic) => FirstOf(topic) < topic.Partitions.Length;
 
     /// <summary>The lowest of the topic's partition numbers in this shard. The others follow in steps of <see cref="Count"/>.</summary>
-    public int FirstOf(TopicImage topic) => (Index - Of(new TopicPartition(topic.Name, 0), Count).Index + Count) % Count;
+    public int FirstOf(TopicImage topic) => (Index - Of(new TopicPartition(topic.OwnName, 0), Count).Index + Count) % Count;
 
     /// <summary>This shard's part of a limit for the whole node.</summary>
     public int ShareOf(int limit) => (limit / Count) + (Index < limit % Count ? 1 : 0);

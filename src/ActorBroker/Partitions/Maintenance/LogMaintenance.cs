@@ -26,7 +26,7 @@ internal sealed class LogMaintenance(
 
     /// <summary>The log has to stay open to be compacted, or to have erased keys removed.</summary>
     public bool IsCompactionPending => IsErasurePending
-        || (actor.Topic.IsCompacted && (IsCompacting || UncompactedTail.HasClosedSegments(log) || RemoteTombstonesAwaitFollowers));
+        || (actor.Topic.IsCompacted && (IsCompacting || (!actor.Topic.IsHidden && HasCompactionLeft)));
 
     /// <summary>A link or a restore can bring an erasure into a cluster that may still be rolled back.</summary>
     public bool IsErasurePending => log.Erasures.IsPending && actor.PartitionContext.Peers.Supports(ClusterFeature.Erasure);
@@ -53,6 +53,8 @@ internal sealed class LogMaintenance(
     private Offset RemovableTombstonesMax => replica.Keys is { } keys ? Offset.Min(TombstonesMax, keys.TombstonesMax) : TombstonesMax;
 
     private Offset ReplicasCleanedTo => actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : log.CleanedTo;
+
+    private bool HasCompactionLeft => UncompactedTail.HasClosedSegments(log) || RemoteTombstonesAwaitFollowers;
 
     private bool RemoteTombstonesAwaitFollowers => raft.IsLeader && tier.Active?.Summary.TombstonesNext is { } next
         && next <= log.CleanedTo.Value && next > LocalCleanEnd.Value;

@@ -59,7 +59,8 @@ internal sealed record PassivatedLog(
         OldestBytes > 0 && Epoch != LeaderEpoch.None && TieringSettings.LocalRetention(topic) is var (age, bytes)
         && (nowMs - OldestMs > age?.TotalMilliseconds || Bytes - OldestBytes >= bytes);
 
-    public bool MayAwaitCompaction(TopicSettings topic) => topic.IsCompacted && Bytes > 0 && Uncompacted is null;
+    public bool MayAwaitCompaction(TopicSettings topic) =>
+        topic is { IsCompacted: true, IsHidden: false } && Bytes > 0 && Uncompacted is null;
 
     /// <summary>Compaction can be due on a follower too, because every replica compacts its own log.</summary>
     public bool IsCompactionDue(TopicSettings topic, long nowMs) =>

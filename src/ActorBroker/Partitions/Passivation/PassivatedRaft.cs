@@ -166,7 +166,7 @@ internal sealed class PassivatedRaft(
         var (replica, core) = (exchange.Replica, exchange.Core);
         if (replica.Partition.IsSizeUnchecked)
         {
-            node.Workers.MeasureSegments(replica.Partition.Name);    // the summary may be of another log than the one on the disk
+            node.Workers.MeasureSegments(replica.Partition.StoredName);    // the summary may be of another log than the one on the disk
             return;
         }
 

@@ -24,7 +24,7 @@ internal sealed class PassivatedSizeCheck(DiskWorkers workers, PartitionActivato
     public bool OnMeasured(SegmentsMeasured measured, HostedPartition? partition)
     {
         var isConfirmed = partition is not null && Compare(partition, measured.Bytes);
-        if (_remaining.TryPeek(out var first) && first.Name == measured.Partition)
+        if (_remaining.TryPeek(out var first) && first.StoredName == measured.Partition)
         {
             _remaining.Dequeue();
             MeasureNext();
@@ -64,7 +64,7 @@ internal sealed class PassivatedSizeCheck(DiskWorkers workers, PartitionActivato
 
         if (!activator.IsClosing && _remaining.TryPeek(out var next))
         {
-            workers.MeasureSegments(next.Name);
+            workers.MeasureSegments(next.StoredName);
         }
         else
         {

@@ -40,7 +40,7 @@ internal sealed record StoredSummaries(
     {
         var held = image.Topics.Values.SelectMany(
             topic => topic.Partitions.Where(partition => partition.Involves(node)),
-            (topic, partition) => NodeStorage.PersistenceIdOf(new TopicPartition(topic.Name, partition.Number), topic.Id));
+            (topic, partition) => NodeStorage.PersistenceIdOf(new TopicPartition(topic.StoredName, partition.Number), topic.Id));
         return new([.. (States?.Keys ?? []).Except(held).Select(id => (id, (byte[]?)null))]);
     }
 

@@ -61,7 +61,7 @@ internal sealed class SummaryJournal(IActorContext host)
     /// <param name="whenDone">Called with whether the summary is durable.</param>
     public void Write(HostedPartition partition, byte[]? summary, Action<bool>? whenDone = null)
     {
-        Write(NodeStorage.PersistenceIdOf(partition.Name, partition.TopicId), summary);
+        Write(NodeStorage.PersistenceIdOf(partition.StoredName, partition.TopicId), summary);
         if (whenDone is not null)
         {
             _callbacks.Add(whenDone);

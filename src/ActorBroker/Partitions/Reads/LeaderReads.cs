@@ -78,7 +78,11 @@ internal sealed class LeaderReads(PartitionActor actor, Replica replica, LeaderE
         }
     }
 
-    public void OnReconfigure() => _history = CopiedHistory.Apply(actor.Topic.Link, PartitionContext, Log);
+    public void OnReconfigure()
+    {
+        _history = CopiedHistory.Apply(actor.Topic.Link, PartitionContext, Log);
+        if (actor.Topic.IsHidden) RefuseAll(FetchError.NotLeader);
+    }
 
     /// <summary>Refuses a request with the log's current bounds.</summary>
     public void Refuse(RequestId id, FetchError error, IActorRef client) => Readers.Refuse(id, error, client);

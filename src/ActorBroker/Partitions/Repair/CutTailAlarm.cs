@@ -71,7 +71,7 @@ internal sealed class CutTailAlarm(PartitionContext context, PartitionLog log, I
             "{0}: acknowledged records from offset {1} on may have been lost in a crash: {2}. To end the alarm, run "
             + "`actorbroker topics repair {3} --partition {4} --accept-loss`",
             context.Name, from, Problem, context.Name.Topic, context.Name.Partition);
-        context.Storage.Damage.Set(new OpenDamage(context.Name, _tail, IsUnrepairable: true, Problem));
+        context.Storage.Damage.Set(new OpenDamage(context.TopicId, context.Name, _tail, IsUnrepairable: true, Problem));
     }
 
     /// <returns>The outcome for an operator who asked for a repair; none if the alarm is not raised.</returns>
@@ -102,7 +102,7 @@ internal sealed class CutTailAlarm(PartitionContext context, PartitionLog log, I
     {
         if (_tail is { } tail)
         {
-            context.Storage.Damage.Remove(context.Name, tail);
+            context.Storage.Damage.Remove(context.TopicId, context.Name, tail);
             _tail = null;
         }
     }

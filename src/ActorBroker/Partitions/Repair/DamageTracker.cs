@@ -53,7 +53,7 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
 
             _entries.Add(range.From, new DamageEntry(range));
             logger.Warning("{0}: {1} are damaged, and are not served until they are repaired", context.Name, range);
-            Registry.Set(new OpenDamage(context.Name, range, IsUnrepairable: false, ""));
+            Registry.Set(new OpenDamage(context.TopicId, context.Name, range, IsUnrepairable: false, ""));
             Registry.Report(new DamageEvent(DamageEventKind.Found, context.Name, range, range.Reason));
         }
     }
@@ -95,7 +95,7 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
     public void OnFailed(DamageEntry entry, string problem, bool isUnrepairable, LossPolicy loss)
     {
         var outcome = new DamageEvent(DamageEventKind.Unrepairable, context.Name, entry.Range, problem);
-        Registry.Set(new OpenDamage(context.Name, entry.Range, isUnrepairable, problem));
+        Registry.Set(new OpenDamage(context.TopicId, context.Name, entry.Range, isUnrepairable, problem));
         if (isUnrepairable && !entry.WasUnrepairable)
         {
             logger.Error(
@@ -118,7 +118,7 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
     {
         foreach (var entry in _entries.Values)
         {
-            Registry.Remove(context.Name, entry.Range);
+            Registry.Remove(context.TopicId, context.Name, entry.Range);
         }
 
         _waiters.ForEach(waiter => waiter.Client.Tell(new FetchRefused(waiter.Id, FetchError.NotLeader, Offset.None, Offset.None), self));
@@ -129,7 +129,7 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
     private void Close(DamageEntry entry, DamageEvent[] outcomes)
     {
         _entries.Remove(entry.Range.From);
-        Registry.Remove(context.Name, entry.Range);
+        Registry.Remove(context.TopicId, context.Name, entry.Range);
         Array.ForEach(outcomes, Registry.Report);
         if (!IsAwaited(entry) && _unreportedLosses.Count < UnreportedLossesMax)
         {

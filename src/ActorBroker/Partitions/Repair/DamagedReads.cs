@@ -8,5 +8,5 @@ internal static class DamagedReads
     /// <summary>While a repair is possible, readers get an error that makes them retry. Once the range is unrepairable, they get an error
     /// that they report to the application.</summary>
     public static FetchError ErrorFor(PartitionContext context, DamagedRange range) =>
-        context.Storage.Damage.IsUnrepairable(context.Name, range) ? FetchError.Damaged : FetchError.Overloaded;
+        context.Storage.Damage.IsUnrepairable(context.TopicId, context.Name, range) ? FetchError.Damaged : FetchError.Overloaded;
 }

@@ -65,7 +65,8 @@ internal sealed class LeaderState : IActiveState
     public bool CanPropose => !_isStopped && Raft.CanPropose && !Raft.IsBusy;
 
     /// <summary>Whether due delayed records can be written now.</summary>
-    public bool CanReleaseDelayed => CanPropose && !Topic.Link.IsLinked && _tiering?.ServesClients != false && !IsDiskCritical
+    public bool CanReleaseDelayed => CanPropose && !Topic.Link.IsLinked && !Topic.IsHidden
+        && _tiering?.ServesClients != false && !IsDiskCritical
         && !(Replica.Maintenance.IsErasurePending && Replica.Keys is not { IsComplete: true });    // only the index knows the erased ones
 
     /// <summary>Unlike delayed records, they are written to a nearly full disk too, because retention waits for them.</summary>
@@ -101,7 +102,7 @@ internal sealed class LeaderState : IActiveState
     private int PendingAckCount => _written.Count + _committed.Count + (_transactionStarts?.Count ?? 0);
 
     public bool Handle(object message, IActorRef sender) =>
-        RefuseWhileRestoring(message, sender)
+        RefuseWhileRestoring(message, sender) || RefuseWhileHidden(message, sender)
         || HandleWrite(message, sender) || Reads.Handle(message, sender) || (!_actor.HasPeers && HandleWithoutPeers(message))
         || (message is Passivate && TryPassivateSoleVoter()) || Replica.Handle(message, sender);
 
@@ -229,6 +230,10 @@ internal sealed class LeaderState : IActiveState
 
     private bool RefuseWhileRestoring(object message, IActorRef sender) =>
         _tiering is { ServesClients: false } && message is not ReplicaEnvelope
+        && Refusals.Refuse(message, sender, _self, AppendError.NotLeader, FetchError.NotLeader);
+
+    /// <summary>A client may have found the route before the deletion.</summary>
+    private bool RefuseWhileHidden(object message, IActorRef sender) => Topic.IsHidden && message is Append or Fetch or DeleteRecords
         && Refusals.Refuse(message, sender, _self, AppendError.NotLeader, FetchError.NotLeader);
 
     private bool HandleWrite(object message, IActorRef sender)

@@ -126,7 +126,7 @@ internal sealed class TieringLeader : IDisposable
         _stopped.Dispose();
         Tier.Lost.Clear();
         _jobs.Loss?.OnEnded(false);
-        _actor.PartitionContext.Storage.Bucket.Uploads.Remove(_actor.PartitionContext.Name);
+        _actor.PartitionContext.Storage.Bucket.Uploads.Remove(_actor.PartitionContext.StoredName);
         while (_deletions.TryDequeue(out var next))
         {
             _leader.Reads.Refuse(next.Id, FetchError.NotLeader, next.Client);
@@ -144,7 +144,7 @@ internal sealed class TieringLeader : IDisposable
         Tier.Undecodable.Remove(Offset.Zero, Tier.Start);
         Tier.Lost.Recheck();
         _actor.PartitionContext.Storage.Bucket.Uploads.Report(
-            new(_actor.PartitionContext.Name, Settings.Uploads
+            new(_actor.PartitionContext.StoredName, Settings.Uploads
                 ? _jobs.BytesAfter(Uploaded)
                 : 0, _schedule.Overdue, Error, [.. Tier.Undecodable.Describe(_actor.PartitionContext.Name), .. Tier.Lost.Descriptions]));
     }

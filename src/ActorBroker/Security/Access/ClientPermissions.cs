@@ -59,6 +59,7 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
 
     public bool Allows(AccessOperation operation, ResourceKind resource, string name)
     {
+        name = resource == ResourceKind.Topic ? TrashNames.OwnNameOf(name) : name;    // a hidden topic keeps its ACLs
         if (!_isSubjectToAcls)
         {
             // Mirroring tools often run as super-users, and would mix another cluster's topic of this name into the audit log.

@@ -57,8 +57,8 @@ internal static class AuditedChanges
             body.Topics.Select(topic => $"{Truncate(topic.Name)}: {MessageFormat.Count(topic.Partitions.Count, "partition")}"),
         DescribeClusterRequest { Scrub: { Action: not ScrubOperation.Describe } scrub } =>
             [scrub.Action == ScrubOperation.Cancel ? "cancel all scrubs" : $"scrub {Truncate(scrub.Topic ?? "all topics")}"],
-        DescribeClusterRequest { Trash: { Action: TrashNames.Open or TrashNames.Purge } trash } =>
-            [$"{Truncate(trash.Topic)}: {(trash.Action == TrashNames.Open ? "restore" : "purge")} trash entry {Truncate(trash.EntryId)}"],
+        DescribeClusterRequest { Trash: { Action: TrashNames.Open or (>= TrashNames.Purge and <= TrashNames.UndeleteWithLoss) } trash } =>
+            [$"{Truncate(trash.Topic)}: {(trash.Action == TrashNames.Purge ? "purge" : "restore")} trash entry {Truncate(trash.EntryId)}"],
         DescribeClusterRequest { Rebalance: RebalanceOperation.Start } => ["rebalance by load"],
         UpdateFeaturesRequest { ValidateOnly: false } body =>
             body.FeatureUpdates.Select(update => $"finalize {Truncate(update.Feature)} = {update.MaxVersionLevel}"),

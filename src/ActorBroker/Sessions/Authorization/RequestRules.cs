@@ -37,9 +37,14 @@ internal static class RequestRules
             {
                 null or { Action: TrashNames.List } => null,
                 { Action: TrashNames.Open or TrashNames.Read, Topic: [_, ..] topic } => On(Read, topic),
+                { Action: TrashNames.Undelete or TrashNames.UndeleteWithLoss, Topic: [_, ..] topic } =>
+                    new RequiredPermission(Create, Topic, topic, OrOnCluster: true),
                 { Action: TrashNames.Purge, Topic: [_, ..] topic } => On(Delete, topic),
                 _ => RequiredPermission.OnCluster(Alter),
-            }),
+            })
+            .ForEntireRequest(body => body.Trash is { Action: TrashNames.Undelete or TrashNames.UndeleteWithLoss, Topic: [_, ..] topic }
+                ? On(Read, topic)
+                : null),
     ];
 
     private static readonly RequestRule[] RecordRules =

@@ -7,6 +7,7 @@ namespace ActorBroker.Storage.Disposal;
 
 /// <summary>Removes erased keys from the copies that a node keeps of a partition outside its log: the segments that a shortened retention
 /// has removed, and what was set aside. Their other records can still be restored.</summary>
+/// <param name="name">The partition's stored name.</param>
 /// <remarks>It blocks, and throws <see cref="LogIOException"/> on a disk error.</remarks>
 internal sealed class TrashEraser(NodeStorage storage, Guid topicId, TopicPartition name)
 {
@@ -49,7 +50,7 @@ internal sealed class TrashEraser(NodeStorage storage, Guid topicId, TopicPartit
     private IEnumerable<string> Folders()
     {
         var (setAside, own) = (storage.Disposal.SetAside, PartitionFolder.NameOf(name));
-        return setAside.Entries.Where(entry => entry.Topic == name.Topic).Select(setAside.PathOf)
+        return setAside.Entries.Where(entry => entry.Topic == PartitionFolder.TopicOf(own)).Select(setAside.PathOf)
             .SelectMany(entry => new[] { entry, Path.Combine(entry, own) })
             .Where(folder => Files.FolderExists(folder) && (FolderTopic.Read(Files, folder) ?? topicId) == topicId)
             .Concat(storage.Disposal.Trash.List().Where(it => (it.TopicId, it.Partition) == (topicId, name.Partition))

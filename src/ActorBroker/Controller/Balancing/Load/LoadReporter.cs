@@ -99,7 +99,7 @@ internal sealed class LoadReporter
     {
         var largest = new PriorityQueue<(Guid TopicId, int Partition), long>();
         var (replicas, total) = (0, 0L);
-        foreach (var (name, route) in _context.Node.Directory.Routes)
+        foreach (var (name, route) in _context.Node.Directory.AllRoutes)
         {
             var bytes = route.Metrics?.Bytes ?? 0;
             (replicas, total) = (replicas + 1, total + bytes);

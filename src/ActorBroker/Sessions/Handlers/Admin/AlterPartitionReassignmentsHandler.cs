@@ -93,7 +93,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
         /// would not.</summary>
         private (ErrorCode Error, string Message)? CheckReplicationFactor(TopicPartition name, int wanted)
         {
-            if (Request.Node.Metadata.Current.Partition(name) is not { } partition)
+            if (Request.Node.Metadata.Current.WithHidden.Partition(name) is not { } partition)
             {
                 return (ErrorCode.UnknownTopicOrPartition, $"There is no partition {name}.");
             }

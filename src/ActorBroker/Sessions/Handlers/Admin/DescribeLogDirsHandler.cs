@@ -92,8 +92,8 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
         {
             if (route.IsOffline)
             {
-                _response.Results.Add(
-                    new FolderResult { LogDir = Request.Node.Storage.FolderOf(name), ErrorCode = (short)ErrorCode.KafkaStorageError });
+                var folder = Request.Node.Storage.FolderOf(Request.Node.Metadata.Current.StoredNameOf(name));
+                _response.Results.Add(new FolderResult { LogDir = folder, ErrorCode = (short)ErrorCode.KafkaStorageError });
                 return;
             }
 

@@ -19,7 +19,7 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
     /// <summary>The result for a partition that gets no election, or null if it needs one.</summary>
     private static PartitionResult? ResultWithoutElection(ClusterImage image, TopicPartition name, bool isPreferred)
     {
-        var (error, message) = image.Partition(name) is not { } partition
+        var (error, message) = image.WithHidden.Partition(name) is not { } partition
             ? (ErrorCode.UnknownTopicOrPartition, "there is no such partition")
             : isPreferred ? PreferredElectionResult(image, partition)
             : image.LeaderOf(partition) is var leader && leader != NodeId.None && partition.HasMajority(image.IsOnline)

@@ -16,7 +16,7 @@ internal sealed class ListPartitionReassignmentsHandler()
         {
             foreach (var topic in wanted)
             {
-                if (image.Topic(topic.Name) is { } known)
+                if (image.WithHidden.Topic(topic.Name) is { } known)
                 {
                     var numbers = topic.PartitionIndexes.Where(number => number >= 0 && number < known.Partitions.Length).Distinct();
                     Add(response, image, known, numbers.Select(number => known.Partitions[number]));
@@ -25,7 +25,8 @@ internal sealed class ListPartitionReassignmentsHandler()
         }
         else
         {
-            foreach (var topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+            var all = (body.IncludeHiddenTopics ? image.WithHidden : image).Topics.Values;
+            foreach (var topic in all.OrderBy(topic => topic.Name, StringComparer.Ordinal))
             {
                 Add(response, image, topic, topic.Partitions);
             }

@@ -73,7 +73,8 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             var version = Request.Header.Version;
             if (WantsAllTopics(Request, body))
             {
-                foreach (var topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+                var all = (body.IncludeHiddenTopics ? image.WithHidden : image).Topics.Values;
+                foreach (var topic in all.OrderBy(topic => topic.Name, StringComparer.Ordinal))
                 {
                     _response.Topics.Add(Describe(image, topic, replicas));
                 }
@@ -129,7 +130,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
                 return;
             }
 
-            if (image.Topic(wanted.Name) is { } topic)
+            if (image.WithHidden.Topic(wanted.Name) is { } topic)
             {
                 _response.Topics.Add(Describe(image, topic, replicas));
                 return;
@@ -138,6 +139,11 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             var response =
                 new MetadataResponse.MetadataResponseTopic { Name = wanted.Name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
             _response.Topics.Add(response);
+            if (TrashNames.TopicIdOf(wanted.Name) is not null)
+            {
+                return;    // it has been undeleted or purged, and no topic of that name can be created
+            }
+
             if (TopicNames.Validate(wanted.Name) is not null)
             {
                 response.ErrorCode = (short)ErrorCode.InvalidTopicException;

@@ -103,7 +103,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
     {
         Dictionary<string, TopicData> topics = [];
         var uploads = node.Storage.Bucket.Uploads.Partitions.ToLookup(lag => lag.Partition);
-        var damage = node.Storage.Damage.Open.OrderBy(each => !each.IsUnrepairable).ToLookup(each => each.Partition);
+        var damage = node.Storage.Damage.Open.OrderBy(each => !each.IsUnrepairable).ToLookup(each => (each.TopicId, each.Partition));
         foreach (var (name, route) in node.Partitions.Routes.Where(each => MayDescribe(ResourceKind.Topic, each.Key.Topic)))
         {
             if (!topics.TryGetValue(name.Topic, out var topic))
@@ -120,7 +120,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
                 _metrics.Topics.Add(topic);
             }
 
-            var upload = uploads[name].FirstOrDefault();
+            var upload = uploads[node.Metadata.Current.StoredNameOf(name)].FirstOrDefault();
             topic.Replicas.Add(new ReplicaData
             {
                 PartitionIndex = name.Partition,
@@ -135,8 +135,8 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
                 UploadPendingBytes = upload?.PendingBytes ?? 0,
                 UploadLagMs = (long?)upload?.Overdue.TotalMilliseconds ?? 0,
                 LostObject = upload?.LostObjects is [var lost, ..] ? lost : null,
-                Damage = damage[name].Select(DamageEvents.Describe).FirstOrDefault(),
-                DamagedRanges = damage[name].Count(),
+                Damage = damage[(route.TopicId, name)].Select(DamageEvents.Describe).FirstOrDefault(),
+                DamagedRanges = damage[(route.TopicId, name)].Count(),
             });
         }
     }

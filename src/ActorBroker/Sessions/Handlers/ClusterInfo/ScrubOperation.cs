@@ -1,3 +1,4 @@
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Scrubbing;
@@ -41,7 +42,10 @@ internal sealed class ScrubOperation(PendingRequest request, DescribeClusterResp
             return;
         }
 
-        var open = Request.Node.Storage.Damage.Open.Where(each => pass?.Covers(each.Partition) == true).ToArray();
+        var image = Request.Node.Metadata.Current.WithHidden;
+        var open = Request.Node.Storage.Damage.Open
+            .Select(each => image.IsHidden(each.TopicId) ? each with { Partition = each.Partition.AsHidden(each.TopicId) } : each)
+            .Where(each => pass?.Covers(each.Partition) == true).ToArray();
         response.Scrub = pass is null ? new() : new()
         {
             State = (sbyte)pass.State,
@@ -64,7 +68,7 @@ internal sealed class ScrubOperation(PendingRequest request, DescribeClusterResp
         { Action: not Cancel } when command.ScrubId == Guid.Empty => (ErrorCode.InvalidRequest, "a scrub needs an ID"),
         { Action: Start or StartDecoding, BytesPerSecond: < ScrubSettings.RateMin or > ScrubSettings.RateMax } => (ErrorCode.InvalidRequest,
             $"the scrub rate {command.BytesPerSecond} is not between {ScrubSettings.RateMin} and {ScrubSettings.RateMax} bytes per second"),
-        { Action: Start or StartDecoding, Topic: { } topic } when Request.Node.Metadata.Current.Topic(topic) is null =>
+        { Action: Start or StartDecoding, Topic: { } topic } when Request.Node.Metadata.Current.WithHidden.Topic(topic) is null =>
             (ErrorCode.UnknownTopicOrPartition, "there is no such topic"),
         _ => null,
     };

@@ -15,7 +15,7 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
-/// <summary>Lists, reads and purges the trash, for a DescribeCluster request with the tagged field <c>Trash</c>.</summary>
+/// <summary>Lists, reads, undeletes and purges the trash, for a DescribeCluster request with the tagged field <c>Trash</c>.</summary>
 /// <remarks>The request is authorized for the topic that it names, so that has to be the entry's.</remarks>
 internal sealed class TrashOperation(PendingRequest request, DescribeClusterResponse response) : ScatterGatherOperation(request)
 {
@@ -39,9 +39,13 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         {
             List(command.Topic, command.IncludeSizes);
         }
-        else if (command.Action is not (TrashNames.Open or TrashNames.Read or TrashNames.Purge) || command.PartitionIndex < 0)
+        else if (command.Action is < TrashNames.Open or > TrashNames.UndeleteWithLoss || command.PartitionIndex < 0)
         {
             Refuse(ErrorCode.InvalidRequest, $"the trash has no action {command.Action} for partition {command.PartitionIndex}");
+        }
+        else if (command.Action is TrashNames.Undelete or TrashNames.UndeleteWithLoss)
+        {
+            Undelete(command);
         }
         else if (TrashContents.Find(Node.Metadata, Node.Node, Node.Storage, command.EntryId) is { } entry && entry.Topic == command.Topic)
         {
@@ -100,6 +104,22 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         response.ErrorMessage = Node.Metadata.Current.Supports(ClusterFeature.Trash) ? null : ClusterFeature.Trash.Refusal;
     }
 
+    /// <summary>The topic may be visible already, if this is a retry.</summary>
+    private void Undelete(DescribeClusterRequest.TrashCommand command)
+    {
+        var image = Node.Metadata.Current.WithHidden;
+        if (TrashNames.TopicIdOf(command.EntryId) is { } id && image.Topic(id)?.OwnName == command.Topic
+            && image.Supports(ClusterFeature.HiddenTopics))
+        {
+            var acceptsLoss = command.Action == TrashNames.UndeleteWithLoss;
+            SendSubRequest(0, Node.Metadata.Controller, new UndeleteTopic(Request.SubRequestId(0), id, acceptsLoss));
+        }
+        else
+        {
+            Refuse(ErrorCode.InvalidRequest, "the trash has no such deleted topic: it may have been purged");
+        }
+    }
+
     private void Serve(DescribeClusterRequest.TrashCommand command, TrashEntryData entry)
     {
         var id = Request.SubRequestId(0);
@@ -108,6 +128,10 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         {
             if (command.Action == TrashNames.Open) Describe(entry);
             SendSubRequest(0, Node.Trash, new ServeTrash(id, command.Action, entry, command.PartitionIndex, command.Offset));
+        }
+        else if (TrashNames.IsHiddenName(entry.EntryId))
+        {
+            SendSubRequest(0, Node.Metadata.Controller, new PurgeTopics(id, [entry.TopicId], "an operator has asked for it"));
         }
         else if (Node.Metadata.Current.Supports(ClusterFeature.Trash))
         {
@@ -129,7 +153,7 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
             .Where(name => Node.Partitions.FindLeader(name) is not null).Select(Node.CommittedOffsets.Find).OfType<GroupTable>()];
         TrashOffset[] held = [.. tables.SelectMany(TrashedOffsets.In).Where(it => it.TopicId == listed.TopicId).Select(it => it.Offset)];
         _data.Coordinators = tables.Length;
-        if (Node.Metadata.Current.Trash.GetValueOrDefault(listed.TopicId) is not { } entry)
+        if (TrashContents.EntryOf(Node.Metadata.Current, listed) is not { } entry)
         {
             _data.Configs = ["retention.ms=-1", "retention.bytes=-1", "cleanup.policy=delete"];    // its settings are unknown
             return;

@@ -35,7 +35,7 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
     private static DescribeConfigsResponse.DescribeConfigsResult DescribeTopic(
         NodeServices node, DescribeConfigsRequest.DescribeConfigsResource resource, DescribeConfigsRequest body)
     {
-        if (node.Metadata.Current.Topic(resource.ResourceName) is not { } topic)
+        if (node.Metadata.Current.WithHidden.Topic(resource.ResourceName) is not { } topic)
         {
             return TopicNames.Validate(resource.ResourceName) is { } wrong
                 ? Refusal(resource, ErrorCode.InvalidTopicException, wrong)

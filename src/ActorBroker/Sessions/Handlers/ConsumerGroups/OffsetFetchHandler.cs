@@ -15,6 +15,12 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
 
     protected override void Handle(PendingRequest request, OffsetFetchRequest body)
     {
+        var names = body.Groups.SelectMany(group => group.Topics ?? [], (_, topic) => topic.Name);
+        UndeleteWait.Then(request, names.Concat((body.Topics ?? []).Select(topic => topic.Name)), () => Fetch(request, body));
+    }
+
+    private static void Fetch(PendingRequest request, OffsetFetchRequest body)
+    {
         if (request.Header.Version >= FirstVersionWithManyGroups)
         {
             new BatchedGroups(request, body).Start();

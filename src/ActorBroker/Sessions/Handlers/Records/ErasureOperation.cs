@@ -19,7 +19,7 @@ namespace ActorBroker.Sessions.Handlers.Records;
 /// not know the tag deletes nothing.</remarks>
 internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOperation(request)
 {
-    private const int OfReplica = 0, OfCopies = 1, ReceiptBytesMax = 8 * ByteSizes.MiB;
+    private const int OfReplica = 0, OfCopies = 1, ReceiptBytesMax = 8 * ByteSizes.MiB, NamesakesMax = 100;
 
     private readonly DeleteRecordsResponse _response = new() { Erasure = new() };
     private EraseCopies? _copies;
@@ -30,7 +30,7 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
 
     public void Start(DeleteRecordsRequest body)
     {
-        var image = Request.Node.Metadata.Current;
+        var image = Request.Node.Metadata.Current.WithHidden;
         _response.Topics = body.Topics.ConvertAll(topic => new DeleteRecordsResponse.DeleteRecordsTopicResult
         {
             Name = topic.Name,
@@ -84,9 +84,14 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         yield return "backups, volume snapshots, and the disks of decommissioned nodes";
         yield return "other clusters that link to the topic or mirror it";
         yield return "sinks, other topics, dead letters, and whatever else its consumers have stored";
-        if (settings.Table.IsEnabled || settings.Table.Offsets.Length > 0) yield return $"the table {topic.Name}";
+        if (settings.Table.IsEnabled || settings.Table.Offsets.Length > 0) yield return $"the table {topic.OwnName}";
         if (settings.Tiering.IsEnabled) yield return "earlier versions and replicas of objects, if the bucket keeps any";
-        foreach (var entry in image.Trash.Values.Where(each => each.Name == topic.Name && each.TopicId != topic.Id))
+        foreach (var namesake in image.HiddenTopicsNamed(topic.OwnName).Where(each => each.Id != topic.Id).Take(NamesakesMax))
+        {
+            yield return $"a deleted topic of the same name: erase the keys in {namesake.Name} too, or purge it from the trash";
+        }
+
+        foreach (var entry in image.Trash.Values.Where(each => each.Name == topic.OwnName && image.Topic(each.TopicId) is null))
         {
             yield return $"a deleted topic of the same name, in the trash as {entry.Id}";
         }
@@ -94,9 +99,10 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
 
     private void Erase(ClusterImage image, TopicPartition name, DeleteRecordsRequest.EraseCommand command)
     {
-        if (Request.Node.Partitions.FindLeader(name) is not { IsOffline: false } route || image.Topic(route.TopicId) is not { } topic)
+        if (Request.Node.Partitions.FindAnyLeader(name) is not { IsOffline: false } route || image.Topic(route.TopicId) is not { } topic)
         {
-            Refuse(MissingRoute.ErrorFor(Request.Node, name), null);
+            var isHidden = image.Topic(name.Topic) is { IsHidden: true } hidden && hidden.Partition(name.Partition) is not null;
+            Refuse(isHidden ? ErrorCode.NotLeaderOrFollower : MissingRoute.ErrorFor(Request.Node, name), null);
             return;
         }
 
@@ -134,7 +140,13 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
             batches.Add((batch.BaseOffset, batch.Epoch));
         }
 
-        _copies = new EraseCopies(Request.SubRequestId(OfCopies), check.TopicId, name, check.Receipts.ToArray());
+        // An erasure continues when its topic is hidden or undeleted.
+        if (image.Topic(check.TopicId) is { } current && current.OwnName == TrashNames.OwnNameOf(name.Topic))
+        {
+            name = name with { Topic = current.Name };
+        }
+
+        _copies = new EraseCopies(Request.SubRequestId(OfCopies), check.TopicId, image.StoredNameOf(name), check.Receipts.ToArray());
         Result.Nodes = [.. image.Nodes.Keys.Select(node => node.Value).Order()];
         if (image.FateOf(check.TopicId) is TopicFate.Trashed or TopicFate.Deleted)
         {
@@ -153,7 +165,7 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         {
             SendSubRequest(OfCopies, Request.Node.Trash, _copies);
         }
-        else if (Request.Node.Partitions.Find(name) is { IsOffline: false } route && route.TopicId == topic.Id)
+        else if (Request.Node.Partitions.FindAny(name) is { IsOffline: false } route && route.TopicId == topic.Id)
         {
             SendSubRequest(OfReplica, route.Actor, new CheckErasure(Request.SubRequestId(OfReplica), batches));
         }

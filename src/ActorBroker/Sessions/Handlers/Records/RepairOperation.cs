@@ -35,7 +35,7 @@ internal sealed class RepairOperation(PendingRequest request) : ScatterGatherOpe
                     _responses[subRequest].ErrorCode = (short)ErrorCode.InvalidRequest;
                     Request.LogRejection($"there is no repair of type {body.Repair}");
                 }
-                else if (Request.Node.Partitions.Find(name) is { } route)
+                else if (Request.Node.Partitions.FindAny(name) is { } route)
                 {
                     SendSubRequest(subRequest, route.Actor, new RepairDamage(Request.SubRequestId(subRequest), []) { Loss = loss });
                 }

@@ -1,0 +1,166 @@
+using System.Text.Json.Serialization;
+using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Topics;
+using ActorBroker.Versions;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Commands;
+
+/// <summary>Command: make a hidden topic visible again. Idempotent. Answered by <see cref="TopicReady"/>.</summary>
+/// <param name="AcceptsLoss">Even if records may be missing.</param>
+internal sealed record UndeleteTopic(
+    [property: JsonPropertyName("Id")] RequestId Id,
+    [property: JsonPropertyName("TopicId")] Guid TopicId,
+    [property: JsonPropertyName("AcceptsLoss")] bool AcceptsLoss) : IControllerCommand;
+
+/// <summary>Command: destroy those of these topics that are hidden. Idempotent. Answered by the <see cref="TopicGone"/> of the last.
+/// </summary>
+/// <param name="Reason">For the log.</param>
+internal sealed record PurgeTopics(
+    [property: JsonPropertyName("Id")] RequestId Id,
+    [property: JsonPropertyName("TopicIds")] Guid[] TopicIds,
+    [property: JsonPropertyName("Reason")] string Reason) : IControllerCommand;
+
+/// <summary>On the metadata leader: hides deleted topics, undeletes them, and purges them. Each of these is one record.</summary>
+internal sealed class HiddenTopicManager(IMetadataLeader leader)
+{
+    /// <summary>Keeps the metadata record small.</summary>
+    public const int PurgedAtOnceMax = 500;
+
+    private const int NamedLossesMax = 5;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    private TimeSpan _nextCheck;
+
+    private ClusterImage Image => leader.ProposedState.Image;
+
+    /// <summary>The events that delete a visible topic.</summary>
+    public static IMetadataEvent[] DeletionOf(TopicImage topic, IMetadataLeader leader) =>
+        leader.Committed.Supports(ClusterFeature.HiddenTopics) && !TrashManager.BypassesTrash(topic, leader.ProposedState.Image)
+        && TrashManager.LifetimeOfEntry(leader) is var (atMs, expiresAtMs)
+            ? [new TopicHidden(topic.Id, atMs, expiresAtMs)]
+            : [new TopicDeleted(topic.Id, topic.Name)];
+
+    public void Undelete(UndeleteTopic command, CommandSender sender)
+    {
+        if (Image.Topic(command.TopicId) is not { } topic)
+        {
+            leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.UnknownTopic, "the topic has been purged"));
+        }
+        else if (!topic.IsHidden)
+        {
+            leader.Reply(sender, new TopicReady(command.Id, topic));
+        }
+        else if (FindObstacle(topic, command.AcceptsLoss) is var (error, message))
+        {
+            leader.Reply(sender, new ControllerRefused(command.Id, error, message));
+        }
+        else
+        {
+            var visible = topic with { Name = topic.OwnName, Deletion = null };
+            leader.Propose([new TopicUndeleted(topic.Id)], isCommitted =>
+            {
+                if (isCommitted) leader.Log.Info("Topic {0} undeleted, id {1}", visible.Name, topic.Id);
+                leader.Reply(sender, isCommitted ? new TopicReady(command.Id, visible) : CommandOutcomes.Unknown(command));
+            });
+        }
+    }
+
+    public void Purge(PurgeTopics command, CommandSender sender)
+    {
+        TopicImage[] topics = [.. command.TopicIds.Select(Image.Topic).OfType<TopicImage>().Where(topic => topic.IsHidden)];
+        var reply = new TopicGone(command.Id, "", topics.LastOrDefault()?.Id ?? Guid.Empty);
+        if (topics.Length == 0)
+        {
+            leader.Reply(sender, reply);
+            return;
+        }
+
+        Purge(topics, command.Reason, isCommitted => leader.Reply(sender, isCommitted ? reply : CommandOutcomes.Unknown(command)));
+    }
+
+    public void OnTick()
+    {
+        if (Image.Hidden is null || leader.Now < _nextCheck)
+        {
+            return;
+        }
+
+        _nextCheck = leader.Now + CheckInterval;
+        var (nowMs, topics, partitions) = (RetentionTime.Of(leader.Settings.Clock).DeletionMs, 0, 0);
+        List<TopicImage> due = [];
+        foreach (var topic in Image.HiddenTopics.OrderByDescending(topic => (topic.Deletion!.AtMs, topic.Id)))
+        {
+            (topics, partitions) = (topics + 1, partitions + topic.Partitions.Length);
+            var isExcess = topics > TrashManager.DeletedMax || (topics > 1 && partitions > leader.Settings.PartitionsTotalMax);
+            if (isExcess || topic.Deletion!.ExpiresAtMs <= nowMs) due.Add(topic);
+        }
+
+        // A topic stays while a copy of it is unfinished.
+        var sources = due.Count == 0 ? [] : Image.Topics.Values.Select(TrashEntry.RestoredInto).ToHashSet();
+        if (due.Where(topic => !sources.Contains(topic.Name)).Take(PurgedAtOnceMax).ToArray() is [_, ..] purged)
+        {
+            Purge(purged, "it has expired, or the trash is at its limit", _ => { });
+        }
+    }
+
+    private void Purge(TopicImage[] topics, string reason, Action<bool> then)
+    {
+        // What a shortened retention has removed from a topic cannot be restored without the topic.
+        Guid[] shortened = [.. topics.Select(topic => topic.Id).Where(Image.Trash.ContainsKey)];
+        IMetadataEvent[] entries = shortened.Length > 0 ? [new TrashPurged(shortened)] : [];
+        leader.Propose([.. entries, .. topics.Select(topic => new TopicDeleted(topic.Id, topic.Name))], isCommitted =>
+        {
+            foreach (var topic in isCommitted ? topics : [])
+            {
+                leader.Log.Info("Deleted topic {0} is purged from the trash, because {1}", topic.Name, reason);
+            }
+
+            then(isCommitted);
+        });
+    }
+
+    private (ControllerError Error, string Message)? FindObstacle(TopicImage topic, bool acceptsLoss)
+    {
+        var visible = Image.ForClients();
+        var name = topic.OwnName;
+        if ((visible.Topic(name)?.Name ?? TopicNames.Alike(name, visible.Topics.Keys)) is { } holder)
+        {
+            return (ControllerError.TopicExists, $"topic {holder} has taken the name");
+        }
+
+        if (new TopicTotals(visible).Partitions + topic.Partitions.Length is var total && total > leader.Settings.PartitionsTotalMax)
+        {
+            return (ControllerError.InvalidPartitions,
+                $"the cluster would have {total} partitions, and the limit is {leader.Settings.PartitionsTotalMax}. "
+                    + "Delete topics, or raise broker.topics.partitions-total-max on all nodes");
+        }
+
+        return !acceptsLoss && FindLoss(topic) is { } loss ? (ControllerError.InvalidAssignment, loss) : null;
+    }
+
+    /// <summary>Only a partition's leader is known to have all its records.</summary>
+    private string? FindLoss(TopicImage topic)
+    {
+        if (topic.Deletion!.HadUncleanElection)
+        {
+            return "records may be missing, because the loss of replicas was accepted after the deletion";
+        }
+
+        PartitionImage[] offline = [.. topic.Partitions.Where(each => each.MayHaveLostRecords || Image.LeaderOf(each) == NodeId.None)];
+        var more = offline.Length > NamedLossesMax ? $", and in {offline.Length - NamedLossesMax} more" : "";
+        var named = string.Join(", ", offline.Take(NamedLossesMax).Select(Explain));
+        return offline.Length == 0 ? null : $"records may be missing in {named}{more}";
+
+        string Explain(PartitionImage partition)
+        {
+            var causes = partition.Replicas.Where(node => !Image.IsOnline(node)).Select(node => $"node {node} is offline")
+                .Concat(partition.ReplicasWithLostLog.Select(node => $"node {node} has lost its log"));
+            return $"partition {partition.Number} ({string.Join("; ", causes.DefaultIfEmpty("it has no leader"))})";
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
+
+namespace ActorBroker.Undo;
+
+/// <summary>Describes this node's replicas of hidden topics from their routes, so it neither reads the disk nor activates them.</summary>
+internal sealed class HiddenReplicas(PartitionDirectory directory)
+{
+    public List<TrashSizeData> SizesOf(TopicImage topic) =>
+    [
+        .. from partition in topic.Partitions
+           let metrics = RouteOf(topic, partition)?.Metrics
+           where metrics is not null
+           select new TrashSizeData
+           {
+               PartitionIndex = partition.Number,
+               Bytes = metrics.Bytes,
+               Offsets = Math.Max(0, metrics.HighWatermark - metrics.Start),
+           },
+    ];
+
+    /// <summary>The source of a copy. Only a leader reports its epoch, which makes the client prefer it: its log has every committed
+    /// record.</summary>
+    public TrashPartitionData Describe(TopicImage topic, PartitionImage partition)
+    {
+        var copy = new TrashPartitionData { StartOffset = -1, EndOffset = -1 };
+        copy.Replicas = [.. partition.Replicas.Select(node => node.Value)];
+        if (RouteOf(topic, partition) is { IsOffline: false, Metrics: { } metrics } route && !partition.MayHaveLostRecords)
+        {
+            (copy.StartOffset, copy.EndOffset) = (metrics.Start, metrics.End);
+            copy.LeaderEpoch = route.Role == PartitionRole.Leader ? route.Epoch.Value : -1;
+            copy.Problem = topic.Deletion!.HadUncleanElection ? "the loss of replicas was accepted after the deletion" : null;
+        }
+        else
+        {
+            copy.Problem = "its replica is offline, or has lost its log";
+        }
+
+        return copy;
+    }
+
+    private PartitionRoute? RouteOf(TopicImage topic, PartitionImage partition) =>
+        directory.FindAny(new TopicPartition(topic.Name, partition.Number));
+}
