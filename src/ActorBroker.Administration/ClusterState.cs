@@ -63,14 +63,29 @@ internal sealed record ClusterState(
         ReadAsync(admin, allowPartial: false, cancellationToken);
 
     /// <param name="allowPartial">Omits reassignments and draining nodes, instead of failing, if they cannot be read.</param>
-    public static async Task<ClusterState> ReadAsync(BrokerAdmin admin, bool allowPartial, CancellationToken cancellationToken)
+    public static Task<ClusterState> ReadAsync(BrokerAdmin admin, bool allowPartial, CancellationToken cancellationToken) =>
+        ReadAsync(admin, allowPartial, withHidden: false, cancellationToken);
+
+    /// <summary>Includes the deleted topics in the trash, whose replicas matter before a node is stopped or removed.</summary>
+    public static Task<ClusterState> ReadWithHiddenAsync(BrokerAdmin admin, CancellationToken cancellationToken) =>
+        ReadAsync(admin, allowPartial: false, withHidden: true, cancellationToken);
+
+    /// <summary>For a message about a topic: how to get it out of the way if it is in the trash, and else nothing.</summary>
+    public static string TrashAdviceFor(string topic) => TrashNames.IsHiddenName(topic)
+        ? $"; it is a deleted topic, which `actorbroker trash purge {topic}` gives up"
+        : "";
+
+    private static async Task<ClusterState> ReadAsync(
+        BrokerAdmin admin, bool allowPartial, bool withHidden, CancellationToken cancellationToken)
     {
-        var topics = await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken);
+        var topics = await (withHidden
+            ? admin.ListTopicsWithHiddenAsync(cancellationToken)
+            : admin.ListTopicsAsync(withInternal: true, ct: cancellationToken));
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var settings = await Optional(admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken));
         var draining = settings?.Where(node => node.Value.Any(setting => setting is { Name: ClusterAdmin.DrainSetting, Value: "true" }))
             .Select(node => node.Key);
-        var moves = await Optional(admin.ListReassignmentsAsync(ct: cancellationToken)) ?? [];
+        var moves = await Optional(admin.ReadReassignmentsAsync(withHidden, timeout: null, cancellationToken)) ?? [];
         (NodeId Node, string Topics)[] lost = [.. settings?.SelectMany(
             node => node.Value.Where(setting => setting.Name == LostTopicsSetting), (node, setting) => (node.Key, setting.Value ?? ""))
                 ?? []];

@@ -15,7 +15,7 @@ internal sealed record ClusterStopCheck(IReadOnlyList<StopBlocker> Blockers, boo
     /// node that has just restarted may know before the others that it is no longer in sync.</remarks>
     public static async Task<ClusterStopCheck> TakeAsync(BrokerAdmin admin, NodeId node, CancellationToken ct)
     {
-        var state = await ClusterState.ReadAsync(admin, ct);
+        var state = await ClusterState.ReadWithHiddenAsync(admin, ct);
         if (state.Cluster.Nodes.All(each => each.Id != node))
         {
             throw new AdministrationException(

@@ -51,8 +51,9 @@ internal static class StopCheck
         NodeId[] left = [.. partition.InSync.Where(replica => replica != node)];
         var isMoving = partition.Adding.Count + partition.Removing.Count > 0;
         var isByDesign = !isMoving && left.Length == members.Length - 1 && (partition.HasLeader || left.Length == 0);
+        var remarks = (isMoving ? "; it is being reassigned" : "") + ClusterState.TrashAdviceFor(partition.Name.Topic);
         return Reason(partition, members.Length, left) is { } reason
-            ? new StopBlocker($"{partition.Name}", isMoving ? $"{reason}; it is being reassigned" : reason, isByDesign)
+            ? new StopBlocker($"{partition.Name}", reason + remarks, isByDesign)
             : null;
     }
 

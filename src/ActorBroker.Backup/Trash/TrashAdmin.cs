@@ -11,6 +11,9 @@ internal sealed record TrashItem(TrashEntryData Entry, NodeId Node)
 {
     /// <summary>Whether the metadata records it. Otherwise only <see cref="Node"/> has it.</summary>
     public bool IsDeliberate => Entry.Kind is TrashNames.Deleted or TrashNames.Retention;
+
+    /// <summary>Whether it is a deleted topic that can be undeleted without a copy.</summary>
+    public bool IsHiddenTopic => TrashNames.IsHiddenName(Entry.EntryId);
 }
 
 /// <param name="Items">The newest first.</param>
@@ -40,13 +43,27 @@ internal static class TrashAdmin
     public static Task PurgeTrashAsync(this BrokerAdmin admin, TrashItem item, CancellationToken ct) =>
         admin.AskAsync(item.Node, CommandFor(item, TrashNames.Purge), timeout: null, ct);
 
+    /// <summary>Makes a hidden topic visible again. Requires Read and Create on it.</summary>
+    /// <returns>Null if it is undeleted; otherwise which records may be missing.</returns>
+    public static async Task<string?> UndeleteAsync(this BrokerAdmin admin, TrashItem item, bool acceptsLoss, CancellationToken ct)
+    {
+        const short MayLoseRecords = (short)Kafka.ErrorCode.InvalidReplicaAssignment;
+        var action = acceptsLoss ? TrashNames.UndeleteWithLoss : TrashNames.Undelete;
+        var request = new DescribeClusterRequest { Trash = CommandFor(item, action) };
+        var response = await admin.AskControllerAsync<DescribeClusterResponse>(
+            $"Could not undelete topic {item.Entry.Topic}", request,
+            reply => (reply.ErrorCode == MayLoseRecords ? (short)0 : reply.ErrorCode, reply.ErrorMessage), timeout: null, ct);
+        return response.ErrorCode == MayLoseRecords ? response.ErrorMessage : null;
+    }
+
     /// <summary>Deletes a topic without keeping it in the trash.</summary>
     /// <returns>Whether the trash holds earlier topics of that name, which stay there.</returns>
     public static async Task<bool> PurgeTopicAsync(this BrokerAdmin admin, string topic, CancellationToken ct)
     {
         var earlier = (await admin.ListTrashAsync(topic, ct)).Items.Where(item => item.Entry.Kind == TrashNames.Deleted).ToArray();
         await admin.DeleteTopicAsync(topic, ct: ct);
-        var added = (await admin.ListTrashAsync(topic, ct)).Items.ExceptBy(earlier.Select(it => it.Entry.EntryId), it => it.Entry.EntryId);
+        var earlierIds = earlier.Select(item => item.Entry.TopicId).ToHashSet();
+        var added = (await admin.ListTrashAsync(topic, ct)).Items.Where(item => !earlierIds.Contains(item.Entry.TopicId));
         foreach (var item in added.Where(item => item.IsDeliberate || item.Entry.Kind == TrashNames.Tail))
         {
             await admin.PurgeTrashAsync(item, ct);
@@ -59,7 +76,9 @@ internal static class TrashAdmin
     public static async Task PurgeRetentionAsync(this BrokerAdmin admin, IReadOnlyCollection<string> topics, CancellationToken ct)
     {
         var items = (await admin.ListTrashAsync("", ct)).Items;
-        foreach (var item in items.Where(item => item.Entry.Kind == TrashNames.Retention && topics.Contains(item.Entry.Topic)))
+        var deleted = items.Where(item => item.IsHiddenTopic).Select(item => item.Entry.TopicId).ToHashSet();
+        var shortened = items.Where(item => item.Entry.Kind == TrashNames.Retention && !deleted.Contains(item.Entry.TopicId));
+        foreach (var item in shortened.Where(item => topics.Contains(item.Entry.Topic)))
         {
             await admin.PurgeTrashAsync(item, ct);
         }

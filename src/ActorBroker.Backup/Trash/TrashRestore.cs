@@ -7,8 +7,9 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Backup.Trash;
 
-/// <summary>Restores an entry of the trash as a new topic, at its original offsets. Until it is complete, the topic is a read-only copy
-/// whose link setting names the entry, so repeating an interrupted restore continues it.</summary>
+/// <summary>Restores an entry of the trash. A hidden topic that gets its own name back is undeleted. Anything else is copied to a new
+/// topic, at its original offsets. Until that is complete, it is read-only and its link setting names the entry, so repeating an
+/// interrupted restore continues it.</summary>
 internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string target)
 {
     private const int PartitionsAtOnce = 4, OpenAttempts = 20;
@@ -32,13 +33,18 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
 
     public long OffsetsTotal { get; private set; }
 
-    public long OffsetsCopied => _copies.Sum(copy => copy.OffsetsCopied);
+    /// <summary>Whether the topic itself is back, and nothing was copied.</summary>
+    public bool IsUndeleted { get; private set; }
+
+    public long OffsetsCopied => IsUndeleted ? OffsetsTotal : _copies.Sum(copy => copy.OffsetsCopied);
 
     public long BytesCopied => _copies.Sum(copy => copy.BytesCopied);
 
     public long AbortedTransactions => _aborted;
 
     public int Groups { get; private set; }
+
+    private bool MayUndelete => item.IsHiddenTopic && target == item.Entry.Topic;
 
     private string Token => TrashNames.TokenOf(item.Entry.EntryId);
 
@@ -49,10 +55,44 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         var isResumed = await admin.FindTopicAsync(target, ct: ct) is not null;
         if (isResumed && !(await admin.DescribeConfigsAsync(target, ct: ct)).Any(it => (it.Name, it.Value) == (LinkNames.Source, Token)))
         {
-            throw new BackupException($"topic {target} exists: unless it is restored already, choose another name (--as)");
+            throw new BackupException(MayUndelete
+                ? $"topic {target} exists again. Stop its clients, run `actorbroker topics delete {target}` and then "
+                    + $"`actorbroker trash restore {item.Entry.EntryId}`; or copy the deleted topic to another name (--as)"
+                : $"topic {target} exists: unless it is restored already, choose another name (--as)");
         }
 
-        var nodes = await OpenAsync(ct);
+        await (MayUndelete && !isResumed ? UndeleteAsync(ct) : CopyAsync(isResumed, ct));
+    }
+
+    private async Task UndeleteAsync(CancellationToken ct)
+    {
+        // Consumers may keep running, unless they may have read a namesake, and would commit its offsets.
+        var nodes = await OpenAsync(needsAllOffsets: item.Entry.WasNameReused, ct);
+        TrashOffsetData[] offsets = [.. nodes.SelectMany(node => node.Data.Offsets)];
+        if (item.Entry.WasNameReused) await ChooseGroupsAsync(offsets, ct);
+
+        // After a restart, the partitions need a moment to elect their leaders.
+        for (var attempt = 1; await admin.UndeleteAsync(item, acceptsLoss: false, ct) is { } loss; attempt++)
+        {
+            if (attempt == OpenAttempts)
+            {
+                GiveUp(loss);
+                await admin.UndeleteAsync(item, acceptsLoss: true, ct);
+                break;
+            }
+
+            await Task.Delay(RetryDelay, admin.Options.Clock, ct);
+        }
+
+        IsUndeleted = true;
+        Groups = offsets.DistinctBy(each => (each.GroupId, each.IsShare)).Count();
+        OffsetsTotal = nodes.SelectMany(node => node.Data.Partitions.Index()).GroupBy(each => each.Index, each => each.Item)
+            .Sum(replicas => replicas.Max(each => each.EndOffset) - replicas.Max(each => each.StartOffset));
+    }
+
+    private async Task CopyAsync(bool isResumed, CancellationToken ct)
+    {
+        var nodes = await OpenAsync(needsAllOffsets: item.Entry.Kind == TrashNames.Deleted, ct);
         var sources = await ChooseSourcesAsync(nodes, ct);
         var settings = nodes[0].Data.Configs.Select(config => config.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[1]);
         var groups = await ChooseGroupsAsync(nodes.SelectMany(node => node.Data.Offsets), ct);
@@ -99,7 +139,7 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         ? loss
         : throw new BackupException($"{loss}. Fix that and repeat the restore, or accept the loss (--accept-loss)"));
 
-    private async Task<(NodeId Node, TrashData Data)[]> OpenAsync(CancellationToken ct)
+    private async Task<(NodeId Node, TrashData Data)[]> OpenAsync(bool needsAllOffsets, CancellationToken ct)
     {
         var command = TrashAdmin.CommandFor(item, TrashNames.Open);
         if (!item.IsDeliberate)
@@ -107,7 +147,6 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
             return [(item.Node, (await admin.AskAsync(item.Node, command, timeout: null, ct)).Trash!)];
         }
 
-        var needsOffsets = item.Entry.Kind == TrashNames.Deleted;
         for (var attempt = 1; ; attempt++)
         {
             var responses = await admin.AskAllAsync(command, timeout: null, ct);
@@ -120,11 +159,11 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
                 throw new BackupException("the entry has changed, or no node responds: list the trash, and repeat the restore");
             }
 
-            var hasAllOffsets = !needsOffsets
+            var hasAllOffsets = item.Entry.Kind != TrashNames.Deleted
                 || nodes.Sum(node => node.Data.Coordinators) >= nodes.Max(node => node.Data.CoordinatorsTotal);
             if (hasAllOffsets || attempt == OpenAttempts)
             {
-                if (!hasAllOffsets) GiveUp("a group coordinator is unavailable, so committed offsets may be missing");
+                if (needsAllOffsets && !hasAllOffsets) GiveUp("a group coordinator is unavailable, so committed offsets may be missing");
                 return nodes;
             }
 
@@ -137,9 +176,15 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         TopicPartition[] partitions =
             [.. Enumerable.Range(0, nodes.Max(node => node.Data.Partitions.Count)).Select(it => new TopicPartition(item.Entry.Topic, it))];
         var exists = item.Entry.Kind == TrashNames.Retention;
+        if (exists && (await admin.FindTopicAsync(item.Entry.Topic, ct: ct))?.Id != item.Entry.TopicId)
+        {
+            throw new BackupException("the entry's topic has been deleted since. Undelete it first: "
+                + $"`actorbroker trash restore {TrashNames.HiddenNameOf(item.Entry.Topic, item.Entry.TopicId)}`");
+        }
+
         var starts = exists ? await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct) : null;
         var ends = exists ? await admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest, ct: ct) : null;
-        nodes = exists ? await OpenAsync(ct) : nodes;    // retention may have moved those starts since the nodes responded
+        nodes = exists ? await OpenAsync(needsAllOffsets: false, ct) : nodes;    // retention may have moved those starts meanwhile
         return Array.ConvertAll(partitions, partition =>
         {
             var number = partition.Partition;

@@ -46,9 +46,9 @@ internal static class TrashCommand
 
     private static Command Restore(CliIo io)
     {
-        var (entry, name) = (Entry(), OptionFactory.Text("--as", "Name of the new topic; by default its old name.", "NEW"));
+        var (entry, name) = (Entry(), OptionFactory.Text("--as", "Copy the records to a new topic of this name.", "NEW"));
         var acceptLoss = OptionFactory.Flag("--accept-loss", "Restore what is left, even if records or committed offsets are missing.");
-        const string Description = "Make a topic with the same records, offsets and settings. Repeat the command to continue it.";
+        const string Description = "Undelete a topic, or copy an entry to a new topic. Repeat the command to continue a copy.";
         return new Command("restore", Description) { entry, name, acceptLoss }.WithAction(io, async context =>
         {
             var (item, progress) = (await FindAsync(context, context.Get(entry)), new Progress(io));
@@ -72,9 +72,10 @@ internal static class TrashCommand
             var aborted = restore.AbortedTransactions > 0
                 ? $"; aborted {MessageFormat.Count(restore.AbortedTransactions, "open transaction")}"
                 : "";
+            var remark = restore.IsUndeleted ? await RemarkOnRetentionAsync(context, item) : ". The entry stays in the trash";
             context.Report(
                 $"restored topic {target}: {MessageFormat.Count(restore.OffsetsTotal, "offset")}, and the committed offsets of "
-                    + $"{MessageFormat.Count(restore.Groups, "group")}{aborted}. The entry stays in the trash",
+                    + $"{MessageFormat.Count(restore.Groups, "group")}{aborted}{remark}",
                 new()
                 {
                     ["topic"] = target,
@@ -82,8 +83,18 @@ internal static class TrashCommand
                     ["groups"] = restore.Groups,
                     ["abortedTransactions"] = restore.AbortedTransactions,
                     ["losses"] = restore.Losses.ToJson(loss => loss),
+                    ["undeleted"] = restore.IsUndeleted,
                 });
         });
+    }
+
+    /// <summary>An undelete returns the topic as it was, so it does not take back a shortened retention.</summary>
+    private static async Task<string> RemarkOnRetentionAsync(CommandContext context, TrashItem undeleted)
+    {
+        var items = (await context.Admin.ListTrashAsync(undeleted.Entry.Topic, context.Cancellation)).Items;
+        var entry = Array.Find(items, each => (each.Entry.Kind, each.Entry.TopicId) == (TrashNames.Retention, undeleted.Entry.TopicId));
+        return entry is null ? "" : ". Its retention was shortened before the deletion, and "
+            + $"`{CommandLine.Name} trash restore {entry.Entry.EntryId} --as NEW` brings back what that has removed";
     }
 
     private static Command Purge(CliIo io)
@@ -116,8 +127,13 @@ internal static class TrashCommand
     private static async Task<TrashItem> FindAsync(CommandContext context, string name)
     {
         var named = await ReadNamedAsync(context, name);
-        return Array.FindAll(named, item => item.Entry.EntryId == name
-            || item.Entry.Kind is not (TrashNames.Tail or TrashNames.UncheckedRecords)) switch
+        var hidden = named.Where(item => item.IsHiddenTopic).Select(item => item.Entry.TopicId).ToHashSet();
+        return Array.FindAll(named, item => item.Entry.EntryId == name || item.Entry.Kind switch
+        {
+            TrashNames.Tail or TrashNames.UncheckedRecords => false,
+            TrashNames.Retention => !hidden.Contains(item.Entry.TopicId),    // the name means the deleted topic itself
+            _ => true,
+        }) switch
         {
             [var item] => item,
             [] when named is [{ Entry: var other }, ..] => throw new CliException(

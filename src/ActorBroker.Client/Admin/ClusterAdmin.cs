@@ -121,12 +121,17 @@ public static class ClusterAdmin
 
     /// <summary>Lists the partition reassignments in progress.</summary>
     /// <exception cref="BrokerException">UnsupportedVersion: the brokers do not support reassignments.</exception>
-    public static async Task<IReadOnlyList<PartitionMove>> ListReassignmentsAsync(
-        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static Task<IReadOnlyList<PartitionMove>> ListReassignmentsAsync(
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        admin.ReadReassignmentsAsync(withHidden: false, timeout, ct);
+
+    /// <param name="withHidden">Includes those of the deleted topics that are hidden in the trash.</param>
+    internal static async Task<IReadOnlyList<PartitionMove>> ReadReassignmentsAsync(
+        this BrokerAdmin admin, bool withHidden, TimeSpan? timeout, CancellationToken ct)
     {
         var response = await admin.AskControllerAsync<ListPartitionReassignmentsResponse>(
             "Could not list reassignments",
-            new ListPartitionReassignmentsRequest { TimeoutMs = admin.ServerTimeoutMs(timeout), Topics = null },
+            new ListPartitionReassignmentsRequest { TimeoutMs = admin.ServerTimeoutMs(timeout), IncludeHiddenTopics = withHidden },
             reply => (reply.ErrorCode, reply.ErrorMessage),
             timeout,
             ct).ConfigureAwait(false);

@@ -142,16 +142,29 @@ public static class TopicAdmin
             .Select(Description)];
     }, timeout, ct);
 
-    /// <summary>Lists all topics as one node sees them, internal ones too.</summary>
+    /// <summary>All topics by name: internal ones too, and the deleted ones that are hidden in the trash.</summary>
+    internal static Task<IReadOnlyList<TopicDescription>> ListTopicsWithHiddenAsync(this BrokerAdmin admin, CancellationToken ct) =>
+        admin.Brokers.RetryAsync("Could not list topics", async end =>
+    {
+        var broker = await admin.Brokers.ConnectToAnyAsync(end).ConfigureAwait(false);
+        return await ListAllAsync(admin, broker, end).ConfigureAwait(false);
+    }, timeout: null, ct);
+
+    /// <summary>As <see cref="ListTopicsWithHiddenAsync"/>, as one node sees them.</summary>
     internal static Task<IReadOnlyList<TopicDescription>> ListTopicsOfAsync(
         this BrokerAdmin admin, NodeId node, TimeSpan timeout, CancellationToken ct) =>
-        admin.Brokers.RetryAsync<IReadOnlyList<TopicDescription>>($"Could not list the topics of node {node}", async end =>
+        admin.Brokers.RetryAsync($"Could not list the topics of node {node}", async end =>
     {
         var broker = await admin.Brokers.ConnectToNodeAsync(node, end).ConfigureAwait(false);
-        var request = new MetadataRequest { Topics = null, AllowAutoTopicCreation = false };
-        var response = await admin.Brokers.RequestAsync<MetadataResponse>(broker, request, end).ConfigureAwait(false);
-        return [.. response.Topics.Select(Description)];
+        return await ListAllAsync(admin, broker, end).ConfigureAwait(false);
     }, timeout, ct);
+
+    private static async Task<IReadOnlyList<TopicDescription>> ListAllAsync(BrokerAdmin admin, KafkaConnection broker, CancellationToken ct)
+    {
+        var request = new MetadataRequest { Topics = null, AllowAutoTopicCreation = false, IncludeHiddenTopics = true };
+        var response = await admin.Brokers.RequestAsync<MetadataResponse>(broker, request, ct).ConfigureAwait(false);
+        return [.. response.Topics.OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(Description)];
+    }
 
     /// <summary>Throws the topic's error, unless it has partitions: leaderless partitions are not an error here.</summary>
     private static TopicDescription Known(MetadataResponse.MetadataResponseTopic topic)

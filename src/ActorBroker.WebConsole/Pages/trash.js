@@ -26,7 +26,8 @@ export const trashPage = view => [
 ];
 
 function restore(view, entry) {
-  const status = h('p', { role: 'status' }, 'Keep this page open. After an interruption, restore under the same name to continue.');
+  const status = h('p', { role: 'status' }, 'A deleted topic returns at once under its own name. Anything else is copied, '
+    + 'so keep this page open. After an interruption, restore under the same name to continue.');
   actionDialog(view, {
     title: `Restore ${entry.topic}`,
     verb: 'Restore',

@@ -36,7 +36,7 @@ internal static class ClusterDecommissionCommand
     {
         var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
         var progress = new Progress(context.Io);
-        while (await ClusterState.ReadAsync(context.Admin, context.Cancellation) is var state
+        while (await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation) is var state
             && state.Cluster.Nodes.Any(other => other.Id == node))
         {
             progress.Report(

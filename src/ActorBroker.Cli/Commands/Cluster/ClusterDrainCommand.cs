@@ -37,7 +37,7 @@ internal static class ClusterDrainCommand
         var progress = new Progress(context.Io);
         while (true)
         {
-            var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
+            var state = await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation);
             NodeId[] others = [.. state.UsableNodes.Where(other => other != node)];
             PartitionDescription[] onNode =
                 [.. state.Partitions.Select(each => each.Partition).Where(partition => partition.Replicas.Contains(node))];

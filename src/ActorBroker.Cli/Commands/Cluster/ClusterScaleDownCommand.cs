@@ -14,7 +14,7 @@ internal static class ClusterScaleDownCommand
         var command = new Command("scale-down", "Drain all nodes from an ID upwards, and wait until they hold no replica.") { first };
         return command.WithAction(io, async context =>
         {
-            var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
+            var state = await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation);
             NodeId[] leaving = [.. state.Cluster.Nodes.Select(node => node.Id).Where(node => node.Value >= context.Get(first))];
             RequireEnoughNodes(state, leaving);
             foreach (var node in leaving)
@@ -48,7 +48,8 @@ internal static class ClusterScaleDownCommand
             {
                 throw new CliException(
                     $"topic '{topic.Name}' has {replicas} replicas, but only {MessageFormat.Count(staying, "node")} in service "
-                    + "would stay: keep more nodes, or lower its replication factor. Nothing was drained");
+                    + "would stay: keep more nodes, or lower its replication factor"
+                    + $"{ClusterState.TrashAdviceFor(topic.Name)}. Nothing was drained");
             }
         }
     }
@@ -59,7 +60,7 @@ internal static class ClusterScaleDownCommand
         var progress = new Progress(context.Io);
         while (true)
         {
-            var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
+            var state = await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation);
             var left = state.CountOn(leaving);
             if (left == 0)
             {

@@ -29,7 +29,7 @@ internal static class ClusterScrubCommand
         const string Description = "Verify all replicas and the existence of their objects now, and repair what is damaged.";
         return new Command("scrub", Description) { topic, wait, decode, rate, cancel }.WithAction(io, async context =>
         {
-            var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
+            var state = await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation);
             var scrub = new Scrub(context, Guid.NewGuid(), context.Get(topic), context.Get(rate), context.Get(decode));
             var nodes = NodesOf(state, scrub.Topic);
             var waits = context.Get(wait) || scrub.Decodes;
@@ -87,7 +87,7 @@ internal static class ClusterScrubCommand
         var context = scrub.Context;
         var earlier = before.Partitions.ToDictionary(each => (each.Topic.Name, each.Partition.Number), each => each.Partition);
         var changed = (
-            from now in (await ClusterState.ReadAsync(context.Admin, context.Cancellation)).Partitions
+            from now in (await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation)).Partitions
             let then = earlier.GetValueOrDefault((now.Topic.Name, now.Partition.Number), now.Partition)
             where now.Topic.Name == (scrub.Topic ?? now.Topic.Name)
                 && (then.Leader != now.Partition.Leader || (then.Epoch != now.Partition.Epoch && then.Replicas.Length > 1))
