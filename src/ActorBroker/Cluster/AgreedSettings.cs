@@ -78,7 +78,8 @@ internal sealed class AgreedSettings
     public TimeSpan DurationOf(string name, TimeSpan own) =>
         Differences.TryGetValue(name, out var agreed) ? TimeSpan.FromMilliseconds(long.Parse(agreed, CultureInfo.InvariantCulture)) : own;
 
-    private static long ExtentOf(string limit) =>
+    /// <summary>Orders the values of a limit by how much they keep.</summary>
+    public static long ExtentOf(string limit) =>
         long.TryParse(limit, CultureInfo.InvariantCulture, out var number) && number >= 0 ? number : long.MaxValue;
 
     private static string CommonPolicyOf(IEnumerable<string> policies) =>

@@ -29,6 +29,9 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>Whether files were changed, which only a scrub may notice.</summary>
     public bool HasDamage { get; set; }
 
+    /// <summary>Whether a disk may have been full, which rightly empties the trash.</summary>
+    public bool HadFullDisk { get; set; }
+
     /// <summary>Whether a partition may have only two replicas.</summary>
     public bool HasPairs { get; set; }
 

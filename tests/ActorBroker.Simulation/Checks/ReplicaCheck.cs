@@ -75,11 +75,11 @@ internal sealed class ReplicaCheck(ScriptContext run)
     private IEnumerable<Symptom> OfFiles(Dictionary<TopicPartition, long> starts)
     {
         var partitions = run.Cluster.Partitions;
-        var startsByFolder = starts.ToDictionary(each => PartitionFolder.NameOf(each.Key), each => each.Value);
+        var startsByFolder = starts.ToDictionary(each => FolderOf(each.Key), each => each.Value);
 
         var left =
             from node in Nodes
-            let assigned = partitions.Where(each => each.Value.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Key))
+            let assigned = partitions.Where(each => each.Value.Replicas.Contains(node.Id)).Select(each => FolderOf(each.Key))
             from folder in node.Folders.Except(assigned)
             select $"node {node.Id} keeps {folder}, which is not assigned to it";
         return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
@@ -91,6 +91,8 @@ internal sealed class ReplicaCheck(ScriptContext run)
             .. run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [],
         ]));
     }
+
+    private string FolderOf(TopicPartition name) => PartitionFolder.NameOf(run.Cluster.Image.StoredNameOf(name));
 
     /// <summary>Whether the faults call for an alarm, although the clients have noticed nothing.</summary>
     private bool IsDue(Node node, SetAside alarm)
@@ -137,9 +139,11 @@ internal sealed class ReplicaCheck(ScriptContext run)
     private async Task<Dictionary<TopicPartition, long>> LogStartsAsync()
     {
         Dictionary<TopicPartition, long> starts = [];
+        var isHidden = run.Cluster.Partitions.Keys.ToLookup(name => TrashNames.IsHiddenName(name.Topic));
         await run.TryAsync(TimeSpan.FromSeconds(2), async () => starts =
-            (await run.Cluster.Admin.OffsetsAsync(run.Cluster.Partitions.Keys, OffsetSpec.Earliest, TimeSpan.FromSeconds(2)))
+            (await run.Cluster.Admin.OffsetsAsync([.. isHidden[false]], OffsetSpec.Earliest, TimeSpan.FromSeconds(2)))
             .ToDictionary(start => start.Key, start => start.Value.Offset.Value));
+        foreach (var name in isHidden[true]) starts[name] = Nodes.Max(node => node.Directory.FindAny(name)?.Metrics?.Start ?? 0);
         return starts;
     }
 }

@@ -94,9 +94,6 @@ internal sealed class SwarmGenerator
         Write();
         if (_mistake is not null) _steps.Add($"mistake c kind={_mistake}");    // the next check undoes it
         var hasRandomFaults = _random.OneIn(12);
-
-        // A full disk empties the trash, as it must, so the operator is quicker than the faults that fill disks.
-        if (_mistake is not null && (hasRandomFaults || _faults.Contains("fill-disk $N"))) _steps.Add("undo");
         if (hasRandomFaults && isLinked && _nodes.Length > 1) _steps.Add("reassign linked 1,2,3; wait 5");    // they replace disks
         if (hasRandomFaults) AddRandomFaults();
         for (var episodes = _random.OneOf(1, 1, 2); episodes > 0; episodes--)

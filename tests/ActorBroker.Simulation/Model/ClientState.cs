@@ -10,6 +10,8 @@ namespace ActorBroker.Simulation.Model;
 /// <summary>What clients store beside records: committed offsets, a share group's start, a quota and a connector.</summary>
 internal sealed class ClientState(ScriptContext run)
 {
+    private const string CommittedOffset = "the committed offset";
+
     private readonly Dictionary<string, (TopicModel Topic, string Value, Func<Task<string>> Read)> _stored = [];
     private int _commits;
 
@@ -24,7 +26,7 @@ internal sealed class ClientState(ScriptContext run)
         var catalog = new ConnectorCatalog(run.Cluster.Client, "stored");
         await Task.WhenAll(
             StoreAsync(
-                "the committed offset", () => Admin.AlterGroupOffsetsAsync($"billing-{number}", offsets),
+                CommittedOffset, () => Admin.AlterGroupOffsetsAsync($"billing-{number}", offsets),
                 async () => $"{(await Admin.GroupOffsetsAsync($"billing-{number}")).GetValueOrDefault(name)?.Offset}"),
             StoreAsync(
                 "the share group's start", () => Admin.AlterShareGroupOffsetsAsync($"jobs-{number}", offsets),
@@ -50,6 +52,10 @@ internal sealed class ClientState(ScriptContext run)
             if (failure is not null && run.Budget.IsCalm) run.Report(SymptomKind.Stop, "", $"{what} cannot be stored: {failure}");
         }
     }
+
+    /// <summary>The consumer groups that have committed an offset in the topic.</summary>
+    public IEnumerable<string> GroupsOf(TopicModel topic) => Enumerable.Range(1, _commits)
+        .Where(number => _stored.GetValueOrDefault($"{CommittedOffset} {number}").Topic == topic).Select(number => $"billing-{number}");
 
     public void Forget(TopicModel topic) => _stored.Where(each => each.Value.Topic == topic).ToList().ForEach(it => _stored.Remove(it.Key));
 

@@ -38,7 +38,7 @@ internal sealed class TableReader(ScriptContext run)
     {
         var described = await EnsureAsync(topic);
         var end = (await TableTail.OffsetsAsync(run.Cluster.Admin, described, OffsetSpec.ConfirmedLatest, default))[0];
-        var connector = (await Catalog.ListAsync()).Values.Single(each => each.Settings.GetValueOrDefault("topic") == topic.Name);
+        var connector = (await Catalog.ListAsync())[TableNames.ConnectorOf(described.Name, described.Id)];
         var position = await Catalog.ReadPositionsAsync(connector);
         while (!long.TryParse(position.GetValueOrDefault("offsets"), out var next) || next < end)
         {

@@ -21,7 +21,7 @@ internal sealed class ErasureSteps(ScriptContext run)
 
     private BrokerAdmin Admin => run.Cluster.Admin;
 
-    private Guid[] TrashedTopics => [.. run.Cluster.Image.Trash.Keys];
+    private Guid[] TrashedTopics => [.. run.Cluster.Image.Trash.Keys, .. run.Cluster.Image.HiddenTopics.Select(topic => topic.Id)];
 
     public void AddTo(Verbs verbs) => verbs.AddForTopics("erase TOPIC [key=KEY] [keep=RECORDS] [wait=off]", (topic, step) =>
         run.SkipIf(topic.Cluster != run.Cluster || !topic.MayHave("key.index", "true"), step, "it needs an own topic with a key index")
@@ -142,16 +142,18 @@ internal sealed class ErasureSteps(ScriptContext run)
     private string? FindCopy(Erased erased, Guid? id, bool withTrash, Guid[] trashed)
     {
         var ids = erased.Records.Select(record => record.Content.Id).ToHashSet();
-        var former = trashed.Where(it => it != id).ToList();
+        var former = trashed.Where(it => it != id).Select(it => $"{it:N}").Concat(run.Cluster.Image.HiddenTopics.Select(FolderOf)).ToList();
         return (
             from file in run.Cluster.Nodes.SelectMany(node => node.Disk.Contents(), (node, it) => (Path: $"{node.Id}:{it.Key}", it.Value))
                 .Concat(run.Cluster.Bucket.Content.Objects.Select(it => (Path: it.Key, it.Value)))
-            where !Has(file.Path, "tables/") && !former.Exists(each => Has(file.Path, $"{each:N}"))
+            where !Has(file.Path, "tables/") && !former.Exists(each => Has(file.Path, each))
                 && (withTrash || !Has(file.Path, "/trash/"))
             let found = erased.Records.Find(each => each.Content.Value is { } value && file.Value.AsSpan().IndexOf(value) >= 0)?.Content
                 ?? ReadRecord.In(MayHaveBatches(file.Path) ? file.Value : []).Find(each => ids.Contains(each.Content.Id))?.Content
             where found is not null
             select $"{file.Path} has {found}").FirstOrDefault();
+
+        static string FolderOf(Cluster.TopicImage topic) => $"/{Storage.PartitionFolder.NameOf(new(topic.StoredName, 0))}/";
 
         static bool Has(string path, string part) => path.Contains(part, StringComparison.Ordinal);
 

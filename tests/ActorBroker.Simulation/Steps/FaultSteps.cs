@@ -126,9 +126,10 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
             node.Machine?.HangDisk(onlyFlushes: step.Text("only") is not null);
             return () => node.Machine?.Block(null);
         });
-        AddLasting(verbs, "fill-disk NODES", (node, _) =>
+        AddLasting(verbs, "fill-disk NODES [leave=MEGABYTES]", (node, step) =>
         {
-            (node.Disk.Size, node.Disk.BytesMax) = (64 << 20, node.Disk.BytesUsed);
+            run.Budget.HadFullDisk |= step.Text("leave") is null;
+            (node.Disk.Size, node.Disk.BytesMax) = (64 << 20, node.Disk.BytesUsed + (step.Number("leave", 0) << 20));
             return () => node.Disk.BytesMax = long.MaxValue;
         });
         AddLasting(verbs, "fail-disk NODES", (node, _) =>
@@ -165,6 +166,7 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
     /// <summary>Many short faults that overlap at random moments. They keep within what a healthy cluster must survive.</summary>
     private async Task RandomFaultsAsync(Step step)
     {
+        run.Budget.HadFullDisk = true;
         if (run.SkipIf(!run.Budget.IsCalm, step, "there was a fault since the last check")) return;
         var (admin, isFlushed) = (new ClusterOperator(run.World, run.Cluster.Admin), Nodes.All(run.Budget.HasAlwaysFlushed));
         var isDamaged = step.Text("data") is not null;

@@ -3,6 +3,7 @@ using ActorBroker.Administration.Doctor;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Scrubbing;
+using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Model;
 using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Workload;
@@ -52,6 +53,11 @@ internal sealed class OperatorSteps(ScriptContext run)
         });
         Add("drain NODE", step => Admin.DrainNodeAsync(run.NodesOf(step)[0].Id, isDraining: true));
         Add("undrain NODES", step => Task.WhenAll(run.NodesOf(step).Select(node => Admin.DrainNodeAsync(node.Id, isDraining: false))));
+        verbs.Add("replace NODES", async step =>
+        {
+            foreach (var node in run.NodesOf(step)) await ReplaceAsync(node);
+        });
+        verbs.Add("scale-down NODE", step => ScaleDownAsync(run.NodesOf(step)[0]));
         Add("elect", _ => Admin.ElectLeadersAsync());
         Add("scrub", _ => ScrubAllAsync());
         Add("purge-set-aside", step =>
@@ -72,6 +78,41 @@ internal sealed class OperatorSteps(ScriptContext run)
             var failure = await run.TryAsync(ScriptContext.StepTimeout, () => act(step));
             run.SkipIf(failure is not null && run.Budget.Faulty.Count == 0, step, $"{failure}");
         });
+    }
+
+    /// <summary>Gives a node an empty disk once <c>ok-to-stop</c> allows it, which has to lose nothing.</summary>
+    private Task<bool> ReplaceAsync(Node node) => run.RequireAsync("", $"replacing node {node.Id}", 2 * ClusterCheck.RecoveryMax, async () =>
+    {
+        run.Budget.Disturb(null);
+        await UntilAsync(async () => (await ClusterStopCheck.TakeAsync(Admin, node.Id, default)).Blockers.Count == 0);
+        await StartEmptyAsync(node);
+    });
+
+    /// <summary>Drains a node, and discards its disk as soon as the tool calls that safe. It then returns, for the final check.</summary>
+    private Task<bool> ScaleDownAsync(Node node) => run.RequireAsync("", $"draining node {node.Id}", 2 * ClusterCheck.RecoveryMax, async () =>
+    {
+        run.Budget.Disturb(null);
+        await Admin.DrainNodeAsync(node.Id);
+        await UntilAsync(async () => (await ClusterState.ReadWithHiddenAsync(Admin, default)).CountOn([node.Id]) == 0);
+        await StartEmptyAsync(node);
+        await Admin.DrainNodeAsync(node.Id, isDraining: false);
+    });
+
+    private async Task StartEmptyAsync(Node node)
+    {
+        await node.StopAsync();
+        node.Replace();
+        node.IsKeptDown = false;
+        node.Start();
+        await run.UntilAsync(run.World.Now + ClusterCheck.RecoveryMax, () => node.Metadata.Current.IsOnline(node.Id));
+    }
+
+    private async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        for (var isTrue = false; !isTrue; await run.PauseAsync(isTrue ? 0 : 1))
+        {
+            await run.TryAsync(ScriptContext.StepTimeout, async () => isTrue = await condition());
+        }
     }
 
     private Task<string?[]> ScrubAllAsync() =>

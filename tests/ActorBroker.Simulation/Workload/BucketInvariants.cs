@@ -19,10 +19,11 @@ internal static class BucketInvariants
 
     private static IEnumerable<string> Check(VirtualBucket bucket, Node[] nodes, TopicPartition name, Guid topicId)
     {
-        var leader = nodes.MaxBy(node => node.Directory.FindLeader(name)?.Epoch.Value ?? -1)!;
+        var leader = nodes.MaxBy(node => node.Directory.FindAnyLeader(name)?.Epoch.Value ?? -1)!;
         // The root file is the leader's local pointer to the partition's manifest in the bucket.
-        var stored = leader.Disk.ReadAll(Path.Combine(Node.PartitionsFolder, PartitionFolder.NameOf(name), TieredLog.FileName));
-        var (root, end) = (RootFile.Decode(stored ?? []), leader.Directory.FindLeader(name)?.Metrics?.End);
+        var local = PartitionFolder.NameOf(leader.LastImage.StoredNameOf(name));
+        var stored = leader.Disk.ReadAll(Path.Combine(Node.PartitionsFolder, local, TieredLog.FileName));
+        var (root, end) = (RootFile.Decode(stored ?? []), leader.Directory.FindAnyLeader(name)?.Metrics?.End);
         if ((root?.End.Value ?? 0) != end)
         {
             return [$"{name} ends at offset {end}, and is uploaded up to {root?.End}"];

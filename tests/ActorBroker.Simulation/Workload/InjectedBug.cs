@@ -45,4 +45,10 @@ internal enum InjectedBug
 
     /// <summary>Leaders acknowledge batches but drop their delayed records.</summary>
     ForgottenDelays,
+
+    /// <summary>A node destroys its replicas of a deleted topic that is still in the trash.</summary>
+    EarlyPurges,
+
+    /// <summary>A node reports an erasure as finished while it still has the records.</summary>
+    UnfinishedErasures,
 }

@@ -19,7 +19,7 @@ internal static class LeaderInvariant
             {
                 var (name, leader) = (new TopicPartition(topic.Name, partition.Number), image.LeaderOf(partition));
                 var problem = leader == NodeId.None ? "no leader"
-                    : nodes[leader.Value - 1].Directory.FindLeader(name)?.Epoch != partition.Epoch ? $"the stale leader {leader}"
+                    : nodes[leader.Value - 1].Directory.FindAnyLeader(name)?.Epoch != partition.Epoch ? $"the stale leader {leader}"
                     : partition.OutOfSync is not null ? "an incomplete ISR"
                     : null;
                 if (problem is not null)

@@ -2,6 +2,7 @@ using ActorBroker.Groups;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Log;
 using ActorBroker.Partitions;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 
@@ -31,6 +32,10 @@ internal sealed class MessageBugInjector(InjectedBug bug)
             case (InjectedBug.ForgottenDelays, Append append):
                 // Held is the control batch with the producer's delayed records.
                 return append with { Held = null };
+            case (InjectedBug.EarlyPurges, HostPartitions { Topic.IsHidden: true, WhenDone: null } host):
+                return new DropTopic(host.Topic);
+            case (InjectedBug.UnfinishedErasures, ErasureChecked progress):
+                return progress with { Pending = null };
             case (InjectedBug.DirtyReads, Fetch fetch):
                 return fetch with { IsCommittedOnly = false };
             case (InjectedBug.UnstableEnds, FindOffset find):

@@ -211,7 +211,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     /// <summary>All batches that it has of a partition, as they are on its disk.</summary>
     public byte[] LogOf(TopicPartition partition)
     {
-        var folder = Path.Combine(PartitionsFolder, PartitionFolder.NameOf(partition));
+        var folder = Path.Combine(PartitionsFolder, PartitionFolder.NameOf(LastImage.StoredNameOf(partition)));
         return [.. Disk.ListFiles(folder).Where(file => file.EndsWith(".log", StringComparison.Ordinal))
             .SelectMany(file => Disk.Peek(Path.Combine(folder, file)))];
     }

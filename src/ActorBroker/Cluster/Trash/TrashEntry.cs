@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Cluster.Trash;
 
@@ -16,7 +17,9 @@ internal sealed record TrashEntry(
     [property: JsonPropertyName("AtMs")] long AtMs,
     [property: JsonPropertyName("ExpiresAtMs")] long ExpiresAtMs)
 {
-    private static readonly string[] RetentionSettings = ["retention.ms", "retention.bytes", "cleanup.policy"];
+    private const string Policy = "cleanup.policy";
+
+    private static readonly string[] RetentionSettings = ["retention.ms", "retention.bytes", Policy];
 
     /// <summary>Whether a second deletion has followed a shortened retention.</summary>
     [JsonPropertyName("IsExtended")]
@@ -72,19 +75,37 @@ internal sealed record TrashEntry(
     private static TrashEntry Of(ClusterImage image, TopicImage topic, TopicsTrashed trashed)
     {
         int[][] replicas = [.. topic.Partitions.Select(partition => partition.Replicas.Select(node => node.Value).ToArray())];
-        if (image.Trash.TryGetValue(topic.Id, out var earlier))
+        var defaults = image.AllDefaults.Where(each => trashed.KeepsDefaults && RetentionSettings.Contains(each.Key));
+        var configs = defaults.ToImmutableDictionary().SetItems(topic.Configs);
+        if (!image.Trash.TryGetValue(topic.Id, out var earlier))
         {
-            return earlier with
-            {
-                IsExtended = true,
-                Replicas = replicas,
-                ExpiresAtMs = Math.Max(earlier.ExpiresAtMs, trashed.ExpiresAtMs),
-            };
+            return new(topic.Id, topic.OwnName, replicas, configs.ToDictionary(), trashed.AtMs, trashed.ExpiresAtMs);
         }
 
-        var defaults = image.AllDefaults.Where(each => trashed.KeepsDefaults && RetentionSettings.Contains(each.Key));
-        return new(
-            topic.Id, topic.OwnName, replicas, defaults.ToImmutableDictionary().SetItems(topic.Configs).ToDictionary(), trashed.AtMs,
-            trashed.ExpiresAtMs);
+        return earlier with
+        {
+            IsExtended = true,
+            Replicas = replicas,
+            ExpiresAtMs = Math.Max(earlier.ExpiresAtMs, trashed.ExpiresAtMs),
+
+            // Release 1.4.0 keeps the earlier settings, and all nodes must apply an event alike.
+            Configs = image.Supports(ClusterFeature.HiddenTopics) ? earlier.WithLongerRetention(configs, image) : earlier.Configs,
+        };
+    }
+
+    /// <summary>The topic's latest settings, with the retention that keeps more: theirs, or this entry's.</summary>
+    private Dictionary<string, string> WithLongerRetention(ImmutableDictionary<string, string> latest, ClusterImage image)
+    {
+        var (before, now) = (image.AllDefaults.SetItems(Configs), image.AllDefaults.SetItems(latest));
+        var merged = latest.ToDictionary();
+        foreach (var name in RetentionSettings.Where(name => before.ContainsKey(name) && now.ContainsKey(name)))
+        {
+            var keptMore = name == Policy
+                ? !before[name].Contains("delete", StringComparison.Ordinal)
+                : AgreedSettings.ExtentOf(before[name]) > AgreedSettings.ExtentOf(now[name]);
+            if (keptMore) merged[name] = before[name];
+        }
+
+        return merged;
     }
 }
