@@ -19,6 +19,13 @@ public sealed class SimulationTests(ITestOutputHelper output)
         (InjectedBug.ForgottenPositions, 3, 1), (InjectedBug.ForgottenDelays, 1, 1),
     ];
 
+    /// <summary>The bugs in what only an operator's steps reach, each with a script that reveals it.</summary>
+    private static readonly Dictionary<InjectedBug, string> ScriptedBugs = new()
+    {
+        [InjectedBug.EarlyPurges] = "topic a; write a; mistake a; wait 2",
+        [InjectedBug.UnfinishedErasures] = "topic a key.index=true; write a shape=many; erase a; check; erase a key=k2",
+    };
+
     [Fact]
     public async Task Fixed_seeds_find_no_fault_and_keep_the_start_up_and_failover_limits()
     {
@@ -67,8 +74,24 @@ public sealed class SimulationTests(ITestOutputHelper output)
             [.. InjectedBugs.Select(each => $"--lie {each.Bug} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --runs 100")]);
 
         Assert.Equal(1, exitCode);
-        Assert.Equal(Enum.GetValues<InjectedBug>().Except([InjectedBug.None]), InjectedBugs.Select(each => each.Bug).Distinct());
+        Assert.Equal(Enum.GetValues<InjectedBug>().Except([InjectedBug.None, .. ScriptedBugs.Keys]), InjectedBugs.Select(each => each.Bug).Distinct());
         Assert.All(InjectedBugs, each => Assert.Contains(
             lines, line => line.StartsWith($"{each.Bug} on {each.Nodes},", StringComparison.Ordinal) && !IsWithoutProblems(line)));
+    }
+
+    [Theory]
+    [InlineData(nameof(InjectedBug.EarlyPurges), "early-purges")]
+    [InlineData(nameof(InjectedBug.UnfinishedErasures), "unfinished-erasures")]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task A_script_passes_without_its_injected_bug_and_fails_with_it(string bug, string option)
+    {
+        Assert.Equal((0, 1), (await ExitCodeAsync(""), await ExitCodeAsync($"bug={option}")));
+
+        async Task<int> ExitCodeAsync(string injection)
+        {
+            var script = $"cluster 3 {injection}; {ScriptedBugs[Enum.Parse<InjectedBug>(bug)]}";
+            await File.WriteAllTextAsync(Path.Combine(AppContext.BaseDirectory, $"{option}.txt"), script);
+            return (await RunAsync(output, $"--script {option}.txt --shrink off")).ExitCode;
+        }
     }
 }

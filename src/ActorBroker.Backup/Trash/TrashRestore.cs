@@ -71,6 +71,16 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         TrashOffsetData[] offsets = [.. nodes.SelectMany(node => node.Data.Offsets)];
         if (item.Entry.WasNameReused) await ChooseGroupsAsync(offsets, ct);
 
+        // The metadata leader judges the replicas that are offline. Only the others know of damage.
+        var copies = nodes.SelectMany(node => node.Data.Partitions.Index()).ToLookup(each => each.Index, each => each.Item);
+        foreach (var partition in copies)
+        {
+            if (partition.FirstOrDefault(copy => copy is { EndOffset: >= 0, Problem: not null }) is { } flawed)
+            {
+                GiveUp($"records of partition {partition.Key} may be missing ({flawed.Problem})");
+            }
+        }
+
         // After a restart, the partitions need a moment to elect their leaders.
         for (var attempt = 1; await admin.UndeleteAsync(item, acceptsLoss: false, ct) is { } loss; attempt++)
         {
@@ -86,14 +96,14 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
 
         IsUndeleted = true;
         Groups = offsets.DistinctBy(each => (each.GroupId, each.IsShare)).Count();
-        OffsetsTotal = nodes.SelectMany(node => node.Data.Partitions.Index()).GroupBy(each => each.Index, each => each.Item)
-            .Sum(replicas => replicas.Max(each => each.EndOffset) - replicas.Max(each => each.StartOffset));
+        OffsetsTotal = copies.Sum(partition => partition.Max(copy => copy.EndOffset) - partition.Max(copy => copy.StartOffset));
     }
 
     private async Task CopyAsync(bool isResumed, CancellationToken ct)
     {
         var nodes = await OpenAsync(needsAllOffsets: item.Entry.Kind == TrashNames.Deleted, ct);
         var sources = await ChooseSourcesAsync(nodes, ct);
+        if (item.IsDeliberate && item.Entry.Reason.Length > 0) Losses.Enqueue(item.Entry.Reason);
         var settings = nodes[0].Data.Configs.Select(config => config.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[1]);
         var groups = await ChooseGroupsAsync(nodes.SelectMany(node => node.Data.Offsets), ct);
         var usage = await TrashUsage.ReadAsync(admin, item.Entry.Topic, _absent, timeout: null, ct);

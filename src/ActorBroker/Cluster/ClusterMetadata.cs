@@ -86,6 +86,8 @@ internal sealed class PublishedImage : IDeletionDecisions
 
     public string? NameOf(Guid topicId) => Current.Topic(topicId)?.OwnName ?? Current.Trash.GetValueOrDefault(topicId)?.Name;
 
+    public bool IsHidden(Guid topicId) => Current.IsHidden(topicId);
+
     public bool IsRebuilding(Guid topicId, int partition) => Current.Topic(topicId)?.Partition(partition)?.Move?.Kind == MoveKind.Rebuild;
 
     public string? TrashIdOf(Guid topicId) => Current.Trash.GetValueOrDefault(topicId)?.Id;

@@ -27,6 +27,9 @@ internal sealed record PartitionContext(
     /// <summary>See <see cref="Cluster.TopicImage.StoredName"/>.</summary>
     public required TopicPartition StoredName { get; init; }
 
+    /// <summary>The name that a command needs for the topic now, which differs while it is hidden.</summary>
+    public string TopicForCommands => Storage.Disposal.IsHidden(TopicId) ? TrashNames.HiddenNameOf(Name.Topic, TopicId) : Name.Topic;
+
     public string Folder => Storage.FolderOf(StoredName);
 
     /// <summary>Kept up to date by the partition's actor.</summary>

@@ -1,12 +1,13 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Storage;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Undo;
 
 /// <summary>Describes this node's replicas of hidden topics from their routes, so it neither reads the disk nor activates them.</summary>
-internal sealed class HiddenReplicas(PartitionDirectory directory)
+internal sealed class HiddenReplicas(PartitionDirectory directory, DamageRegistry damage)
 {
     public List<TrashSizeData> SizesOf(TopicImage topic) =>
     [
@@ -31,7 +32,9 @@ internal sealed class HiddenReplicas(PartitionDirectory directory)
         {
             (copy.StartOffset, copy.EndOffset) = (metrics.Start, metrics.End);
             copy.LeaderEpoch = route.Role == PartitionRole.Leader ? route.Epoch.Value : -1;
-            copy.Problem = topic.Deletion!.HadUncleanElection ? "the loss of replicas was accepted after the deletion" : null;
+            copy.Problem = topic.Deletion!.HadUncleanElection
+                ? "the loss of replicas was accepted after the deletion"
+                : FindDamage(topic, partition);
         }
         else
         {
@@ -40,6 +43,10 @@ internal sealed class HiddenReplicas(PartitionDirectory directory)
 
         return copy;
     }
+
+    private string? FindDamage(TopicImage topic, PartitionImage partition) =>
+        damage.Open.FirstOrDefault(each => each.IsUnrepairable && (each.TopicId, each.Partition.Partition) == (topic.Id, partition.Number))
+            is { Range: var range } ? $"it is damaged from offset {range.From} on, and no replica can repair that" : null;
 
     private PartitionRoute? RouteOf(TopicImage topic, PartitionImage partition) =>
         directory.FindAny(new TopicPartition(topic.Name, partition.Number));

@@ -65,7 +65,8 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         DiskSpaceSettings space)
     {
         (_self, _storage, _image, _reader) = (self, storage, image, new SegmentFileReader(storage.Files, storage.Disposal.Trash));
-        (_sizes, _hidden, _defaults, _space) = (new TrashSizes(self, storage), new HiddenReplicas(directory), defaults, space);
+        (_sizes, _defaults, _space) = (new TrashSizes(self, storage), defaults, space);
+        _hidden = new HiddenReplicas(directory, storage.Damage);
         Receive<MeasureTrash>(request => Sender.Tell(Measure(request), ActorRefs.NoSender));
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
         Receive<EraseCopies>(request => Sender.Tell(Erase(request), ActorRefs.NoSender));

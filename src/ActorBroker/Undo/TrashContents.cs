@@ -10,6 +10,14 @@ namespace ActorBroker.Undo;
 /// <summary>Lists the trash as one node sees it: the metadata's entries, and what the node has set aside. Uses no disk.</summary>
 internal static class TrashContents
 {
+    private const string OutdatedSettings = "its retention was shortened before its deletion, so the entry has the settings from before "
+        + "that. It is restored with unlimited retention: check its settings then";
+
+    /// <summary>A deletion that is not hidden only extends the entry of a shortened retention. That entry's retention may be shorter than
+    /// the one under which the latest records were written.</summary>
+    public static bool HasOutdatedSettings(ClusterImage image, TrashEntry entry) =>
+        entry.IsExtended && image.FateOf(entry.TopicId) == TopicFate.Trashed;
+
     public static IEnumerable<TrashEntryData> Of(IClusterMetadata metadata, NodeId self, NodeStorage storage)
     {
         var image = metadata.Current.WithHidden;
@@ -87,5 +95,6 @@ internal static class TrashContents
         TopicId = entry.TopicId,
         AtMs = entry.AtMs,
         ExpiresAtMs = entry.ExpiresAtMs,
+        Reason = HasOutdatedSettings(image, entry) ? OutdatedSettings : "",
     };
 }

@@ -111,7 +111,12 @@ internal sealed class DiskDamage(VirtualWorld world, IReadOnlyList<Node> nodes, 
             yield return $"the copies of {states} differ on node {node.Id}";
         }
 
-        foreach (var folder in node.Folders.Select(name => Path.Combine(Node.PartitionsFolder, name)))
+        // An operator may have deleted a topic because its damage cannot be repaired.
+        var image = node.LastImage;
+        var givenUp = (node.Machine?.System.GetExtension<NodeStorage>()?.Damage.Open ?? [])
+            .Where(each => each.IsUnrepairable && image.IsHidden(each.TopicId))
+            .Select(each => PartitionFolder.NameOf(each.Partition with { Topic = image.TopicsById[each.TopicId].StoredName }));
+        foreach (var folder in node.Folders.Except(givenUp).Select(name => Path.Combine(Node.PartitionsFolder, name)))
         {
             byte[] log = [.. SegmentsIn(node, folder).SelectMany(path => node.Disk.Peek(path))];
             if (!ServedBatchChecker.AreWhole(LogBytes.WithoutDeletedDamage(log, logStarts.GetValueOrDefault(Path.GetFileName(folder)))))

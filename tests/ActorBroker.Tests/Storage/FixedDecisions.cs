@@ -9,6 +9,8 @@ internal sealed class FixedDecisions(TopicFate fate) : IDeletionDecisions
 
     public string? NameOf(Guid topicId) => fate is TopicFate.Exists or TopicFate.Trashed ? "orders" : null;
 
+    public bool IsHidden(Guid topicId) => false;
+
     public bool IsRebuilding(Guid topicId, int partition) => false;
 
     public string? TrashIdOf(Guid topicId) => fate == TopicFate.Trashed ? $"{topicId:N}-1" : null;

@@ -55,7 +55,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         ReceiveReplication();
         Receive<StartShard>(OnStart);
         Receive<PartitionsAtStart>(_startupSummaries.OnPartitionsAtStart);
-        Receive<HostPartitions>(_registry.OnTopic);
+        Receive<HostPartitions>(OnTopic);
         Receive<HostedAtStart>(_ => OnStarted());
         Receive<ShardBarrier>(barrier => Sender.Tell(barrier));
         Receive<NodesDrained>(_registry.OnNodesDrained);
@@ -87,6 +87,12 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         {
             _replicaTicker.TakeOver(predecessor);
         }
+    }
+
+    private void OnTopic(HostPartitions command)
+    {
+        _registry.OnTopic(command);
+        if (command.Topic.IsHidden) _idle.OnTopicHidden();
     }
 
     private void OnStarted()

@@ -85,7 +85,8 @@ internal sealed class KeyedLog
     public bool HasUndecodable => FirstUndecodable() is not null;
 
     public string WhyIncomplete => FirstUndecodable() is { } offset
-        ? $"the records at offset {offset} cannot be decoded, and may have any key; run `actorbroker topics repair {Context.Name.Topic}`"
+        ? $"the records at offset {offset} cannot be decoded, and may have any key; "
+            + $"run `actorbroker topics repair {Context.TopicForCommands}`"
         : Log.Damage.Find(new Offset(State.End), new Offset(State.End + 1)) is not null
         ? $"its key index waits for the repair of offset {State.End}"
         : $"its key index is being built, and has reached offset {State.End} of {Log.StagedEnd}";

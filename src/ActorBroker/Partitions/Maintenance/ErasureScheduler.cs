@@ -91,7 +91,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
     }
 
     private string? WhyInLog(Offset end) => Erasures.AppliedTo >= end && !Log.HasDeferredMaintenance ? null
-        : Log.Damage.Ranges.Count > 0 ? $"the log is damaged: see `actorbroker topics repair {actor.PartitionContext.Name.Topic}`"
+        : Log.Damage.Ranges.Count > 0 ? $"the log is damaged: see `actorbroker topics repair {actor.PartitionContext.TopicForCommands}`"
         : IsDiskFull ? "the disk has no room for a rewritten segment"
         : _isPaused ? "a segment could not be rewritten: the node's log has the cause"
         : "the segments are being rewritten";
@@ -99,7 +99,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
     private string? WhyInBucket(Offset end) => !RemoteErasure.MayHold(replica.Tier.Root, actor.Topic, end) ? null
         : actor.PartitionContext.Storage.Disposal.KeepsObjectsOf(actor.PartitionContext.TopicId)
             ? "the trash keeps the topic's old objects until its entry expires, or you run "
-                + $"`actorbroker trash purge {actor.PartitionContext.Name.Topic}`"
+                + $"`actorbroker trash purge {actor.PartitionContext.Name.Topic} --kind {TrashNames.Retention}`"
         : actor.Leader?.Tiering?.Error ?? (replica.Tier.Root!.Erasure.AppliedTo < end.Value
             ? "the objects in the bucket are being rewritten"
             : "the old objects are being deleted, and for 30 s after a change of leader, so are its late uploads");

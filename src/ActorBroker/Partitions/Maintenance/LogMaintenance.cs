@@ -102,6 +102,11 @@ internal sealed class LogMaintenance(
 
         _delivery?.AfterMessage(message, leader, flushes, actor.Topic);
         replica.Deferred.Advance();
+        UpdateMetrics();
+    }
+
+    public void UpdateMetrics()
+    {
         actor.PartitionContext.Metrics.Update(log);
         actor.PartitionContext.Metrics.Start = tier.Start.Value;
         actor.PartitionContext.Metrics.HasOpenTransaction = log.FirstOpenTransaction != Offset.None && !actor.Topic.Link.IsLinked;

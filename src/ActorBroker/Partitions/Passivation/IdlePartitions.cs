@@ -15,12 +15,13 @@ internal sealed class IdlePartitions(
     /// <summary>The ratio of concurrent log openings to closings. Closings get fewer slots, because no client waits for them.</summary>
     private const int OpeningsPerClosing = 4;
 
-    /// <summary>Replica ticks between two extra checks while the number of active partitions is more than twice the limit.</summary>
-    private const int OverloadTicks = 10;
+    /// <summary>Replica ticks between two extra checks.</summary>
+    private const int ExtraCheckTicks = 10;
 
     private readonly Queue<HostedPartition> _candidates = new();
     private readonly HashSet<HostedPartition> _passivating = [];
     private int _replicaTicks;
+    private bool _mayHaveHidden;
 
     // AwakeMax is the node's limit of active partitions.
     private bool IsOverLimit => onNode.Total > settings.AwakeMax;
@@ -44,11 +45,22 @@ internal sealed class IdlePartitions(
     /// one that it reaches between two idle checks in memory.</summary>
     public void OnReplicaTick()
     {
-        if (++_replicaTicks % OverloadTicks == 0 && onNode.Total > 2 * settings.AwakeMax && settings.IdleTimeout is not null)
+        if (++_replicaTicks % ExtraCheckTicks != 0 || settings.IdleTimeout is null)
+        {
+            return;
+        }
+
+        if (onNode.Total > 2 * settings.AwakeMax)
         {
             OnTick();
         }
+        else if (_mayHaveHidden)
+        {
+            PassivateHidden();
+        }
     }
+
+    public void OnTopicHidden() => _mayHaveHidden = true;
 
     /// <summary>A replica has reported a role.</summary>
     public void OnOpened(HostedPartition partition)
@@ -59,6 +71,7 @@ internal sealed class IdlePartitions(
         }
 
         KeepOpen(partition, HostedState.Active);
+        _mayHaveHidden |= partition.Settings.IsHidden;
         if (IsOverLimit && settings.IdleTimeout is not null && !partition.Route.IsUsed)
         {
             // It was opened only to learn its state, and no client has used it.
@@ -99,5 +112,19 @@ internal sealed class IdlePartitions(
                 partition.Actor!.Tell(new Passivate());
             }
         }
+    }
+
+    /// <summary>No client will use the replicas of a hidden topic, and a closed log leaves no doubt after a power failure.</summary>
+    private void PassivateHidden()
+    {
+        var hidden = active.Values.Where(partition => partition.Settings.IsHidden).ToList();
+        _mayHaveHidden = hidden.Count > 0;
+        if (_candidates.Count > 0) return;
+        foreach (var partition in hidden.Where(each => each.Route.CountIdleTicks() > 0 && each.MayPassivate))
+        {
+            _candidates.Enqueue(partition);
+        }
+
+        PassivateNext();
     }
 }

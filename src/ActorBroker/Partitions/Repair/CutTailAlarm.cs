@@ -70,7 +70,7 @@ internal sealed class CutTailAlarm(PartitionContext context, PartitionLog log, I
         logger.Error(
             "{0}: acknowledged records from offset {1} on may have been lost in a crash: {2}. To end the alarm, run "
             + "`actorbroker topics repair {3} --partition {4} --accept-loss`",
-            context.Name, from, Problem, context.Name.Topic, context.Name.Partition);
+            context.Name, from, Problem, context.TopicForCommands, context.Name.Partition);
         context.Storage.Damage.Set(new OpenDamage(context.TopicId, context.Name, _tail, IsUnrepairable: true, Problem));
     }
 

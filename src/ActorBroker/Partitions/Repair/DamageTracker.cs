@@ -101,7 +101,7 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
             logger.Error(
                 "{0}: {1} cannot be repaired: {2}. Reads of these offsets fail. Restore the file and restart the node, or give up their "
                 + "records with `actorbroker topics repair {3} --partition {4} --accept-loss`",
-                context.Name, entry.Range, problem, context.Name.Topic, context.Name.Partition);
+                context.Name, entry.Range, problem, context.TopicForCommands, context.Name.Partition);
             Registry.Report(outcome);
         }
         else if (!isUnrepairable && entry.Failures == DamageEntry.UnloggedFailuresMax)

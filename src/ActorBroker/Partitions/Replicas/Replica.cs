@@ -117,6 +117,7 @@ internal sealed class Replica : IReplicatedLogHost
     /// <param name="suspended">The role to resume after passivation.</param>
     public void Start(ReplicaId? appointed, bool campaigns, SuspendedRole? suspended = null)
     {
+        Maintenance.UpdateMetrics();    // before the route is published, because an idle replica gets no message that would do it
         _actor.Enter(new FollowerState(_actor, this, NodeId.None));
         if (Log.Damage.CutTail is not null)
         {
@@ -351,6 +352,11 @@ internal sealed class Replica : IReplicatedLogHost
         if (settings.FlushPolicy == FlushPolicy.BeforeAck && !Raft.CountsOnlyFlushed)
         {
             Log.Flush();    // from now on, recovery takes every acknowledged record to be flushed
+        }
+
+        if (settings.IsHidden)
+        {
+            Flushes.Flush();    // nobody would notice what a power failure takes from it until it is needed
         }
 
         Raft.CountsOnlyFlushed = settings.FlushPolicy == FlushPolicy.BeforeAck;

@@ -141,7 +141,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     private void Explain(RecoveryCase found, ReplicaAssignment assignment)
     {
         if (!ReplicaIdentity.IsLeaving(assignment, PartitionContext.Node)
-            && RecoveryMessages.Of(found, PartitionContext.Name.Topic, _inspection.Failure) is var (level, text) && text != _logged)
+            && RecoveryMessages.Of(found, PartitionContext.TopicForCommands, _inspection.Failure) is var (level, text) && text != _logged)
         {
             actor.Logger.Log(level, null, "{0}: {1}", PartitionContext.Name, _logged = text);
         }

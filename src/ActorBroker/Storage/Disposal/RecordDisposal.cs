@@ -139,6 +139,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         }
     };
 
+    public bool IsHidden(Guid topicId) => _decisions?.IsHidden(topicId) == true;
+
     /// <summary>Whether the objects that a topic's manifests have dropped must stay, because the trash may need them.</summary>
     public bool KeepsObjectsOf(Guid topicId) => _decisions?.TrashIdOf(topicId) is not null;
 

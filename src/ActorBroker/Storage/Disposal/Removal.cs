@@ -54,6 +54,8 @@ internal interface IDeletionDecisions
     /// <summary>Null unless the topic exists or is in the trash.</summary>
     string? NameOf(Guid topicId);
 
+    bool IsHidden(Guid topicId);
+
     /// <summary>Whether one of the partition's replicas is being replaced by an empty one on the same node.</summary>
     bool IsRebuilding(Guid topicId, int partition);
 

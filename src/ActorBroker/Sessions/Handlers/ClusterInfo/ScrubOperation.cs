@@ -42,8 +42,10 @@ internal sealed class ScrubOperation(PendingRequest request, DescribeClusterResp
             return;
         }
 
-        var image = Request.Node.Metadata.Current.WithHidden;
+        // Damage that stays in a deleted topic matters only to someone who asks for that topic, or restores it.
+        var image = Request.Node.Metadata.Current;
         var open = Request.Node.Storage.Damage.Open
+            .Where(each => pass?.Topic is not null || !(each.IsUnrepairable && image.IsHidden(each.TopicId)))
             .Select(each => image.IsHidden(each.TopicId) ? each with { Partition = each.Partition.AsHidden(each.TopicId) } : each)
             .Where(each => pass?.Covers(each.Partition) == true).ToArray();
         response.Scrub = pass is null ? new() : new()

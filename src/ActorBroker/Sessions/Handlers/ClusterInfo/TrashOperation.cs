@@ -159,7 +159,10 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
             return;
         }
 
-        _data.Configs = [.. entry.Configs.Where(config => IsRestored(config.Key)).Select(config => $"{config.Key}={config.Value}")];
+        var configs = TrashContents.HasOutdatedSettings(Node.Metadata.Current, entry)
+            ? new(entry.Configs) { ["retention.ms"] = "-1", ["retention.bytes"] = "-1" }
+            : entry.Configs;
+        _data.Configs = [.. configs.Where(config => IsRestored(config.Key)).Select(config => $"{config.Key}={config.Value}")];
         _data.Offsets = listed.Kind != TrashNames.Deleted ? [] : [.. held.Union(entry.Offsets ?? []).Select(each => new TrashOffsetData
         {
             GroupId = Request.Authentication.Permissions.Allows(AccessOperation.Read, ResourceKind.Group, each.Group) ? each.Group : null,
