@@ -139,9 +139,11 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         ErasureChecked Reply(string? pending) => new(request.Id, pending, eraser.RewrittenFiles - rewrittenBefore);
     }
 
-    /// <summary>Only a replica learns of erasures, so nothing may stay cached without one, such as what a restore has read.</summary>
+    /// <summary>Only a replica learns of erasures, so nothing may stay cached without one, such as what a restore has read. Nobody reads a
+    /// hidden topic again soon.</summary>
     private void ForgetCached((Guid TopicId, int Number)? erased) => _storage.Bucket.Cache.Forget(
-        name => RemoteObjects.PartitionOf(name) is var (topicId, number) && ((topicId, number) == erased || !Holds(topicId, number)));
+        name => RemoteObjects.PartitionOf(name) is var (topicId, number)
+            && ((topicId, number) == erased || !Holds(topicId, number) || _image.IsHidden(topicId)));
 
     private void Raise(RecordsUnchecked alarm)
     {
