@@ -370,6 +370,7 @@ public sealed class BrokerNode : IAsyncDisposable
 #pragma warning restore RS0030
         {
             Security = security.ForClients(image, clock, options.Files!, data.Path),
+            Release = options.Release,
         };
         var views = new NodeViews(
             image, directory, options.IsEmbedded ? new NodeFaults(system, image, directory) : null, new BrokerMeter(settings.NodeId));

@@ -57,4 +57,7 @@ public sealed record BrokerNodeOptions
 
     /// <summary>Treats <see cref="Clock"/> as the machine's clock, which may be wrong. Otherwise the node trusts it.</summary>
     internal bool ChecksClock { get; init; }
+
+    /// <summary>The release that the node's controller claims to run. A cluster that it founds begins at that metadata version.</summary>
+    internal Versions.BrokerRelease Release { get; init; } = Versions.BrokerRelease.Current;
 }
