@@ -57,7 +57,10 @@ internal static class AuditedChanges
             body.Topics.Select(topic => $"{Truncate(topic.Name)}: {MessageFormat.Count(topic.Partitions.Count, "partition")}"),
         DescribeClusterRequest { Scrub: { Action: not ScrubOperation.Describe } scrub } =>
             [scrub.Action == ScrubOperation.Cancel ? "cancel all scrubs" : $"scrub {Truncate(scrub.Topic ?? "all topics")}"],
-        DescribeClusterRequest { Trash: { Action: TrashNames.Open or (>= TrashNames.Purge and <= TrashNames.UndeleteWithLoss) } trash } =>
+        DescribeClusterRequest { Trash: { Action: TrashNames.Undelete or TrashNames.UndeleteWithLoss } trash } =>
+            [$"{Truncate(trash.Topic)}: undelete trash entry {Truncate(trash.EntryId)}"
+                + (trash.Action == TrashNames.UndeleteWithLoss ? ", also if data is lost" : "")],
+        DescribeClusterRequest { Trash: { Action: TrashNames.Open or TrashNames.Purge } trash } =>
             [$"{Truncate(trash.Topic)}: {(trash.Action == TrashNames.Purge ? "purge" : "restore")} trash entry {Truncate(trash.EntryId)}"],
         DescribeClusterRequest { Rebalance: RebalanceOperation.Start } => ["rebalance by load"],
         UpdateFeaturesRequest { ValidateOnly: false } body =>
