@@ -71,6 +71,7 @@ internal static class RequestRules
         new RequestRule<MetadataRequest>(ApiKey.Metadata)
             .RequiresForEach(body => body.Topics, (node, body, topic) => NameOf(node, topic.Name, topic.TopicId) is not { } name ? null
                 : body.AllowAutoTopicCreation && node.AutoCreate && node.Metadata.Current.Topic(name) is null
+                    && TrashNames.TopicIdOf(name) is null
                 ? new RequiredPermission(Create, Topic, name, OrOnCluster: true)
                 : On(Describe, name))
             .FiltersResponse(
