@@ -26,7 +26,7 @@ internal static class ReassignmentWait
     {
         var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
         var progress = new Progress(context.Io);
-        while ((await context.Admin.ListReassignmentsAsync(ct: context.Cancellation))
+        while ((await context.Admin.ReadReassignmentsAsync(TrashNames.IsHiddenName(topic), timeout: null, context.Cancellation))
             .Count(move => move.Partition.Topic == topic && partitions.Contains(move.Partition.Partition)) is > 0 and var left)
         {
             progress.Report($"{MessageFormat.Count(left, "partition")} of {partitions.Length} still to move");

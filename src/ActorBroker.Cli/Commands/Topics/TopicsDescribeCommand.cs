@@ -18,11 +18,11 @@ internal static class TopicsDescribeCommand
             io, async context =>
         {
             var topic = await context.Admin.TopicAsync(context.Get(name), context.Cancellation);
-            var starts = await context.Admin.AvailableOffsetsAsync(
-                topic.Name, [.. topic.PartitionsWithLeader()], OffsetSpec.Earliest, context.Cancellation);
+            int[] readable = TrashNames.IsHiddenName(topic.Name) ? [] : [.. topic.PartitionsWithLeader()];
+            var starts = await context.Admin.AvailableOffsetsAsync(topic.Name, readable, OffsetSpec.Earliest, context.Cancellation);
             var ends = await context.Admin.AvailableOffsetsAsync(topic.Name, [.. starts.Keys], OffsetSpec.Latest, context.Cancellation);
             var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfSupportedAsync() ?? [];
-            if (ends.Count < topic.PartitionsWithLeader().Count())
+            if (ends.Count < readable.Length)
             {
                 await context.Io.WarnAsync(
                     "some leaders do not respond: this is the last known state, and they may be down. `actorbroker doctor` says more");
@@ -39,9 +39,11 @@ internal static class TopicsDescribeCommand
         var records = ends.Sum(end => end.Value - starts[end.Key]);
         var unresponsive = topic.Partitions.Length - ends.Count;
         var unknown = unresponsive == 0 ? "" : $" (and {MessageFormat.Count(unresponsive, "partition")} that did not respond)";
+        var content = TrashNames.IsHiddenName(topic.Name)
+            ? "deleted (`actorbroker trash list` counts its records)"
+            : $"{MessageFormat.Count(records, "offset")} in use{unknown}";
         output.WriteLine($"topic {topic.Name}: {MessageFormat.Count(topic.Partitions.Length, "partition")}, "
-            + $"replication factor {topic.ReplicationFactor()}, {MessageFormat.Count(records, "offset")} in use{unknown}, id "
-            + $"{Id(topic.Id)}");
+            + $"replication factor {topic.ReplicationFactor()}, {content}, id {Id(topic.Id)}");
         output.WriteLine();
         var table = new TextTable("PARTITION", "LEADER", "EPOCH", "START", "END", "REPLICAS", "IN SYNC", "OFFLINE");
         foreach (var partition in topic.Partitions)

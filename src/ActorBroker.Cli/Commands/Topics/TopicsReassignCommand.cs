@@ -56,7 +56,7 @@ internal static class TopicsReassignCommand
     private static async Task<(string Topic, IReadOnlyList<PartitionDescription> Partitions, string Hint)> FindAsync(
         CommandContext context, string name, int? wanted)
     {
-        var topics = await context.Admin.ListTopicsAsync(withInternal: true, ct: context.Cancellation);
+        var topics = await context.Admin.ListTopicsWithHiddenAsync(context.Cancellation);
         var dash = name.LastIndexOf('-');
         var number = -1;
         var isPartition = wanted is null && dash > 0
