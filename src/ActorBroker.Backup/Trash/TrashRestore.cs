@@ -44,7 +44,8 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
 
     public int Groups { get; private set; }
 
-    private bool MayUndelete => item.IsHiddenTopic && target == item.Entry.Topic;
+    /// <summary>Whether the restore undeletes the topic or fails. It then writes no records and no settings.</summary>
+    public bool Undeletes => item.IsHiddenTopic && target == item.Entry.Topic;
 
     private string Token => TrashNames.TokenOf(item.Entry.EntryId);
 
@@ -53,16 +54,19 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
     public async Task RunAsync(CancellationToken ct)
     {
         var isResumed = await admin.FindTopicAsync(target, ct: ct) is not null;
-        if (isResumed && !(await admin.DescribeConfigsAsync(target, ct: ct)).Any(it => (it.Name, it.Value) == (LinkNames.Source, Token)))
+        if (isResumed && (Undeletes || !await IsUnfinishedCopyAsync(ct)))
         {
-            throw new BackupException(MayUndelete
+            throw new BackupException(Undeletes
                 ? $"topic {target} exists again. Stop its clients, run `actorbroker topics delete {target}` and then "
                     + $"`actorbroker trash restore {item.Entry.EntryId}`; or copy the deleted topic to another name (--as)"
                 : $"topic {target} exists: unless it is restored already, choose another name (--as)");
         }
 
-        await (MayUndelete && !isResumed ? UndeleteAsync(ct) : CopyAsync(isResumed, ct));
+        await (Undeletes ? UndeleteAsync(ct) : CopyAsync(isResumed, ct));
     }
+
+    private async Task<bool> IsUnfinishedCopyAsync(CancellationToken ct) =>
+        (await admin.DescribeConfigsAsync(target, ct: ct)).Any(it => (it.Name, it.Value) == (LinkNames.Source, Token));
 
     private async Task UndeleteAsync(CancellationToken ct)
     {

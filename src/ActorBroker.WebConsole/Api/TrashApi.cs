@@ -53,8 +53,6 @@ internal static class TrashApi
         var item = await FindAsync(call, AccessOperation.Read);
         call.Details += $" as {request.Topic}";
         call.Demand(new(AccessOperation.Create, ResourceKind.Topic, request.Topic, OrOnCluster: true));
-        call.Demand(new(AccessOperation.Write, ResourceKind.Topic, request.Topic));
-        call.Demand(new(AccessOperation.AlterConfigs, ResourceKind.Topic, request.Topic));
         if (Messages.Delivery.RetryTopics.GroupOf(request.Topic) is { } retrying)
         {
             call.Demand(new(AccessOperation.Write, ResourceKind.Topic, Messages.Delivery.RetryTopics.DeadLettersOf(retrying)));
@@ -71,6 +69,12 @@ internal static class TrashApi
                 if (clock.GetElapsedTime(startedAt) > CopyTime) pause.Cancel();
             },
         };
+        if (!restore.Undeletes)
+        {
+            call.Demand(new(AccessOperation.Write, ResourceKind.Topic, request.Topic));
+            call.Demand(new(AccessOperation.AlterConfigs, ResourceKind.Topic, request.Topic));
+        }
+
         try
         {
             await restore.RunAsync(pause.Token);
