@@ -55,7 +55,10 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         const string Unit = "records";
         if (await FindAsync(ct) is not var (topic, options))
         {
-            var alarm = $"topic {_topic} was deleted: `actorbroker connect delete {context.Name}` drops its table";
+            // The second search finds a topic that was undeleted after the first.
+            var alarm = await IsHiddenAsync(ct) || await FindAsync(ct) is not null
+                ? null
+                : $"topic {_topic} was deleted: `actorbroker connect delete {context.Name}` drops its table";
             return new(new(0, Unit, alarm), positions) { IsDisabled = true };
         }
 
@@ -67,6 +70,19 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
     }
 
     public override Task RemoveAsync(CancellationToken ct) => tableContext.Store.DeleteFolderAsync(TableFolder.ParentOf(context.Name), ct);
+
+    /// <summary>Whether the topic is in the trash. Its table continues after an undelete, and may have the only copy of old rows.</summary>
+    private async Task<bool> IsHiddenAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await context.Client.Admin.FindTopicAsync(TrashNames.HiddenNameOf(_topic, _topicId), ct) is not null;
+        }
+        catch (BrokerException refusal) when (refusal.Error == SessionError.InvalidTopicName)
+        {
+            return false;    // release 1.4.0 knows no hidden names
+        }
+    }
 
     private async Task<(TopicDescription Topic, TableOptions Options)?> FindAsync(CancellationToken ct) =>
         await context.Client.Admin.FindTopicAsync(_topic, ct) is { } topic && topic.Id == _topicId
