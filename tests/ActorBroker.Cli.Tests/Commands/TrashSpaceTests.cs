@@ -1,50 +1,45 @@
 using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Tests.Support;
-using ActorBroker.Client;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>The trash on a disk of 100 MiB. The node evicts below 5 MiB, and refuses producers below 2 MiB.</summary>
-public sealed class TrashSpaceTests : IAsyncLifetime, IDisposable
+/// <summary>Restores that copy, on a <see cref="SmallDisk"/>.</summary>
+public abstract class TrashSpaceTests : IAsyncLifetime
 {
-    private const int RecordsPerMiB = 16;
+    private readonly SmallDisk _disk;
+    private readonly TrashCluster _cluster;
 
-    private readonly Support.TemporaryFolder _folder = new();
-    private readonly FailingFiles _files = new(isDurable: false) { DiskBytes = 100 * ByteSizes.MiB };
-    private BrokerNode _node = null!;
-
-    private long FreeMiB => _files.MeasureDisk(_folder["data"]).Usable / ByteSizes.MiB;
-
-    public async Task InitializeAsync() => _node = await BrokerNode.StartAsync(new BrokerNodeOptions
+    private TrashSpaceTests(TrashForm form)
     {
-        DataFolder = _folder["data"],
-        Files = _files,
-        Set =
-        [
-            "broker.cluster.trash-retention=1h", "broker.storage.retention-check-interval=100ms", "broker.groups.offsets-partitions=2",
-            "broker.storage.free-check-interval=50ms", "akka.loglevel=OFF",
-        ],
-    });
+        _disk = new SmallDisk(form);
+        _cluster = _disk.Cluster;
+        Copy = form == TrashForm.Copying ? "orders" : "copy";
+    }
 
-    public Task DisposeAsync() => _node.StopAsync();
+    /// <summary>A hidden topic is copied only to another name.</summary>
+    private string Copy { get; }
 
-    public void Dispose() => _folder.Dispose();
+    private string Restore => $"trash restore orders --as {Copy}";
+
+    public Task InitializeAsync() => _cluster.FoundAsync();
+
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
     [Fact]
     public async Task A_restore_that_does_not_fit_changes_nothing_and_succeeds_once_there_is_room()
     {
-        await CreateAsync(mebibytes: 20);
-        await SucceedAsync("topics delete orders");
-        LeaveFree(mebibytes: 15);
+        await _disk.CreateAsync("orders", mebibytes: 20);
+        await _cluster.SucceedAsync("topics delete orders");
+        _disk.LeaveFree(mebibytes: 15);
 
-        var refusal = (await RunAsync("trash restore orders")).FailedWith(1).Error;
+        var refusal = (await _cluster.RunAsync(Restore)).FailedWith(1).Error;
 
         Assert.Matches(@"needs 2[01](\.\d)? Mi?B on node 1, which has room for", refusal);
-        Assert.DoesNotContain("orders", _node.Topics.Keys);
-        LeaveFree(mebibytes: 30);
-        await SucceedAsync("trash restore orders");
-        Assert.Equal(20 * RecordsPerMiB, (await _node.ReadAsync("orders")).Count);
+        Assert.DoesNotContain(Copy, _cluster.Node.Topics.Keys);
+        _disk.LeaveFree(mebibytes: 30);
+        await _cluster.SucceedAsync(Restore);
+        Assert.Equal(20 * SmallDisk.RecordsPerMiB, (await _cluster.Node.ReadAsync(Copy)).Count);
     }
 
     [Theory]
@@ -54,27 +49,27 @@ public sealed class TrashSpaceTests : IAsyncLifetime, IDisposable
     {
         await AbandonRestoreAsync();
 
-        if (restarts) await _node.StopAsync();
-        LeaveFree(mebibytes: 1);
-        if (restarts) await InitializeAsync();
-        await Eventually.TrueAsync(async () => await RemedyAsync("disk-full") is not null);
+        if (restarts) await _cluster.StopAsync();
+        _disk.LeaveFree(mebibytes: 1);
+        if (restarts) await _cluster.StartAsync();
+        await Eventually.TrueAsync(async () => await _cluster.RemedyAsync("disk-full") is not null);
 
-        Assert.Contains("which has room for 0", (await RunAsync("trash restore orders")).FailedWith(1).Error, StringComparison.Ordinal);
-        LeaveFree(mebibytes: 50);
-        await SucceedAsync("trash restore orders");
-        Assert.Equal(20 * RecordsPerMiB, (await _node.ReadAsync("orders")).Count);
+        Assert.Contains("which has room for 0", (await _cluster.RunAsync(Restore)).FailedWith(1).Error, StringComparison.Ordinal);
+        _disk.LeaveFree(mebibytes: 50);
+        await _cluster.SucceedAsync(Restore);
+        Assert.Equal(20 * SmallDisk.RecordsPerMiB, (await _cluster.Node.ReadAsync(Copy)).Count);
     }
 
     [Fact]
     public async Task The_remedy_for_a_disk_that_an_abandoned_restore_fills_frees_it()
     {
         await AbandonRestoreAsync();
-        LeaveFree(mebibytes: 1);
-        await Eventually.TrueAsync(async () => await RemedyAsync("disk-full") is not null);
+        _disk.LeaveFree(mebibytes: 1);
+        await Eventually.TrueAsync(async () => await _cluster.RemedyAsync("disk-full") is not null);
 
-        await FollowRemedyAsync("disk-full", "topics delete orders");
+        await _cluster.FollowRemedyAsync("disk-full", $"topics delete {Copy}");
 
-        await Eventually.TrueAsync(() => FreeMiB >= 5);
+        await Eventually.TrueAsync(() => _disk.FreeMiB >= 5);
     }
 
     [Fact]
@@ -82,9 +77,10 @@ public sealed class TrashSpaceTests : IAsyncLifetime, IDisposable
     {
         await AbandonRestoreAsync();
 
-        await SucceedAsync("topics delete orders");
+        await _cluster.SucceedAsync($"topics delete {Copy}");
 
-        Assert.Equal(20 * RecordsPerMiB, Assert.Single((await RunAsync("trash list --json")).Json).GetProperty("records").GetInt64());
+        var entry = Assert.Single((await _cluster.RunAsync("trash list --json")).Json);
+        Assert.Equal(20 * SmallDisk.RecordsPerMiB, entry.GetProperty("records").GetInt64());
     }
 
     [Theory]
@@ -92,55 +88,27 @@ public sealed class TrashSpaceTests : IAsyncLifetime, IDisposable
     [InlineData(false, "topics alter orders")]
     public async Task The_remedy_for_a_filling_disk_frees_space(bool isDeleted, string remedy)
     {
-        await CreateAsync(mebibytes: 20);
-        if (isDeleted) await SucceedAsync("topics delete orders");
-        LeaveFree(mebibytes: 8);
+        await _disk.CreateAsync("orders", mebibytes: 20);
+        if (isDeleted) await _cluster.SucceedAsync("topics delete orders");
+        _disk.LeaveFree(mebibytes: 8);
 
-        await FollowRemedyAsync("disk-nearly-full", remedy);
+        await _cluster.FollowRemedyAsync("disk-nearly-full", remedy);
 
-        await Eventually.TrueAsync(() => FreeMiB >= 15);
-        Assert.Null(await RemedyAsync("disk-nearly-full"));
+        await Eventually.TrueAsync(() => _disk.FreeMiB >= 15);
+        Assert.Null(await _cluster.RemedyAsync("disk-nearly-full"));
     }
 
     private async Task AbandonRestoreAsync()
     {
-        await CreateAsync(mebibytes: 20);
-        await SucceedAsync("topics delete orders");
-        using var admin = new BrokerAdmin(_node.Bootstrap);
+        await _disk.CreateAsync("orders", mebibytes: 20);
+        await _cluster.SucceedAsync("topics delete orders");
         using var interruption = new CancellationTokenSource();
-        var item = (await admin.ListTrashAsync("orders", default)).Items.Single();
-        var restore = new TrashRestore(admin, item, "orders") { Progress = _ => interruption.Cancel() };
+        var item = (await _cluster.Admin.ListTrashAsync("orders", default)).Items.Single();
+        var restore = new TrashRestore(_cluster.Admin, item, Copy) { Progress = _ => interruption.Cancel() };
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => restore.RunAsync(interruption.Token));
     }
 
-    private async Task FollowRemedyAsync(string check, string expected)
-    {
-        var command = await RemedyAsync(check);
-        Assert.StartsWith($"actorbroker {expected}", command, StringComparison.Ordinal);
-        (await CliRun.OfAsync(command!.Split(' ')[1..])).Ok();
-    }
+    public sealed class Copying() : TrashSpaceTests(TrashForm.Copying);
 
-    private async Task<string?> RemedyAsync(string check) => (await RunAsync("doctor --json")).Json
-        .Where(finding => finding.GetProperty("check").GetString() == check)
-        .Select(finding => finding.GetProperty("command").GetString()).SingleOrDefault();
-
-    /// <summary>Resizes a sparse file, which stands for another program's data.</summary>
-    private void LeaveFree(int mebibytes)
-    {
-        using var file = File.OpenWrite(Path.Combine(_folder["data"], "ballast"));
-        file.SetLength(file.Length + _files.MeasureDisk(_folder["data"]).Usable - (mebibytes * ByteSizes.MiB));
-    }
-
-    private async Task CreateAsync(int mebibytes)
-    {
-        await SucceedAsync("topics create orders --partitions 1 --config segment.bytes=1048576");
-        var line = new string('x', ByteSizes.MiB / RecordsPerMiB);
-        await File.WriteAllLinesAsync(_folder["lines"], Enumerable.Repeat(line, mebibytes * RecordsPerMiB));
-        (await RunAsync("produce orders --compression none --file", _folder["lines"])).Ok();
-    }
-
-    private async Task SucceedAsync(string command) => (await RunAsync(command)).Ok();
-
-    private Task<CliRun> RunAsync(string command, params string[] more) =>
-        CliRun.OfAsync([.. command.Split(' '), .. more, "--bootstrap", _node.Bootstrap]);
+    public sealed class Hidden() : TrashSpaceTests(TrashForm.Hidden);
 }

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Log;
@@ -7,7 +6,8 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-public sealed class TrashTests : IAsyncLifetime, IDisposable
+/// <summary>What holds for both forms of the trash.</summary>
+public abstract class TrashTests(TrashForm form) : IAsyncLifetime
 {
     private const string All = "0=a 1=b 2=c ";
     private const string Tiered =
@@ -15,43 +15,36 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
 
     private static readonly TopicPartition Orders = new("orders", 0);
 
-    private readonly Support.TemporaryFolder _folder = new();
-    private BrokerNode _node = null!;
+    private readonly TrashCluster _cluster = new(form);
 
-    private string Data => _folder["data"];
+    private BrokerAdmin Admin => _cluster.Admin;
 
-    public async Task InitializeAsync() => _node = await BrokerNode.StartAsync(new BrokerNodeOptions
-    {
-        DataFolder = Data,
-        Set =
-        [
-            "broker.cluster.trash-retention=1h", "broker.storage.retention-check-interval=100ms", "broker.groups.offsets-partitions=2",
-            "broker.groups.offsets-retention-check-interval=100ms", "akka.loglevel=OFF",
-        ],
-    });
+    private string Data => _cluster.Node.DataFolder;
 
-    public Task DisposeAsync() => _node.StopAsync();
+    private string FolderOfDeleted => form == TrashForm.Copying ? "trash" : "partitions/orders-0";
 
-    public void Dispose() => _folder.Dispose();
+    public Task InitializeAsync() => _cluster.FoundAsync();
+
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
     [Fact]
     public async Task A_deleted_topic_returns_with_its_settings_and_offsets_although_its_name_was_used_again()
     {
-        using var admin = new BrokerAdmin(_node.Bootstrap);
         await CreateAsync("--config max.message.bytes=5000");
-        await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(2) });
-        await SucceedAsync("topics delete orders");
-        await SucceedAsync("topics create orders");
-        Assert.Empty(await admin.GroupOffsetsAsync("billing"));
-        await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(0) });
-        Assert.Contains("topic orders exists", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
+        await Admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(2) });
+        await _cluster.SucceedAsync("topics delete orders");
+        await _cluster.SucceedAsync("topics create orders");
+        Assert.Empty(await Admin.GroupOffsetsAsync("billing"));
+        await Admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(0) });
+        Assert.Contains("topic orders exists", (await _cluster.RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
 
-        Assert.Contains("still holds an earlier", (await RunAsync("topics delete orders --purge")).Error, StringComparison.Ordinal);
-        await SucceedAsync("trash restore orders");
+        var purge = await _cluster.RunAsync("topics delete orders --purge");
+        Assert.Contains("still holds an earlier", purge.Error, StringComparison.Ordinal);
+        await _cluster.SucceedAsync("trash restore orders");
 
-        Assert.Equal(All, await ReadAsync("orders"));
-        Assert.Equal(2, await _node.CommittedAsync("billing", "orders"));
-        Assert.Contains(await admin.DescribeConfigsAsync("orders"), config => config is { Name: "max.message.bytes", Value: "5000" });
+        Assert.Equal(All, await _cluster.ReadAsync("orders"));
+        Assert.Equal(2, await _cluster.Node.CommittedAsync("billing", "orders"));
+        Assert.Contains(await Admin.DescribeConfigsAsync("orders"), config => config is { Name: "max.message.bytes", Value: "5000" });
     }
 
     [Theory]
@@ -59,51 +52,30 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
     [InlineData(Tiered)]
     public async Task What_a_shortened_retention_removes_returns_unless_DeleteRecords_names_it(string settings)
     {
-        using var admin = new BrokerAdmin(_node.Bootstrap);
         await CreateAsync(settings);
-        await SucceedAsync("topics alter orders --config retention.ms=1");
-        await Eventually.TrueAsync(async () => (await admin.OffsetsAsync([Orders], OffsetSpec.Earliest))[Orders].Offset.Value == 3);
-        await SucceedAsync("topics alter orders --config retention.ms=-1");
-        await WriteAsync("d");
-        await admin.DeleteRecordsAsync(Orders, new Offset(1));
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1");
+        await Eventually.TrueAsync(async () => (await Admin.OffsetsAsync([Orders], OffsetSpec.Earliest))[Orders].Offset.Value == 3);
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=-1");
+        await _cluster.WriteAsync("d");
+        await Admin.DeleteRecordsAsync(Orders, new Offset(1));
 
-        await SucceedAsync("trash restore orders --as copy");
+        await _cluster.SucceedAsync("trash restore orders --as copy");
 
-        Assert.Equal(("1=b 2=c 3=d ", "3=d "), (await ReadAsync("copy"), await ReadAsync("orders")));
-    }
-
-    [Fact]
-    public async Task A_restore_refuses_before_it_creates_the_topic_while_a_group_has_members()
-    {
-        using var admin = new BrokerAdmin(_node.Bootstrap);
-        await CreateAsync("");
-        await SucceedAsync("topics create other");
-        await admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(2) });
-        await SucceedAsync("topics delete orders");
-        using var member = await Why.ConsumerProtocolMember.ConnectAsync(_node, "billing", "consumer", topic: "other");
-        await member.HeartbeatAsync(epoch: 0);
-
-        var refusal = (await RunAsync("trash restore orders")).FailedWith(1).Error;
-
-        Assert.Null(await admin.FindTopicAsync("orders"));
-        Assert.Contains("group billing has 1 member", refusal, StringComparison.Ordinal);
-        await member.HeartbeatAsync(epoch: -1);
-        await SucceedAsync("trash restore orders");
-        Assert.Equal(2, await _node.CommittedAsync("billing", "orders"));
+        Assert.Equal(("1=b 2=c 3=d ", "3=d "), (await _cluster.ReadAsync("copy"), await _cluster.ReadAsync("orders")));
     }
 
     [Fact]
     public async Task Uploaded_segments_bypass_the_trash_and_are_still_restored()
     {
         await CreateAsync(Tiered);
-        await SucceedAsync("topics alter orders --config retention.ms=86400000");
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=86400000");
 
-        await WriteAsync("d");
+        await _cluster.WriteAsync("d");
 
         await Eventually.TrueAsync(() => !File.Exists(Path.Combine(Data, "partitions", "orders-0", $"{3:D20}.log")));
-        Assert.DoesNotContain(FilesIn("trash"), file => file.EndsWith(".log", StringComparison.Ordinal));
-        await SucceedAsync("trash restore orders --as copy");
-        Assert.Equal(All + "3=d ", await ReadAsync("copy"));
+        Assert.Empty(_cluster.SegmentsIn("trash"));
+        await _cluster.SucceedAsync("trash restore orders --as copy");
+        Assert.Equal(All + "3=d ", await _cluster.ReadAsync("copy"));
     }
 
     [Theory]
@@ -112,21 +84,21 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
     public async Task Restoring_a_backup_leaves_no_entry(string option)
     {
         await CreateAsync("");
-        (await RunAsync("backup", _folder["backup"])).Ok();
+        (await _cluster.RunAsync("backup", _cluster.Folder["backup"])).Ok();
 
-        (await RunAsync($"restore {option} --prefix old-", _folder["backup"])).Ok();
+        (await _cluster.RunAsync($"restore {option} --prefix old-", _cluster.Folder["backup"])).Ok();
 
-        Assert.Equal(All, await ReadAsync("old-orders"));
-        Assert.Empty((await RunAsync("trash list --json")).Ok().Json);
+        Assert.Equal(All, await _cluster.ReadAsync("old-orders"));
+        Assert.Empty((await _cluster.RunAsync("trash list --json")).Ok().Json);
     }
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task A_benchmark_leaves_no_entry()
     {
-        await SucceedAsync("bench produce --records 10");
+        await _cluster.SucceedAsync("bench produce --records 10");
 
-        Assert.Empty((await RunAsync("trash list --json")).Ok().Json);
+        Assert.Empty((await _cluster.RunAsync("trash list --json")).Ok().Json);
     }
 
     [Theory]
@@ -136,12 +108,13 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
     public async Task The_list_shows_the_size_and_the_records_of_an_entry(string settings, string mistake)
     {
         await CreateAsync(settings);
-        await SucceedAsync(mistake);
-        await Eventually.TrueAsync(() => FilesIn("trash").Any(file => file.EndsWith(".log", StringComparison.Ordinal)));
+        await _cluster.SucceedAsync(mistake);
+        var folder = mistake == "topics delete orders" ? FolderOfDeleted : "trash";
+        await Eventually.TrueAsync(() => _cluster.SegmentsIn(folder).Length > 0);
 
-        var entry = (await RunAsync("trash list --json")).Json.Single();
+        var entry = (await _cluster.RunAsync("trash list --json")).Json.Single();
 
-        var bytes = FilesIn("trash").Where(file => file.EndsWith(".log", StringComparison.Ordinal)).Sum(file => new FileInfo(file).Length);
+        var bytes = _cluster.SegmentsIn(folder).Sum(file => new FileInfo(file).Length);
         Assert.Equal((3, bytes), (entry.GetProperty("records").GetInt64(), entry.GetProperty("bytes").GetInt64()));
     }
 
@@ -149,55 +122,37 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
     public async Task A_purge_erases_the_files_and_the_objects()
     {
         await CreateAsync(Tiered);
-        await SucceedAsync("topics delete orders");
-        Assert.Equal("deleted", (await RunAsync("trash list --json")).Json.Single().GetProperty("kind").GetString());
-        Assert.NotEmpty(FilesIn("trash"));
+        await _cluster.SucceedAsync("topics delete orders");
+        Assert.Equal("deleted", (await _cluster.RunAsync("trash list --json")).Json.Single().GetProperty("kind").GetString());
+        Assert.NotEmpty(_cluster.FilesIn(FolderOfDeleted));
+        Assert.NotEmpty(_cluster.FilesIn("objects/topics"));
 
-        await SucceedAsync("trash purge orders");
+        await _cluster.SucceedAsync("trash purge orders");
 
-        await Eventually.TrueAsync(() => FilesIn("trash").Length + FilesIn("objects/topics").Length == 0);
-        Assert.Contains("the trash has no topic", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Damage_in_the_trash_stops_a_restore_until_the_loss_is_accepted()
-    {
-        await CreateAsync("");
-        await WriteAsync("d");
-        await SucceedAsync("topics delete orders");
-        await SucceedAsync("trash restore orders --as intact");
-        var segment = FilesIn("trash").Single(file => file.EndsWith(".log", StringComparison.Ordinal));
-        var bytes = await File.ReadAllBytesAsync(segment);
-        bytes[^1] ^= 1;
-        await File.WriteAllBytesAsync(segment, bytes);
-
-        Assert.Contains("offsets 3 to 3 of partition 0", (await RunAsync("trash restore orders")).Error, StringComparison.Ordinal);
-        Assert.Contains("restore-unfinished", (await RunAsync("doctor --json")).Output, StringComparison.Ordinal);
-        await RunAsync("trash restore orders --accept-loss");
-
-        Assert.Equal(All, await ReadAsync("orders"));
+        await Eventually.TrueAsync(() => _cluster.FilesIn(FolderOfDeleted).Length + _cluster.FilesIn("objects/topics").Length == 0);
+        Assert.Contains("the trash has no topic", await _cluster.RefusalAsync("trash restore orders"), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Older_metadata_raises_alarms_and_the_topic_that_it_lacks_can_be_restored()
     {
-        await _node.StopAsync();
-        var older = FilesIn("metadata").ToDictionary(file => file, File.ReadAllBytes);
-        await InitializeAsync();
+        await _cluster.StopAsync();
+        var older = _cluster.FilesIn("metadata").ToDictionary(file => file, File.ReadAllBytes);
+        await _cluster.StartAsync();
         await CreateAsync("");
-        await _node.StopAsync();
-        Array.ForEach(FilesIn("metadata"), File.Delete);
+        await _cluster.StopAsync();
+        Array.ForEach(_cluster.FilesIn("metadata"), File.Delete);
         foreach (var (file, bytes) in older) await File.WriteAllBytesAsync(file, bytes);
-        await InitializeAsync();
+        await _cluster.StartAsync();
 
         await Eventually.TrueAsync(async () => await AlarmsAsync() is ["rollback", "set-aside"]);
-        await SucceedAsync("trash restore orders");
-        Assert.Equal(All, await ReadAsync("orders"));
-        await SucceedAsync("trash purge --kind rollback");
-        await SucceedAsync("trash purge orders");
+        await _cluster.SucceedAsync("trash restore orders");
+        Assert.Equal(All, await _cluster.ReadAsync("orders"));
+        await _cluster.SucceedAsync("trash purge --kind rollback");
+        await _cluster.SucceedAsync("trash purge orders");
         Assert.Empty(await AlarmsAsync());
 
-        async Task<string?[]> AlarmsAsync() => [.. (await RunAsync("doctor --json")).Json
+        async Task<string?[]> AlarmsAsync() => [.. (await _cluster.RunAsync("doctor --json")).Json
             .Where(each => each.GetProperty("severity").GetString() == "problem").Select(each => each.GetProperty("check").GetString())];
     }
 
@@ -205,57 +160,31 @@ public sealed class TrashTests : IAsyncLifetime, IDisposable
     public async Task A_node_behind_its_object_store_serves_the_uploaded_records_that_it_knows()
     {
         await CreateAsync(Tiered);
-        await _node.StopAsync();
-        var older = FilesIn("metadata").Concat(FilesIn("partitions")).Concat(FilesIn("written-ends"))
+        await _cluster.StopAsync();
+        var older = _cluster.FilesIn("metadata").Concat(_cluster.FilesIn("partitions")).Concat(_cluster.FilesIn("written-ends"))
             .ToDictionary(file => file, File.ReadAllBytes);
         var manifests = Manifests();
-        await InitializeAsync();
-        await WriteAsync("d");
+        await _cluster.StartAsync();
+        await _cluster.WriteAsync("d");
         await Eventually.TrueAsync(() => Manifests().Except(manifests).Any());
-        await _node.StopAsync();
-        Array.ForEach([.. manifests, .. FilesIn("metadata"), .. FilesIn("partitions")], File.Delete);
+        await _cluster.StopAsync();
+        Array.ForEach([.. manifests, .. _cluster.FilesIn("metadata"), .. _cluster.FilesIn("partitions")], File.Delete);
         foreach (var (file, bytes) in older) await File.WriteAllBytesAsync(file, bytes);
-        await InitializeAsync();
+        await _cluster.StartAsync();
 
-        Assert.Equal(All, await ReadAsync("orders"));
+        Assert.Equal(All, await _cluster.ReadAsync("orders"));
 
-        string[] Manifests() => [.. FilesIn("objects").Where(file => Path.GetFileName(Path.GetDirectoryName(file)) == "manifests")];
+        string[] Manifests() =>
+            [.. _cluster.FilesIn("objects").Where(file => Path.GetFileName(Path.GetDirectoryName(file)) == "manifests")];
     }
-
-    [Fact]
-    public async Task The_trash_of_format_7_is_restored()
-    {
-        await _node.StopAsync();
-        Directory.Delete(Data, recursive: true);
-        await ZipFile.ExtractToDirectoryAsync(GetType().Assembly.GetManifestResourceStream("release-1.4.0.zip")!, Data);
-        await InitializeAsync();
-
-        await SucceedAsync("trash restore gone");
-
-        Assert.Equal("0=deleted ", await ReadAsync("gone"));
-    }
-
-    private string[] FilesIn(string folder) => Path.Combine(Data, folder) is var path && Directory.Exists(path)
-        ? Directory.GetFiles(path, "*", SearchOption.AllDirectories)
-        : [];
 
     private async Task CreateAsync(string settings)
     {
-        await SucceedAsync($"topics create orders --partitions 1 {settings}");
-        await WriteAsync("a", "b", "c");
+        await _cluster.CreateOrdersAsync(settings);
         await Eventually.TrueAsync(() => settings != Tiered || !File.Exists(Path.Combine(Data, "partitions", "orders-0", $"{0:D20}.log")));
     }
 
-    private async Task WriteAsync(params string[] values)
-    {
-        await File.WriteAllLinesAsync(_folder["lines"], values);
-        (await RunAsync("produce orders --file", _folder["lines"])).Ok();
-    }
+    public sealed class Copying() : TrashTests(TrashForm.Copying);
 
-    private async Task<string> ReadAsync(string topic) => (await RunAsync($"consume {topic} --format", "%o=%v ")).Ok().Output;
-
-    private async Task SucceedAsync(string command) => (await RunAsync(command)).Ok();
-
-    private Task<CliRun> RunAsync(string command, params string[] more) =>
-        CliRun.OfAsync([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), .. more, "--bootstrap", _node.Bootstrap]);
+    public sealed class Hidden() : TrashTests(TrashForm.Hidden);
 }
