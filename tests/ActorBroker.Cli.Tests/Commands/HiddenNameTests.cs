@@ -1,0 +1,120 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Tests.Commands;
+
+/// <summary>Which commands see a hidden topic.</summary>
+public sealed class HiddenNameTests : IAsyncLifetime
+{
+    private readonly TrashCluster _cluster = new();
+
+    public Task InitializeAsync() => _cluster.FoundAsync();
+
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+
+    [Theory]
+    [InlineData("topics describe {0}")]
+    [InlineData("topics alter {0} --config max.message.bytes=5000")]
+    [InlineData("topics repair {0}")]
+    [InlineData("topics elect {0}")]
+    [InlineData("topics reassign {0} --to 1 --wait")]
+    [InlineData("topics reassign {0}-0 --to 1 --wait")]
+    [InlineData("cluster scrub {0} --wait")]
+    public async Task An_operator_reaches_it_by_its_hidden_name(string command)
+    {
+        await _cluster.CreateOrdersAsync();
+        var hidden = await _cluster.HideOrdersAsync();
+
+        var run = await _cluster.SucceedAsync(command.Replace("{0}", hidden, StringComparison.Ordinal));
+
+        Assert.DoesNotContain("not respond", $"{run}", StringComparison.Ordinal);
+        await _cluster.SucceedAsync($"trash restore {hidden}");
+        Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task Lists_and_doctor_do_not_show_it()
+    {
+        await _cluster.CreateOrdersAsync();
+        await _cluster.CommitAsync("billing", 2);
+        await _cluster.SucceedAsync("topics delete orders");
+
+        foreach (var command in (string[])["topics list --all", "doctor", "cluster describe", "groups describe billing"])
+        {
+            Assert.DoesNotContain("orders", $"{await _cluster.RunAsync(command)}", StringComparison.Ordinal);
+        }
+
+        Assert.Null(await _cluster.Admin.FindTopicAsync("orders"));
+    }
+
+    [Theory]
+    [InlineData("consume {0}")]
+    [InlineData("produce {0} --delivery-timeout 2")]
+    public async Task Its_records_are_neither_read_nor_written(string command)
+    {
+        await _cluster.CreateOrdersAsync();
+        var words = command.Replace("{0}", await _cluster.HideOrdersAsync(), StringComparison.Ordinal).Split(' ');
+
+        var run = await CliRun.WithInputAsync("d\n", [.. words, "--timeout", "2", "--bootstrap", _cluster.Node.Bootstrap]);
+
+        Assert.NotEqual(0, run.ExitCode);
+        await _cluster.SucceedAsync("trash restore orders");
+        Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task A_key_that_is_erased_by_the_hidden_name_stays_erased_after_the_undelete()
+    {
+        await CreatePeopleAsync();
+        var hidden = await _cluster.HideOrdersAsync();
+
+        await _cluster.SucceedAsync($"erase {hidden} ann --wait");
+
+        Assert.False(IsStored("secret"));
+        await _cluster.SucceedAsync("trash restore orders");
+        Assert.Equal("1=kept ", await _cluster.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task An_erasure_in_a_namesake_names_the_hidden_topic_that_it_does_not_reach()
+    {
+        await CreatePeopleAsync();
+        var hidden = await _cluster.HideOrdersAsync();
+        await CreatePeopleAsync();
+
+        var report = (await _cluster.SucceedAsync("erase orders ann --wait")).Output;
+
+        Assert.Contains($"erase the keys in {hidden} too", report, StringComparison.Ordinal);
+        Assert.True(IsStored("secret"));
+        await _cluster.SucceedAsync($"erase {hidden} ann --wait");
+        Assert.False(IsStored("secret"));
+    }
+
+    [Fact]
+    public async Task The_wait_for_an_erasure_continues_across_a_deletion()
+    {
+        await CreatePeopleAsync();
+        await _cluster.SucceedAsync("erase orders nobody --wait");    // the next pass then waits until it is asked for
+        var erasure = await _cluster.Admin.Keys("orders").EraseAsync("ann"u8.ToArray());
+        await _cluster.SucceedAsync("topics delete orders");
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+
+        await erasure.WaitAsync(ct: limit.Token);
+
+        Assert.False(IsStored("secret"));
+        await _cluster.SucceedAsync("trash restore orders");
+        Assert.Equal("1=kept ", await _cluster.ReadAsync("orders"));
+    }
+
+    private async Task CreatePeopleAsync()
+    {
+        await _cluster.SucceedAsync("topics create orders --partitions 1 --config key.index=true");
+        await _cluster.ProduceAsync("orders --key-separator :", ["ann:secret", "bob:kept"]);
+    }
+
+    private bool IsStored(string text) => _cluster.SegmentsIn("").Any(path =>
+    {
+        using var file = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        return file.ReadToEnd().Contains(text, StringComparison.Ordinal);
+    });
+}

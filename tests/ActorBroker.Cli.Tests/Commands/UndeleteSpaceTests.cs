@@ -1,0 +1,47 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Cli.Tests.Commands;
+
+/// <summary>Hidden topics on a <see cref="SmallDisk"/>.</summary>
+public sealed class UndeleteSpaceTests : IAsyncLifetime
+{
+    private readonly SmallDisk _disk = new(TrashForm.Hidden);
+
+    private TrashCluster Cluster => _disk.Cluster;
+
+    public Task InitializeAsync() => Cluster.FoundAsync();
+
+    public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task A_topic_on_70_percent_of_the_disk_is_undeleted_although_no_copy_fits()
+    {
+        await _disk.CreateAsync("orders", mebibytes: 70);
+        await Cluster.SucceedAsync("topics delete orders");
+        var freeMiB = _disk.FreeMiB;
+
+        Assert.Contains("which has room for", await Cluster.RefusalAsync("trash restore orders --as copy"), StringComparison.Ordinal);
+        await Cluster.SucceedAsync("trash restore orders");
+
+        Assert.DoesNotContain("copy", Cluster.Node.Topics.Keys);
+        Assert.Equal(70 * SmallDisk.RecordsPerMiB, (await Cluster.Node.ReadAsync("orders")).Count);
+        Assert.InRange(_disk.FreeMiB, freeMiB - 1, freeMiB + 1);
+    }
+
+    [Fact]
+    public async Task A_filling_disk_purges_only_the_oldest_hidden_topic()
+    {
+        foreach (var topic in (string[])["oldest", "orders", "live"]) await _disk.CreateAsync(topic, mebibytes: 20);
+        await Cluster.SucceedAsync("topics delete oldest");
+        var newer = await Cluster.HideOrdersAsync();
+
+        _disk.LeaveFree(mebibytes: 3);
+
+        await Eventually.TrueAsync(() => _disk.FreeMiB >= 22);
+        Assert.Equal([newer], await Cluster.EntriesAsync());
+        await Cluster.SucceedAsync("trash restore orders");
+        Assert.Equal(20 * SmallDisk.RecordsPerMiB, (await Cluster.Node.ReadAsync("orders")).Count);
+        Assert.Equal(20 * SmallDisk.RecordsPerMiB, (await Cluster.Node.ReadAsync("live")).Count);
+    }
+}
