@@ -286,7 +286,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
                 Operation = AccessOperation.All,
             });
 
-    private static async Task<(string Action, bool IsAllowed, string What)[]> AuditOfAsync(TestCluster cluster, string user) =>
+    internal static async Task<(string Action, bool IsAllowed, string What)[]> AuditOfAsync(TestCluster cluster, string user) =>
     [
         .. (cluster.Nodes[0].Topics.ContainsKey("__audit") ? await cluster.ValuesAsync("__audit") : [])
             .Select(line => JsonNode.Parse(line)!)

@@ -7,7 +7,7 @@ namespace ActorBroker.WebConsole.Tests.Browser;
 public sealed class TrashPageTests(ConsoleFixture fixture)
 {
     [SkippableFact]
-    public async Task A_deleted_topic_is_restored_and_its_entry_is_purged()
+    public async Task A_deleted_topic_is_undeleted_and_after_another_deletion_purged()
     {
         var (browser, cluster) = (await fixture.BrowserAsync(), await fixture.UnsecuredAsync());
         await cluster.CreateAsync("mistyped");
@@ -21,10 +21,13 @@ public sealed class TrashPageTests(ConsoleFixture fixture)
         await tab.PressAsync("Restore mistyped");
         await tab.PressAsync("Restore");
         await tab.SeeAsync("Topic mistyped is restored.");
-        await tab.PressAsync("Purge mistyped");
-        await tab.PressAsync("Purge permanently");
-
         await tab.SeeAsync("No matching entries.");
         Assert.Equal(["kept"], await cluster.ValuesAsync("mistyped"));
+
+        await cluster.Admin.DeleteTopicAsync("mistyped");
+        await tab.SeeRowsAsync("Trash", "mistyped");
+        await tab.PressAsync("Purge mistyped");
+        await tab.PressAsync("Purge permanently");
+        await tab.SeeAsync("No matching entries.");
     }
 }
