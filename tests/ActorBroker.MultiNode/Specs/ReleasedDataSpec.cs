@@ -6,6 +6,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.MultiNode.Conducting;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
 
@@ -20,6 +21,7 @@ public sealed class ReleasedDataSpec
     private const string ReleaseCandidateZip = $"{Prefix}1.0.0-rc.1.zip";
     private const string Reminders = "reminders";
     private const string Accounts = "accounts";
+    private const string Drafts = "drafts";
     private const string People = "people";
     private const int Partitions = 2;
     private const int Orders = 40;
@@ -44,6 +46,7 @@ public sealed class ReleasedDataSpec
             await WithNodeAsync(data, WriteAsync);
             await WithNodeAsync(data, WriteKeysAsync);
             await WithNodeAsync(data, WriteNewerAsync);
+            await WithNodeAsync(data, WriteHiddenAsync);
             await WithNodeAsync(data, WriteErasuresAsync);
 
             // The reserves only occupy space, with megabytes of random bytes that no archive can shrink.
@@ -71,6 +74,7 @@ public sealed class ReleasedDataSpec
         string[] topics = release == ReleaseCandidateZip
             ? ["orders", "payments", "state"]
             : ["__connect.main.descriptions", .. IsAtLeast(release, 1, 3) ? [Accounts] : Array.Empty<string>(),
+                .. IsAtLeast(release, 1, 5) ? [Drafts] : Array.Empty<string>(),
                 "orders", "payments", .. IsAtLeast(release, 1, 4) ? [People] : Array.Empty<string>(), Reminders, "state"];
         await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));
         await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));    // rereads what this version stored
@@ -87,6 +91,11 @@ public sealed class ReleasedDataSpec
         if (IsAtLeast(release, 1, 4))
         {
             await WithNodeAsync(data, VerifyErasuresAsync);
+        }
+
+        if (IsAtLeast(release, 1, 5))
+        {
+            await WithNodeAsync(data, VerifyHiddenAsync);
         }
     }
 
@@ -241,6 +250,57 @@ public sealed class ReleasedDataSpec
         using var timeout = new CancellationTokenSource(Cluster.TimeLimit);
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (await ReadAsync(client, [new(People, 0)]) is not [{ Value: "cy" }]) await pause.WaitForNextTickAsync(timeout.Token);
+    }
+
+    /// <summary>A hidden topic and its live namesake, each with a committed offset of the same group.</summary>
+    private static async Task WriteHiddenAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        await CreateAsync("old 1", "old 2");
+        await admin.DeleteTopicAsync(Drafts);
+        await CreateAsync("new");
+
+        async Task CreateAsync(params string[] values)
+        {
+            await admin.CreateTopicAsync(new NewTopic(Drafts, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+            await using var producer = client.CreateProducer<string, string>();
+            foreach (var value in values) await producer.SendAsync(new ProducerRecord<string, string>(Drafts, "key", value));
+            await admin.AlterGroupOffsetsAsync("editors", new Dictionary<TopicPartition, Offset> { [new(Drafts, 0)] = new(values.Length) });
+        }
+    }
+
+    private static async Task VerifyHiddenAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        using var logs = new TemporaryFolder();
+        var entries = await RunToolAsync("list");
+        await UndeleteAsync("gone");
+        Assert.Equal("deleted", await ValuesOfAsync("gone"));
+        Assert.Equal(("new", 1), (await ValuesOfAsync(Drafts), await CommittedAsync()));
+
+        await admin.DeleteTopicAsync(Drafts);
+        await UndeleteAsync(Drafts);
+        Assert.Equal(("old 1, old 2", 2), (await ValuesOfAsync(Drafts), await CommittedAsync()));
+
+        async Task UndeleteAsync(string topic)
+        {
+            var hidden = entries.Split(' ').Single(word => word.StartsWith($"{topic}~", StringComparison.Ordinal));
+            await RunToolAsync("restore", hidden);
+            Assert.Equal(hidden, $"{topic}~{(await admin.FindTopicAsync(topic))!.Id:N}");
+        }
+
+        async Task<string> RunToolAsync(params string[] words)
+        {
+            await using var tool = new MultiNodeProcess(
+                "tool", Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"),
+                ["trash", .. words, "--bootstrap", admin.Options.ContactPoints.Single()], Path.Combine(logs.Path, "tool.log"));
+            tool.Start();
+            Assert.True(await tool.EndAsync(Cluster.TimeLimit) == 0, tool.Tail());
+            return tool.Tail();
+        }
+
+        async Task<string> ValuesOfAsync(string topic) =>
+            string.Join(", ", (await ReadAsync(client, [new(topic, 0)])).Select(record => record.Value));
+
+        async Task<long> CommittedAsync() => (await admin.GroupOffsetsAsync("editors"))[new(Drafts, 0)].Offset.Value;
     }
 
     private static async Task PayAsync(BrokerClient client, string value, bool isCommitted)
