@@ -1,6 +1,4 @@
 using ActorBroker.Controller;
-using ActorBroker.Messages;
-using Akka.Actor;
 
 namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 
