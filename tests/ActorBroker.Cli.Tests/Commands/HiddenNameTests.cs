@@ -39,9 +39,11 @@ public sealed class HiddenNameTests : IAsyncLifetime
         await _cluster.CommitAsync("billing", 2);
         await _cluster.SucceedAsync("topics delete orders");
 
-        foreach (var command in (string[])["topics list --all", "doctor", "cluster describe", "groups describe billing"])
+        foreach (var command in (string[])["topics list --all", "doctor", "top", "cluster describe", "groups describe billing"])
         {
-            Assert.DoesNotContain("orders", $"{await _cluster.RunAsync(command)}", StringComparison.Ordinal);
+            var output = (await _cluster.RunAsync(command)).Output;
+            Assert.NotEmpty(output);
+            Assert.DoesNotContain("orders", output, StringComparison.Ordinal);
         }
 
         Assert.Null(await _cluster.Admin.FindTopicAsync("orders"));
@@ -60,6 +62,29 @@ public sealed class HiddenNameTests : IAsyncLifetime
         Assert.NotEqual(0, run.ExitCode);
         await _cluster.SucceedAsync("trash restore orders");
         Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task Its_damage_stops_a_copy_and_is_found_and_given_up_by_its_hidden_name()
+    {
+        await _cluster.CreateOrdersAsync();
+        await _cluster.WriteAsync("damaged");
+        await _cluster.WriteAsync("e");
+        var hidden = await _cluster.HideOrdersAsync();
+        await _cluster.StopAsync();
+        var segment = _cluster.SegmentsIn("partitions/orders-0").Single();
+        var bytes = await File.ReadAllBytesAsync(segment);
+        bytes[bytes.AsSpan().IndexOf("damaged"u8)] ^= 1;
+        await File.WriteAllBytesAsync(segment, bytes);
+        await _cluster.StartAsync();
+
+        var refusal = await _cluster.RefusalAsync("trash restore orders --as copy");
+        Assert.Contains("offsets 3 to 4 of partition 0", refusal, StringComparison.Ordinal);    // a copy skips the rest of the file
+        Assert.Equal(1, (await _cluster.RunAsync($"cluster scrub {hidden} --wait")).ExitCode);
+        await _cluster.RunAsync($"topics repair {hidden} --accept-loss");
+
+        await _cluster.SucceedAsync($"trash restore {hidden}");
+        Assert.Equal("0=a 1=b 2=c 4=e ", await _cluster.ReadAsync("orders"));
     }
 
     [Fact]
