@@ -90,6 +90,7 @@ internal sealed class NodeChecks(Programs programs, string scratch) : IAsyncDisp
         await _topics.CreateAsync("lines", 1);
         await _topics.WriteAsync("lines", Written[..10]);
         await _topics.Admin.DeleteTopicAsync("lines", Programs.Patience);
+        await programs.ToolAsync(_topics.Bootstrap, "trash", "purge", "lines");
         await Eventually.TrueAsync(() => Directory.GetDirectories(Path.Combine(_data, "partitions"), "lines*") is [], Programs.Patience);
         await _topics.CreateAsync("lines", 1);
         await File.WriteAllLinesAsync(Path.Combine(scratch, "lines.txt"), Lines);
