@@ -10,7 +10,7 @@ public sealed class HiddenNameTests : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData("topics describe {0}")]

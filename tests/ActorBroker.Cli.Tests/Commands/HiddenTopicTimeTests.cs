@@ -14,7 +14,7 @@ public sealed class HiddenTopicTimeTests : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task Only_the_topic_whose_hour_is_over_is_purged_with_its_files()

@@ -19,7 +19,7 @@ public sealed class TrashCopyTests : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

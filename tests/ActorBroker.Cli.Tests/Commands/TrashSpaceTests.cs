@@ -24,7 +24,7 @@ public abstract class TrashSpaceTests : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_restore_that_does_not_fit_changes_nothing_and_succeeds_once_there_is_room()

@@ -25,7 +25,7 @@ public abstract class TrashTests(TrashForm form) : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_deleted_topic_returns_with_its_settings_and_offsets_although_its_name_was_used_again()

@@ -14,7 +14,7 @@ public sealed class UndeleteClusterTests : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync(nodes: 3);
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task All_records_and_offsets_return_after_all_disks_were_replaced_in_turn()

@@ -12,7 +12,7 @@ public sealed class UndeleteSpaceTests : IAsyncLifetime
 
     public Task InitializeAsync() => Cluster.FoundAsync();
 
-    public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
+    public Task DisposeAsync() => Cluster.DisposeAsync();
 
     [Fact]
     public async Task A_topic_on_70_percent_of_the_disk_is_undeleted_although_no_copy_fits()

@@ -7,7 +7,7 @@ using ActorBroker.Versions;
 namespace ActorBroker.Cli.Tests.Support;
 
 /// <summary>Nodes whose trash keeps entries for an hour, and an operator's commands for them and their topic <c>orders</c>.</summary>
-internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden) : IAsyncDisposable
+internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
 {
     private readonly Dictionary<int, BrokerNode> _nodes = [];
     private readonly HashSet<int> _running = [];
@@ -137,7 +137,7 @@ internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden) : 
 
     public string[] SegmentsIn(string folder) => Array.FindAll(FilesIn(folder), file => file.EndsWith(".log", StringComparison.Ordinal));
 
-    public async ValueTask DisposeAsync()
+    public async Task DisposeAsync()
     {
         _admin?.Dispose();
         await Task.WhenAll(_nodes.Keys.Select(StopAsync));

@@ -9,7 +9,7 @@ namespace ActorBroker.Connect.Tests.Tables;
 
 /// <summary>The table of a topic that is in the trash.</summary>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class TableUndeleteTests : IAsyncLifetime
+public sealed class TableUndeleteTests : IAsyncLifetime, IDisposable
 {
     private readonly MemoryObjectStore _store = new();
     private ConnectHarness _harness = null!;
@@ -30,6 +30,8 @@ public sealed class TableUndeleteTests : IAsyncLifetime
     }
 
     public async Task DisposeAsync() => await _harness.DisposeAsync();
+
+    public void Dispose() => _store.Dispose();
 
     [Fact]
     public async Task It_waits_without_an_alarm_and_continues_with_its_history()
