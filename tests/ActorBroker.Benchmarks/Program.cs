@@ -84,7 +84,7 @@ static int Usage()
           librdkafka [--nodes 1|3] [--runs N]
           transactions
           repair [--megabytes N]
-          trash [--megabytes N | --topics N]
+          trash [--megabytes N | --topics N [--before FOLDER]]
           delays [--waiting N] [--rate N]
           streams [--only copy|count|count-once|count-disk|streamiz]
           committing [--before FOLDER]

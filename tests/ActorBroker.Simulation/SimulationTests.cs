@@ -74,7 +74,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
             [.. InjectedBugs.Select(each => $"--lie {each.Bug} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --runs 100")]);
 
         Assert.Equal(1, exitCode);
-        Assert.Equal(Enum.GetValues<InjectedBug>().Except([InjectedBug.None, .. ScriptedBugs.Keys]), InjectedBugs.Select(each => each.Bug).Distinct());
+        var unscripted = Enum.GetValues<InjectedBug>().Except([InjectedBug.None, .. ScriptedBugs.Keys]);
+        Assert.Equal(unscripted, InjectedBugs.Select(each => each.Bug).Distinct());
         Assert.All(InjectedBugs, each => Assert.Contains(
             lines, line => line.StartsWith($"{each.Bug} on {each.Nodes},", StringComparison.Ordinal) && !IsWithoutProblems(line)));
     }

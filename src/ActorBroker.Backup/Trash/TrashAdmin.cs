@@ -44,16 +44,16 @@ internal static class TrashAdmin
         admin.AskAsync(item.Node, CommandFor(item, TrashNames.Purge), timeout: null, ct);
 
     /// <summary>Makes a hidden topic visible again. Requires Read and Create on it.</summary>
-    /// <returns>Null if it is undeleted; otherwise which records may be missing.</returns>
-    public static async Task<string?> UndeleteAsync(this BrokerAdmin admin, TrashItem item, bool acceptsLoss, CancellationToken ct)
+    /// <returns>Null if it is undeleted; otherwise which records may be missing, and whether waiting cannot change that.</returns>
+    public static async Task<(string Loss, bool IsLasting)?> UndeleteAsync(
+        this BrokerAdmin admin, TrashItem item, bool acceptsLoss, CancellationToken ct)
     {
-        const short MayLoseRecords = (short)Kafka.ErrorCode.InvalidReplicaAssignment;
+        const short Lost = (short)Kafka.ErrorCode.InvalidReplicaAssignment, Offline = (short)Kafka.ErrorCode.InvalidReplicationFactor;
         var action = acceptsLoss ? TrashNames.UndeleteWithLoss : TrashNames.Undelete;
-        var request = new DescribeClusterRequest { Trash = CommandFor(item, action) };
         var response = await admin.AskControllerAsync<DescribeClusterResponse>(
-            $"Could not undelete topic {item.Entry.Topic}", request,
-            reply => (reply.ErrorCode == MayLoseRecords ? (short)0 : reply.ErrorCode, reply.ErrorMessage), timeout: null, ct);
-        return response.ErrorCode == MayLoseRecords ? response.ErrorMessage : null;
+            $"Could not undelete topic {item.Entry.Topic}", new DescribeClusterRequest { Trash = CommandFor(item, action) },
+            reply => (reply.ErrorCode is Lost or Offline ? (short)0 : reply.ErrorCode, reply.ErrorMessage), timeout: null, ct);
+        return response.ErrorCode is Lost or Offline ? (response.ErrorMessage ?? "", response.ErrorCode == Lost) : null;
     }
 
     /// <summary>Deletes a topic without keeping it in the trash.</summary>

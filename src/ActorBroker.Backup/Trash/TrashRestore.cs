@@ -86,9 +86,9 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         }
 
         // After a restart, the partitions need a moment to elect their leaders.
-        for (var attempt = 1; await admin.UndeleteAsync(item, acceptsLoss: false, ct) is { } loss; attempt++)
+        for (var attempt = 1; await admin.UndeleteAsync(item, acceptsLoss: false, ct) is var (loss, isLasting); attempt++)
         {
-            if (attempt == OpenAttempts)
+            if (isLasting || attempt == OpenAttempts)
             {
                 GiveUp(loss);
                 await admin.UndeleteAsync(item, acceptsLoss: true, ct);

@@ -1,8 +1,8 @@
 using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
-using ActorBroker.Messages;
 using ActorBroker.Kafka.Sasl;
+using ActorBroker.Messages;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;

@@ -13,6 +13,8 @@ namespace ActorBroker.Simulation.Steps;
 /// <summary>What an operator does to nodes and replicas. A request may be refused or time out, which is no symptom.</summary>
 internal sealed class OperatorSteps(ScriptContext run)
 {
+    private static readonly TimeSpan ChangeTimeMax = 2 * ClusterCheck.RecoveryMax;
+
     private BrokerAdmin Admin => run.Cluster.Admin;
 
     /// <returns>Whether the scrub has checked everything, and left no damage.</returns>
@@ -81,7 +83,7 @@ internal sealed class OperatorSteps(ScriptContext run)
     }
 
     /// <summary>Gives a node an empty disk once <c>ok-to-stop</c> allows it, which has to lose nothing.</summary>
-    private Task<bool> ReplaceAsync(Node node) => run.RequireAsync("", $"replacing node {node.Id}", 2 * ClusterCheck.RecoveryMax, async () =>
+    private Task<bool> ReplaceAsync(Node node) => run.RequireAsync("", $"replacing node {node.Id}", ChangeTimeMax, async () =>
     {
         run.Budget.Disturb(null);
         await UntilAsync(async () => (await ClusterStopCheck.TakeAsync(Admin, node.Id, default)).Blockers.Count == 0);
@@ -89,7 +91,7 @@ internal sealed class OperatorSteps(ScriptContext run)
     });
 
     /// <summary>Drains a node, and discards its disk as soon as the tool calls that safe. It then returns, for the final check.</summary>
-    private Task<bool> ScaleDownAsync(Node node) => run.RequireAsync("", $"draining node {node.Id}", 2 * ClusterCheck.RecoveryMax, async () =>
+    private Task<bool> ScaleDownAsync(Node node) => run.RequireAsync("", $"draining node {node.Id}", ChangeTimeMax, async () =>
     {
         run.Budget.Disturb(null);
         await Admin.DrainNodeAsync(node.Id);

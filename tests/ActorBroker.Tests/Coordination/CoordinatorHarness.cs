@@ -1,3 +1,4 @@
+using ActorBroker.Cluster;
 using ActorBroker.Groups;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
@@ -46,7 +47,8 @@ internal sealed class CoordinatorHarness : IDisposable
 
     public static CoordinatorHarness ForTransactions(ActorSystem system, ModelLog log) => new(system, log, (route, directory, clock) =>
         Props.Create<TransactionCoordinatorActor>(
-            Partition, route, Defaults.Transactions with { IdExpiry = TimeSpan.FromMinutes(1) }, directory, clock));
+            Partition, route, Defaults.Transactions with { IdExpiry = TimeSpan.FromMinutes(1) },
+            new ClusterMetadata(new PublishedImage(), ActorRefs.Nobody), directory, clock));
 
     public void Tell(object command, IActorRef? client = null) => _coordinator.Tell(command, client ?? _parent);
 

@@ -140,7 +140,14 @@ internal sealed class HiddenTopicManager(IMetadataLeader leader)
                     + "Delete topics, or raise broker.topics.partitions-total-max on all nodes");
         }
 
-        return !acceptsLoss && FindLoss(topic) is { } loss ? (ControllerError.InvalidAssignment, loss) : null;
+        if (acceptsLoss || FindLoss(topic) is not { } loss)
+        {
+            return null;
+        }
+
+        // The client waits a while for partitions that only lack a leader.
+        var isLasting = topic.Deletion!.HadUncleanElection || topic.Partitions.Any(each => each.MayHaveLostRecords);
+        return (isLasting ? ControllerError.InvalidAssignment : ControllerError.InvalidReplicationFactor, loss);
     }
 
     /// <summary>Only a partition's leader is known to have all its records.</summary>
