@@ -44,7 +44,8 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _replica = new MetadataReplica(_context, Context, this);
         _leader = new LeaderTracker(_context, _replica, OnLeaderChanged);
         _registration = new NodeRegistration(_context, _replica, _leader, OnRegistered);
-        _isolation = new IsolationDetector(_context, _replica, _leader);
+        var seeds = Context.System.Settings.Config.GetStringList("akka.cluster.seed-nodes");
+        _isolation = new IsolationDetector(_context, _replica, _leader, seeds);
         _reporter = new PartitionReporter(_context, _leader);
         _load = new LoadReporter(_context, _leader);
         _assignments = new PartitionAssignmentPublisher(node.Partitions, Self);

@@ -62,6 +62,8 @@ internal sealed class TrashBenchmark(NodeFleet fleet, BrokerAdmin admin, ResultT
 
     private async Task MeasureManyAsync(int topics)
     {
+        // Release 1.4.0 can fail to restart a cluster that has no topic at all.
+        await fleet.CreateTopicAsync(1, "kept", 1, end, replicas: 3);
         var (watch, build) = (Stopwatch.StartNew(), fleet.Program is null ? "" : "before: ");
         foreach (var names in Enumerable.Range(0, topics).Select(number => $"t{number}").Chunk(TopicsAtOnce))
         {

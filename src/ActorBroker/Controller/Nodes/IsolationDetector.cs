@@ -8,9 +8,9 @@ using Akka.Event;
 namespace ActorBroker.Controller.Nodes;
 
 /// <summary>A node that starts while it cannot reach the others may form an Akka cluster of its own, and Akka never merges two clusters.
-/// So a node without a metadata leader probes the registered nodes that are not members of its Akka cluster, and restarts to join
-/// them.</summary>
-internal sealed class IsolationDetector(ControllerContext context, MetadataReplica replica, LeaderTracker leader)
+/// So a node without a metadata leader probes the seeds and registered nodes that are not members of its Akka cluster, and restarts to
+/// join them.</summary>
+internal sealed class IsolationDetector(ControllerContext context, MetadataReplica replica, LeaderTracker leader, IList<string> seeds)
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
@@ -34,20 +34,23 @@ internal sealed class IsolationDetector(ControllerContext context, MetadataRepli
         }
 
         _nextProbe = context.Now + ProbeInterval;
-        var members = context.Peers.OtherMembers.Append(context.Peers.Self).ToHashSet();
 
         // Without a leader the log does not change, and a restarted node cannot learn how much of it is committed.
         _loggedNodes ??= [.. replica.Log.ReadUncommitted().Nodes.Values];
-        foreach (var node in _loggedNodes.UnionBy(replica.Image.Nodes.Values, node => node.AkkaAddress))
+        foreach (var address in AddressesToProbe(_loggedNodes.Concat(replica.Image.Nodes.Values), seeds, context.Peers))
         {
-            // This node's own former address counts too: another node may have it now. A node may have registered before TLS was enabled.
-            if (Address.TryParse(node.AkkaAddress, out var parsed) && parsed.WithProtocol(context.Peers.Self.Protocol) is var address
-                && !members.Contains(address))
-            {
-                context.Links.At(address).Tell(new FindCluster(replica.ClusterId), context.Self);
-            }
+            context.Links.At(address).Tell(new FindCluster(replica.ClusterId), context.Self);
         }
     }
+
+    /// <summary>A node without replicas leaves the metadata when it shuts down. After a cluster without topics has stopped, its last leader
+    /// therefore knows the others only as seeds.</summary>
+    /// <remarks>This node's own former address counts too: another node may have it now. A node may have registered before TLS was
+    /// enabled.</remarks>
+    public static IEnumerable<Address> AddressesToProbe(IEnumerable<NodeImage> registered, IEnumerable<string> seeds, ClusterPeers peers) =>
+        registered.Select(node => node.AkkaAddress).Concat(seeds)
+            .Select(text => Address.TryParse(text, out var parsed) ? parsed.WithProtocol(peers.Self.Protocol) : null).OfType<Address>()
+            .Except(peers.OtherMembers.Append(peers.Self));
 
     /// <summary>Among isolated nodes, the one with the lowest address stays, and the others join it.</summary>
     public void OnProbe(FindCluster probe, IActorRef sender, EventStream events)
