@@ -42,7 +42,7 @@ internal sealed class ReplicaHealth(BrokerNode node)
         var image = node.Metadata.Current;
         if (StartupCatchUp.Pending(image, Id).ToArray() is [var first, ..] pending)
         {
-            return image.Partition(first)!.MayHaveLostRecords
+            return image.WithHidden.Partition(first)!.MayHaveLostRecords
                 ? $"{first} may have lost committed records, and waits for `actorbroker topics elect --accept-loss`"
                 : $"{MessageFormat.Count(pending.Length, "replica")} not in sync yet, such as {first}";
         }

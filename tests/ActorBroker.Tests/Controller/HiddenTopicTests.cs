@@ -111,6 +111,17 @@ public sealed class HiddenTopicTests
         Assert.Equal(id, _leader.Committed.Topic("orders")?.Id);
     }
 
+    [Fact]
+    public void A_starting_node_waits_for_a_hidden_replica_only_while_it_is_rebuilt()
+    {
+        var (shared, single) = (_leader.GivenReplicatedTopic("shared", 2, 1, 2, 3), _leader.GivenTopic("single", 2));
+        _leader.Given(new TopicHidden(shared, 1, Never), new TopicHidden(single, 1, Never));
+
+        _leader.Given(new InSyncChanged([new(shared, 0, 1, [2])]), new ReplicaLogsLost([new(shared, 1, 2), new(single, 0, 2)]));
+
+        Assert.Equal([new(_leader.Committed.TopicsById[shared].Name, 1)], StartupCatchUp.Pending(_leader.Committed.ForClients(), new(2)));
+    }
+
     private static MetadataState Reloaded(MetadataState state) =>
         MetadataState.From(MetadataSnapshot.Read(new MetadataSnapshot(0, [], state.ToSnapshot()).ToBytes(), "snapshot").State, 0);
 }

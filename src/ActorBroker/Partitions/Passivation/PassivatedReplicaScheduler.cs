@@ -24,10 +24,14 @@ internal sealed class PassivatedReplicaScheduler
     /// <summary>The wait after the leader's process has ended. Active partitions elect meanwhile, and the other nodes notice too.</summary>
     private const int FailoverTicks = 2;
 
+    /// <summary>No client waits for a hidden topic. Its replicas campaign this much later, and use only a part of the exchanges, so that
+    /// a full trash delays neither a start nor a failover.</summary>
+    private const int HiddenDelayTicks = 30, HiddenExchangesMax = ExchangesMax / 4;
+
     private const int BackoffTicksMax = 30;
     private const int PartitionsPerSlackTick = 1000;
 
-    private readonly SortedList<long, Queue<PassivatedReplica>> _due = [];
+    private readonly SortedList<long, Queue<PassivatedReplica>> _due = [], _dueHidden = [];
     private readonly Dictionary<NodeId, long> _lostAt = [];
     private readonly HostedNode _node;
     private readonly ShardId _shard;
@@ -55,9 +59,7 @@ internal sealed class PassivatedReplicaScheduler
     }
 
     /// <summary>No exchange is in progress or due.</summary>
-    public bool IsIdle => _raft.Exchanges == 0 && !IsAnyDue;
-
-    private bool IsAnyDue => _due.Count > 0 && _due.GetKeyAtIndex(0) <= Now;
+    public bool IsIdle => _raft.Exchanges == 0 && !IsAnyDue(_due) && !IsAnyDue(_dueHidden);
 
     private long Now => _raft.Now;
 
@@ -117,18 +119,27 @@ internal sealed class PassivatedReplicaScheduler
         if (at < replica.DueAt)
         {
             replica.DueAt = at;
-            (_due.TryGetValue(at, out var queue) ? queue : _due[at] = []).Enqueue(replica);
+            var due = replica.Partition.Settings.IsHidden ? _dueHidden : _due;
+            (due.TryGetValue(at, out var queue) ? queue : due[at] = []).Enqueue(replica);
         }
     }
 
     public void StartDue()
     {
-        while (_raft.Exchanges < _shard.ShareOf(ExchangesMax) && IsAnyDue)
+        StartDue(_due, ExchangesMax);
+        StartDue(_dueHidden, HiddenExchangesMax);
+    }
+
+    private bool IsAnyDue(SortedList<long, Queue<PassivatedReplica>> due) => due.Count > 0 && due.GetKeyAtIndex(0) <= Now;
+
+    private void StartDue(SortedList<long, Queue<PassivatedReplica>> due, int exchangesMax)
+    {
+        while (_raft.Exchanges < _shard.ShareOf(exchangesMax) && IsAnyDue(due))
         {
-            var at = _due.GetKeyAtIndex(0);
-            if (!_due.GetValueAtIndex(0).TryDequeue(out var replica))
+            var at = due.GetKeyAtIndex(0);
+            if (!due.GetValueAtIndex(0).TryDequeue(out var replica))
             {
-                _due.RemoveAt(0);
+                due.RemoveAt(0);
                 continue;
             }
 
@@ -166,7 +177,7 @@ internal sealed class PassivatedReplicaScheduler
     private long NextCampaign(PassivatedReplica replica) =>
         replica.Role.IsQuiesced && replica.Role.ReachesLeader(_raft.Peers) ? PassivatedReplica.Never
         : replica.Partition.Assigned.LedEpoch == replica.Role.Epoch ? Now
-        : Now + Backoff(replica) + (IsFirstCandidate(replica)
+        : Now + Backoff(replica) + (replica.Partition.Settings.IsHidden ? HiddenDelayTicks : 0) + (IsFirstCandidate(replica)
             ? (IsLeaderJustDown(replica) ? FailoverTicks : Options.ElectionTicksMin + 1)
             : Options.ElectionTicksMax + _timeoutSlack + _raft.Random.Next(Options.ElectionTicksMin));
 
