@@ -103,10 +103,10 @@ internal sealed class TrashBenchmark(NodeFleet fleet, BrokerAdmin admin, ResultT
 
     /// <summary>A topic without records has no directory, and would cost less than a real one.</summary>
     private Task WriteAsync(string[] names) => Parallel.ForEachAsync(
-        names, new ParallelOptions { MaxDegreeOfParallelism = WritesAtOnce, CancellationToken = end }, async (name, _) =>
+        names, new ParallelOptions { MaxDegreeOfParallelism = WritesAtOnce, CancellationToken = end }, async (name, token) =>
         {
             var batch = new BatchWriter();
             batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), null, new byte[1]);
-            await new PartitionBatches(admin, new(name, 0)).AppendAsync([batch.ToArray()], TimeSpan.FromSeconds(30));
+            await new PartitionBatches(admin, new(name, 0)).AppendAsync([batch.ToArray()], TimeSpan.FromSeconds(30), token);
         });
 }
