@@ -39,8 +39,14 @@ public sealed class CommandReceiptTests
     public void Every_metadata_command_can_restore_its_response_from_its_receipt() => Assert.All(
         ControllerSamples.All().OfType<ForwardedCommand>()
             .Where(each => each.Command is not (DescribeQuorum or ReserveProducerId or MetadataBarrier or RestoreMetadata))
-            .Where(each => each.Command is not (ReportKeyPlacement or RebalanceCluster or FinalizeUpgrade or ChangeTrash)),
+            .Where(each => each.Command is not (ReportKeyPlacement or RebalanceCluster or FinalizeUpgrade or ChangeTrash))
+            .Where(each => each.Command is not (UndeleteTopic or PurgeTopics)),
         each => Assert.IsNotType<ControllerRefused>(CommandOutcomes.ReplyOf(each.Command, new(Origin, 1), ClusterImage.Empty)));
+
+    [Fact]
+    public void An_undelete_and_a_purge_store_no_receipt_and_so_run_again_when_they_are_retried() => Assert.All(
+        ControllerSamples.All().OfType<ForwardedCommand>().Where(each => each.Command is UndeleteTopic or PurgeTopics),
+        each => Assert.Null(CommandOutcomes.ReceiptOf(each, [new TopicDeleted(Guid.NewGuid(), "orders")], outcome: null)));
 
     [Fact]
     public void A_rebalance_stores_no_receipt_and_so_is_planned_again_when_it_is_retried()
