@@ -251,6 +251,10 @@ public sealed record TopicImage(
     /// <summary>Null unless a hidden topic had the directories of this name when this topic was created.</summary>
     internal string? FolderName { get; init; }
 
+    /// <summary>Above the leader epochs of the topics that had its name while it was hidden. librdkafka ignores metadata with a lower
+    /// epoch than it has seen for a name.</summary>
+    internal int LeaderEpochMin { get; init; }
+
     internal bool IsHidden => Deletion is not null;
 
     /// <summary>The name that clients know it by.</summary>

@@ -232,4 +232,10 @@ public sealed record StoredTopic(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool HasIdInFolders { get; init; }
+
+    /// <summary>See <see cref="TopicImage.LeaderEpochMin"/>.</summary>
+    [JsonPropertyName("LeaderEpochMin")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int LeaderEpochMin { get; init; }
 }

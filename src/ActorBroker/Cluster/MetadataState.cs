@@ -112,7 +112,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         TopicHidden hidden => Image.Topic(hidden.TopicId) is { IsHidden: false } topic
             ? WithEpochsOf(topic).WithImage(TopicVisibility.Hide(Image, topic, hidden))
             : this,
-        TopicUndeleted undeleted => WithImage(TopicVisibility.Undelete(Image, undeleted.TopicId)),
+        TopicUndeleted undeleted => WithImage(TopicVisibility.Undelete(Image, undeleted.TopicId, DeletedEpochsEnd)),
         TopicsTrashed or TrashPurged or TrashOffsetsSaved or TrashTrimmed => WithImage(TrashEntry.Apply(Image, change)),
         PartitionsAdded added =>
             Image.Topic(added.Name) is { } topic ? WithImage(Image.With(WithAddedPartitions(topic, added.Replicas))) : this,
@@ -348,6 +348,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     {
         Deletion = topic.Deletion,
         HasIdInFolders = topic.FolderName is not null,
+        LeaderEpochMin = topic.LeaderEpochMin,
     };
 
     private static IEnumerable<LaggingReplicas> Lagging(Guid topic, PartitionImage partition) => partition.OutOfSync is { } nodes
@@ -371,6 +372,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         return (stored.Deletion is { } deletion ? TopicVisibility.AsHidden(topic, deletion) : topic) with
         {
             FolderName = stored.HasIdInFolders ? TrashNames.HiddenNameOf(topic.Name, topic.Id) : null,
+            LeaderEpochMin = stored.LeaderEpochMin,
             Partitions = [.. topic.Partitions.Select(partition => partition with
             {
                 Leader = new NodeId(stored.Leaders[partition.Number]),

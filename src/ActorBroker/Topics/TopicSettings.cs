@@ -113,6 +113,9 @@ public sealed record TopicSettings(
     /// <summary>The topic is deleted, and waits in the trash. Its replicas serve no client, and change no record.</summary>
     internal bool IsHidden { get; init; }
 
+    /// <summary>A leader of a lower epoch starts an election for this one; see <see cref="Cluster.TopicImage.LeaderEpochMin"/>.</summary>
+    internal int LeaderEpochMin { get; init; }
+
     /// <summary>The size at which segments roll if segment.bytes is below the minimum of <see cref="SegmentBytes"/>. In that case
     /// <c>SegmentBytes</c> keeps its minimum value, because it also limits the size of the batches that the broker writes itself.</summary>
     internal int RollBytes { get; init; } = int.MaxValue;

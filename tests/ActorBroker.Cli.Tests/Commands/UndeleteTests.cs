@@ -118,5 +118,27 @@ public sealed class UndeleteTests : IAsyncLifetime
         }
     }
 
+    /// <summary>librdkafka ignores metadata with a lower epoch than it has seen for a name.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_topic_continues_in_a_higher_leader_epoch_than_its_namesake(bool restarts)
+    {
+        await _cluster.CreateOrdersAsync();
+        var first = await _cluster.HideOrdersAsync();
+        await _cluster.CreateOrdersAsync();
+        var namesakeEpoch = await EpochAsync();
+        await _cluster.SucceedAsync("topics delete orders");
+        if (restarts) await _cluster.RestartAsync();
+
+        await _cluster.SucceedAsync($"trash restore {first}");
+
+        await Eventually.TrueAsync(async () => await EpochAsync() > namesakeEpoch);
+        await _cluster.WriteAsync("d");
+        Assert.Equal(All + "3=d ", await _cluster.ReadAsync("orders"));
+
+        async Task<int> EpochAsync() => (await _cluster.Admin.FindTopicAsync("orders"))!.Partitions[0].Epoch.Value;
+    }
+
     private async Task<long> StartOfAsync() => (await _cluster.Admin.OffsetsAsync([Orders], OffsetSpec.Earliest))[Orders].Offset.Value;
 }

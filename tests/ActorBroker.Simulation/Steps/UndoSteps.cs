@@ -56,6 +56,7 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
         var (topic, name, id) = (mistake.Topic, mistake.Topic.Name, mistake.Before.Id);
         try
         {
+            var namesakeEpoch = run.Cluster.Image.Topic(name)?.Partitions[0].Epoch.Value ?? -1;
             if (mistake.Kind == Mistake.Recreate) await Admin.DeleteTopicAsync(name);
             if (mistake.Kind is Mistake.Delete or Mistake.Both or Mistake.Recreate)
             {
@@ -68,7 +69,7 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
             }
             else if (mistake.IsHidden)
             {
-                await CheckUndeletedAsync(mistake.Before);
+                await CheckUndeletedAsync(mistake.Before, namesakeEpoch);
             }
 
             await run.PauseAsync(0.2);    // until every replica knows that the topic is writable
@@ -94,7 +95,7 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
         await RestoreAsync(topic, copyId, TrashNames.Deleted, topic.Name, interruptAfter);
     }
 
-    private async Task CheckUndeletedAsync(TopicImage before)
+    private async Task CheckUndeletedAsync(TopicImage before, int namesakeEpoch)
     {
         await run.UntilAsync(run.World.Now + ScriptContext.StepTimeout, () => run.Cluster.Image.Topic(before.Name) is not null);
         var after = run.Cluster.Image.Topic(before.Name);
@@ -102,6 +103,15 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
         {
             run.Report(SymptomKind.Wrong, before.Name, $"it returns as {after?.Id} with {string.Join(' ', SettingsOf(after))}");
         }
+
+        // Kafka clients ignore metadata whose epoch is lower than one that they have seen for the name.
+        await run.UntilAsync(run.World.Now + ClusterCheck.RecoveryMax, HasPassedNamesake);
+        if (!HasPassedNamesake())
+        {
+            run.Report(SymptomKind.Wrong, before.Name, $"its leader epoch does not pass {namesakeEpoch}, which its namesake had");
+        }
+
+        bool HasPassedNamesake() => run.Cluster.Image.Topic(before.Name)?.Partitions[0].Epoch.Value > namesakeEpoch;
 
         // A table's writer and a key index note their progress there.
         static IEnumerable<string> SettingsOf(TopicImage? topic) =>

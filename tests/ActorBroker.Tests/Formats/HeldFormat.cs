@@ -17,7 +17,10 @@ internal static class HeldFormat
 
     /// <summary>The same for the features of version 13, which neither release reads.</summary>
     private static readonly string[] WrittenFromVersion13 =
-        ["TopicHidden", "TopicUndeleted", "TopicDeletion", "StoredTopic.Deletion", "StoredTopic.HasIdInFolders"];
+    [
+        "TopicHidden", "TopicUndeleted", "TopicDeletion",
+        "StoredTopic.Deletion", "StoredTopic.HasIdInFolders", "StoredTopic.LeaderEpochMin",
+    ];
 
     public static bool Includes(Type type, int version) => Includes(type.Name, version);
 

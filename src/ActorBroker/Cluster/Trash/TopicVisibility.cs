@@ -13,10 +13,17 @@ internal static class TopicVisibility
     public static TopicImage AsHidden(TopicImage topic, TopicDeletion deletion) =>
         topic with { Name = TrashNames.HiddenNameOf(deletion.Name, topic.Id), Deletion = deletion };
 
-    public static ClusterImage Undelete(ClusterImage image, Guid topicId) =>
-        image.Topic(topicId) is { IsHidden: true } topic && image.Topic(topic.OwnName) is null
-            ? TakeName(image.WithoutName(topic), topic with { Name = topic.OwnName, Deletion = null })
-            : image;
+    /// <param name="deletedEpochsEnd">Above every epoch of a deleted topic.</param>
+    public static ClusterImage Undelete(ClusterImage image, Guid topicId, int deletedEpochsEnd)
+    {
+        if (image.Topic(topicId) is not { Deletion: { } deletion } topic || image.Topic(topic.OwnName) is not null)
+        {
+            return image;
+        }
+
+        var epochMin = deletion.WasNameReused ? deletedEpochsEnd : topic.LeaderEpochMin;
+        return TakeName(image.WithoutName(topic), topic with { Name = topic.OwnName, Deletion = null, LeaderEpochMin = epochMin });
+    }
 
     public static ClusterImage OnUncleanElection(ClusterImage image, Guid topicId) =>
         image.Topic(topicId) is { Deletion: { } deletion } topic

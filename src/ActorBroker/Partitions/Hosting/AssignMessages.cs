@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Passivation;
+using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Hosting;
 
@@ -50,4 +51,7 @@ internal sealed record ReplicaAssignment(
 
     /// <summary>See <see cref="PartitionImage.MayHaveLostRecords"/>.</summary>
     public bool MayHaveLostRecords { get; init; }
+
+    /// <summary>The partition must be active, so that its leader raises the epoch.</summary>
+    public bool IsBelowEpochMinOf(TopicSettings topic) => EpochMin.Value < topic.LeaderEpochMin;
 }

@@ -18,6 +18,10 @@ internal static class Assignments
         {
             settings = settings.With(AgreedSettings.KeepingAll) with { IsHidden = true };
         }
+        else if (topic.LeaderEpochMin > 0)
+        {
+            settings = settings with { LeaderEpochMin = topic.LeaderEpochMin };
+        }
 
         if (KeySettings.IsConfiguredIn(topic.Configs))
         {

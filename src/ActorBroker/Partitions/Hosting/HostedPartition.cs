@@ -77,8 +77,8 @@ internal sealed class HostedPartition(
         ? IsQuiesced && Route.IsOpen && Assigned is { Move: null, IsSoleSurvivor: false }
         : IsServing && !Assigned.HasPeers);
 
-    /// <summary>Only an actor can change the group's membership, compact the log, or check its keys.</summary>
-    public bool NeedsActor => Assigned.Move is not null || Settings.Keys.IsChecking
+    /// <summary>Only an actor can change the group's membership, compact the log, check its keys, or raise its epoch.</summary>
+    public bool NeedsActor => Assigned.Move is not null || Settings.Keys.IsChecking || Assigned.IsBelowEpochMinOf(Settings)
         || (Replica is not null && ReplicaSummary.Decode(Replica.Summary) is var summary
             && (!summary.IsStable(Assigned) || summary.MissedCompaction(Settings)));
 

@@ -49,6 +49,7 @@ internal sealed class PartitionRegistry(
         {
             // Every change brings the whole topic, but usually affects few of its partitions.
             var isUnchanged = before is not null && i < before.Partitions.Length && before.IsHidden == topic.IsHidden
+                && before.LeaderEpochMin == topic.LeaderEpochMin
                 && ReferenceEquals(before.Configs, topic.Configs) && ReferenceEquals(before.Partitions[i], topic.Partitions[i]);
             if (!isUnchanged)
             {
@@ -219,7 +220,7 @@ internal sealed class PartitionRegistry(
         }
 
         var log = known.Find(name, topicId, assigned, out var isStored);
-        if (log is not null && (log.AwaitsRestore(settings) || settings.Keys.IsChecking))
+        if (log is not null && (log.AwaitsRestore(settings) || settings.Keys.IsChecking || assigned.IsBelowEpochMinOf(settings)))
         {
             log = null;
         }
@@ -272,7 +273,7 @@ internal sealed class PartitionRegistry(
 
         var summary = stored is null ? ReplicaSummary.OfNew(assigned) : ReplicaSummary.Decode(stored);
         if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsStable(assigned)
-            || settings.Keys.IsChecking
+            || settings.Keys.IsChecking || assigned.IsBelowEpochMinOf(settings)
             || summary.MissedCompaction(settings) || summary.Log.AwaitsRestore(settings) || !(summary.IsEmpty || known.HadFolder(name)))
         {
             if (!isNew)
@@ -341,7 +342,8 @@ internal sealed class PartitionRegistry(
         }
         else if (partition.Actor is null)
         {
-            if (startsCompaction || changesTiering || changesIndex || (isReassigned && partition.NeedsActor))
+            if (startsCompaction || changesTiering || changesIndex || wanted.IsBelowEpochMinOf(settings)
+                || (isReassigned && partition.NeedsActor))
             {
                 activator.Activate(partition);
             }

@@ -110,6 +110,10 @@ internal sealed class LeaderState : IActiveState
     {
         Replica.Maintenance.AfterMessage(message, this);
         _tiering?.AfterMessage(message);
+        if (Epoch.Value < Topic.LeaderEpochMin && CanPropose)
+        {
+            Raft.RaiseEpoch(Topic.LeaderEpochMin);
+        }
     }
 
     public void BeforeRaftInput() => WriteStagedBatches();
