@@ -55,17 +55,17 @@ public sealed class HiddenTopicTimeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Retention_removes_nothing_from_a_hidden_topic()
+    public async Task Retention_waits_while_a_topic_is_hidden_and_the_printed_command_keeps_what_has_aged()
     {
         await _cluster.CreateOrdersAsync("--config retention.ms=600000");
         await _cluster.SucceedAsync("topics create live --partitions 1 --config retention.ms=600000");
         await _cluster.ProduceAsync("live", ["old"]);
-        var hidden = await _cluster.HideOrdersAsync();
+        await _cluster.HideOrdersAsync();
 
         _clock.Advance(TimeSpan.FromMinutes(20));
         await TickUntilAsync(async () => await _cluster.ReadAsync("live") == "");
 
-        await _cluster.SucceedAsync($"topics alter {hidden} --config retention.ms=-1");
+        await _cluster.SucceedAsync(Assert.Single(TrashCluster.CommandsIn(await _cluster.RefusalAsync("trash restore orders"))));
         await _cluster.SucceedAsync("trash restore orders");
         Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
     }

@@ -140,14 +140,32 @@ internal sealed class HiddenTopicManager(IMetadataLeader leader)
                     + "Delete topics, or raise broker.topics.partitions-total-max on all nodes");
         }
 
-        if (acceptsLoss || FindLoss(topic) is not { } loss)
+        if (acceptsLoss)
         {
             return null;
+        }
+
+        if (FindLoss(topic) is not { } loss)
+        {
+            return FindExpiry(topic) is { } expiry ? (ControllerError.InvalidAssignment, expiry) : null;
         }
 
         // The client waits a while for partitions that only lack a leader.
         var isLasting = topic.Deletion!.HadUncleanElection || topic.Partitions.Any(each => each.MayHaveLostRecords);
         return (isLasting ? ControllerError.InvalidAssignment : ControllerError.InvalidReplicationFactor, loss);
+    }
+
+    /// <summary>Retention catches up right after an undelete, which must not cost most of what it has returned. What a shortened retention
+    /// removes goes to the trash instead.</summary>
+    private string? FindExpiry(TopicImage topic)
+    {
+        var retentionMs = (long?)leader.Settings.Defaults.With(Image.AllDefaults).With(topic.Configs).AgeMax?.TotalMilliseconds;
+        var hiddenMs = RetentionTime.Of(leader.Settings.Clock).DeletionMs - topic.Deletion!.AtMs;
+        return hiddenMs > retentionMs / 2 && !Image.Trash.ContainsKey(topic.Id)
+            ? $"the topic has been in the trash for more than half of its retention.ms of {retentionMs}, "
+                + "so retention would soon remove most of its records. "
+                + $"`actorbroker topics alter {topic.Name} --config retention.ms=-1` keeps them"
+            : null;
     }
 
     /// <summary>Only a partition's leader is known to have all its records.</summary>
