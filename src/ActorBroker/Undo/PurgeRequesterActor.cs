@@ -15,6 +15,10 @@ namespace ActorBroker.Undo;
 /// on its own decision, so without a metadata leader its disk fills, and it refuses producers.</summary>
 internal sealed class PurgeRequesterActor : ReceiveActor
 {
+    /// <summary>While producers are still accepted, a purge must free at least this share of the shortage. Otherwise a disk that something
+    /// else has filled would cost every deleted topic at once, for nothing.</summary>
+    private const double UsefulShareMin = 0.1;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -69,17 +73,19 @@ internal sealed class PurgeRequesterActor : ReceiveActor
     {
         var sources = image.Topics.Values.Select(TrashEntry.RestoredInto).ToHashSet();
         List<TopicImage> chosen = [];
+        var freed = 0L;
         var oldestFirst = image.HiddenTopics.OrderBy(each => (each.Deletion!.AtMs, each.Id));
         foreach (var topic in oldestFirst.Where(each => !sources.Contains(each.Name)))
         {
-            if (shortage <= 0 || chosen.Count == HiddenTopicManager.PurgedAtOnceMax) break;
+            if (freed >= shortage || chosen.Count == HiddenTopicManager.PurgedAtOnceMax) break;
             if (_replicas.SizesOf(topic).Sum(size => size.Bytes) is > 0 and var bytes)
             {
                 chosen.Add(topic);
-                shortage -= bytes;
+                freed += bytes;
             }
         }
 
-        return chosen;
+        var isUseful = freed >= shortage * UsefulShareMin || chosen.Count == HiddenTopicManager.PurgedAtOnceMax;
+        return isUseful || _storage.Space.Pressure != DiskPressure.None ? chosen : [];
     }
 }

@@ -30,6 +30,23 @@ public sealed class UndeleteSpaceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_topic_that_would_free_next_to_nothing_is_kept_until_producers_are_refused()
+    {
+        await Cluster.CreateOrdersAsync();
+        await _disk.CreateAsync("large", mebibytes: 1);
+        _disk.LeaveFree(mebibytes: 3);
+        await Cluster.SucceedAsync("topics delete large");
+        await Eventually.TrueAsync(async () => await Cluster.EntriesAsync() is []);
+
+        var small = await Cluster.HideOrdersAsync();
+        await _disk.AwaitChecksAsync(20);
+
+        Assert.Equal([small], await Cluster.EntriesAsync());
+        _disk.LeaveFree(mebibytes: 1);
+        await Eventually.TrueAsync(async () => await Cluster.EntriesAsync() is []);
+    }
+
+    [Fact]
     public async Task A_filling_disk_purges_only_the_oldest_hidden_topic()
     {
         foreach (var topic in (string[])["oldest", "orders", "live"]) await _disk.CreateAsync(topic, mebibytes: 20);

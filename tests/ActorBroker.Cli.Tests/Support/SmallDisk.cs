@@ -25,6 +25,13 @@ internal sealed class SmallDisk
         file.SetLength(file.Length + FreeBytes - (mebibytes * ByteSizes.MiB));
     }
 
+    /// <summary>Waits until the node has measured its free space this many more times.</summary>
+    public Task AwaitChecksAsync(int count)
+    {
+        var end = _files.Measures + count;
+        return Eventually.TrueAsync(() => _files.Measures >= end);
+    }
+
     public async Task CreateAsync(string topic, int mebibytes)
     {
         await Cluster.SucceedAsync($"topics create {topic} --partitions 1 --config segment.bytes=1048576");
