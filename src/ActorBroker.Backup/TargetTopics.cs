@@ -15,7 +15,8 @@ internal static class TargetTopics
         catch (UnknownTopicOrPartitionException missing)
         {
             throw new BackupException(
-                $"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`",
+                $"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`. "
+                    + "If it was deleted by mistake, see `actorbroker trash list` first",
                 missing);
         }
     }

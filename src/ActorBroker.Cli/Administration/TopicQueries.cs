@@ -20,9 +20,20 @@ internal static class TopicQueries
         catch (UnknownTopicOrPartitionException missing)
         {
             throw new CliException(
-                $"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`",
+                $"topic '{name}' does not exist: create it with `actorbroker topics create {name}`, or see `actorbroker topics list`. "
+                    + "If it was deleted by mistake, see `actorbroker trash list` first",
                 missing);
         }
+    }
+
+    /// <summary>For commands that read or write records.</summary>
+    /// <exception cref="CliException">There is no such topic, or it is in the trash.</exception>
+    public static async Task<TopicDescription> VisibleTopicAsync(this BrokerAdmin admin, string name, CancellationToken cancellationToken)
+    {
+        var topic = await admin.TopicAsync(name, cancellationToken);
+        return TrashNames.IsHiddenName(name)
+            ? throw new CliException($"topic '{name}' is in the trash: undelete it first with `actorbroker trash restore {name}`")
+            : topic;
     }
 
     /// <summary>Describes a topic that was just created or extended. It waits for the partitions, because Apache Kafka acknowledges such a

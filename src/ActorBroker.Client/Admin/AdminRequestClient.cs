@@ -98,6 +98,7 @@ internal sealed class AdminRequestClient : IDisposable
     private async Task<MetadataResponse> MetadataFromAsync(KafkaConnection broker, string[]? topics, bool mayCreate, CancellationToken ct)
     {
         var request = MetadataRequests.RequestFor(topics, mayCreate);
+        request.IncludeHiddenTopics = topics?.Any(TrashNames.IsHiddenName) == true;
         var response = await RequestAsync<MetadataResponse>(broker, request, ct).ConfigureAwait(false);
         Volatile.Write(ref _nodes, MetadataRequests.NodesOf(response).ToImmutableDictionary(node => node.Id));
         return response;

@@ -51,16 +51,15 @@ public sealed class HiddenNameTests : IAsyncLifetime
 
     [Theory]
     [InlineData("consume {0}")]
-    [InlineData("produce {0} --delivery-timeout 2")]
+    [InlineData("produce {0}")]
     public async Task Its_records_are_neither_read_nor_written(string command)
     {
         await _cluster.CreateOrdersAsync();
         var words = command.Replace("{0}", await _cluster.HideOrdersAsync(), StringComparison.Ordinal).Split(' ');
 
-        var run = await CliRun.WithInputAsync("d\n", [.. words, "--timeout", "2", "--bootstrap", _cluster.Node.Bootstrap]);
+        var run = await CliRun.WithInputAsync("d\n", [.. words, "--bootstrap", _cluster.Node.Bootstrap]);
 
-        Assert.NotEqual(0, run.ExitCode);
-        await _cluster.SucceedAsync("trash restore orders");
+        await _cluster.SucceedAsync(Assert.Single(TrashCluster.CommandsIn(run.FailedWith(1).Error)));
         Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
     }
 

@@ -79,7 +79,7 @@ internal sealed class ConsumeCommand
     private async Task<IReadOnlyList<TopicPartitionStart>> PartitionsAsync(
         CommandContext context, string topic, ConsumeStart start, IsolationLevel isolation)
     {
-        var info = await context.Admin.TopicAsync(topic, context.Cancellation);
+        var info = await context.Admin.VisibleTopicAsync(topic, context.Cancellation);
         int[] partitions = context.Get(_partition) is { } one ? [info.Require(one)] : [.. info.Numbers()];
         var ends = await context.Admin.OffsetsAsync(
             topic, partitions, OffsetSpec.Latest with { IsolationLevel = isolation }, context.Cancellation);

@@ -31,7 +31,7 @@ internal sealed class GetCommand
     private async Task RunAsync(CommandContext context)
     {
         var (topic, key, ct) = (context.Get(_topic), KeyOf(context.Get(_key), context.Get(_hex)), context.Cancellation);
-        await context.Admin.TopicAsync(topic, ct);
+        await context.Admin.VisibleTopicAsync(topic, ct);
         var keys = context.Admin.Keys(topic);
         var decoder = context.Get(_decode) || context.Get(_registry) is not null
             ? new RecordDecoder(context, context.Get(_registry))

@@ -165,7 +165,7 @@ internal sealed class ProduceCommand
     /// later.</summary>
     private async Task<int?> CheckPartitionAsync(CommandContext context, string topic)
     {
-        var info = await context.Admin.TopicAsync(topic, context.Cancellation);
+        var info = await context.Admin.VisibleTopicAsync(topic, context.Cancellation);
         return context.Get(_partition) is { } partition ? info.Require(partition) : null;
     }
 

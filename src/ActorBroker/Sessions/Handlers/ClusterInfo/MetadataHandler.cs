@@ -54,6 +54,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
         private readonly MetadataResponse _response = new();
         private bool _includesOperations;
         private bool _includesPartitioners;
+        private bool _includesHidden;
         private bool _mayCreate;
 
         protected override IResponse Response => _response;
@@ -85,6 +86,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
 
             // Versions 0 to 3 cannot opt out of auto-creation.
             _mayCreate = Request.Node.AutoCreate && (version < FirstVersionWithAutoCreateFlag || body.AllowAutoTopicCreation);
+            _includesHidden = body.IncludeHiddenTopics;
             foreach (var topic in body.Topics!)
             {
                 AddTopic(image, topic, replicas);
@@ -130,7 +132,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
                 return;
             }
 
-            if (image.WithHidden.Topic(wanted.Name) is { } topic)
+            if ((_includesHidden ? image.WithHidden : image).Topic(wanted.Name) is { } topic)
             {
                 _response.Topics.Add(Describe(image, topic, replicas));
                 return;
@@ -139,7 +141,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             var response =
                 new MetadataResponse.MetadataResponseTopic { Name = wanted.Name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
             _response.Topics.Add(response);
-            if (TrashNames.TopicIdOf(wanted.Name) is not null)
+            if (_includesHidden && TrashNames.TopicIdOf(wanted.Name) is not null)
             {
                 return;    // it has been undeleted or purged, and no topic of that name can be created
             }
