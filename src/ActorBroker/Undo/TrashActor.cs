@@ -292,7 +292,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
             copy.RemovedFrom = copy.RemovedFrom < 0 ? -1 : Math.Max(copy.RemovedFrom, entry.StartOf(number));
             copy.Problem ??= wasEvicted ? "it has purged its copy to free disk space"
                 : interrupted.Contains(trash.LogOf(entry.Id, number)) ? "it rebooted before it had flushed its copy"
-                : isNewDisk && copy.EndOffset < 0 && partition.Objects is null ? "its data directory is newer than the entry"
+                : isNewDisk && copy.EndOffset < 0 && partition.Objects is null ? "its disk was emptied or replaced since"
                 : null;
             return copy;
         }

@@ -33,7 +33,7 @@ public sealed class TrashClusterTests
         var refusal = await cluster.RefusalAsync("trash restore orders");
 
         Assert.Contains("records of partition 0 may be missing", refusal, StringComparison.Ordinal);
-        Assert.Contains("node 3: its data directory is newer than the entry", refusal, StringComparison.Ordinal);
+        Assert.Contains("node 3: its disk was emptied or replaced since", refusal, StringComparison.Ordinal);
         Assert.DoesNotContain("orders", cluster.Node.Topics.Keys);
         await cluster.SucceedAsync("trash restore orders --accept-loss");
     }
