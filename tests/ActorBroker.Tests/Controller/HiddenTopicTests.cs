@@ -102,7 +102,7 @@ public sealed class HiddenTopicTests
     public void A_request_for_a_purge_that_an_undelete_has_overtaken_destroys_nothing()
     {
         var id = _leader.GivenTopic("orders", 1);
-        _leader.Given(new TopicHidden(id, 1, Never));
+        _leader.Given(new TopicHidden(id, _leader.Settings.Clock.GetUtcNow().ToUnixTimeMilliseconds(), Never));
         _hidden.Undelete(new(default, id, AcceptsLoss: false), FakeMetadataLeader.Sender);
 
         _hidden.Purge(new(default, [id], "a disk is full"), FakeMetadataLeader.Sender);

@@ -53,5 +53,5 @@ internal sealed record ReplicaAssignment(
     public bool MayHaveLostRecords { get; init; }
 
     /// <summary>The partition must be active, so that its leader raises the epoch.</summary>
-    public bool IsBelowEpochMinOf(TopicSettings topic) => EpochMin.Value < topic.LeaderEpochMin;
+    public bool IsBelowEpochMinOf(TopicSettings topic) => topic.LeaderEpochMin > Math.Max(0, EpochMin.Value);
 }
