@@ -101,6 +101,7 @@ internal static class CommandLine
             BackupCommand.Create(io),
             RestoreCommand.Create(io),
             TrashCommand.Create(io),
+            AlarmsCommand.Create(io),
             MigrateCommand.Create(io),
             new Command("groups", "Inspect, configure and delete consumer and share groups, and reset their offsets.")
             {

@@ -37,18 +37,18 @@ internal static class ConnectorChecks
         {
             null when connector.Goal == ConnectorGoal.Pause => null,
             null => Report(
-                Severity.Warning, "unassigned", $"has no status from the last {ConnectorReports.StatusAgeMax.TotalSeconds} s",
+                "unassigned", $"has no status from the last {ConnectorReports.StatusAgeMax.TotalSeconds} s",
                 "unless it has just been changed, start a worker (actorbroker.connect.enabled, or `actorbroker-node connect`)"),
             { State: ConnectorState.Failing } => Report(
-                Severity.Problem, "failing", $"is failing: {status.Error?.TrimEnd('.')}", "fix the cause; it is retried automatically"),
-            { Lag.Alarm: { } alarm } => Report(Severity.Warning, "alarm", $"reports: {alarm.TrimEnd('.')}", "fix the cause"),
+                "failing", $"is failing: {status.Error?.TrimEnd('.')}", "fix the cause; it is retried automatically"),
+            { Lag.Alarm: { } alarm } => Report("alarm", $"reports: {alarm.TrimEnd('.')}", "fix the cause"),
             { State: ConnectorState.Stalled } => Report(
-                Severity.Warning, "stalled", "has pending input, but has written nothing for a minute", "check its source and its target"),
+                "stalled", "has pending input, but has written nothing for a minute", "check its source and its target"),
             _ => null,
         };
 
-        Finding Report(Severity severity, string check, string text, string remedy) => new(
-            severity, Prefix + check, connector.Name, $"{connector} {text}", remedy,
+        Finding Report(string check, string text, string remedy) => new(
+            Prefix + check, connector.Name, $"{connector} {text}", remedy,
             ["connect", "status", connector.Name, .. group == ConnectorCatalog.DefaultGroup ? [] : (string[])["--group", group]]);
     }
 }

@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
-using static ActorBroker.Administration.Doctor.Severity;
 
 namespace ActorBroker.Administration.Doctor;
 
@@ -9,22 +8,32 @@ internal static class DamageChecks
 {
     public static IEnumerable<Finding> Of(NodeId node, NodeFigures metrics)
     {
+        // The node counts a lost tail as a damaged range too, but that is reported with the alarms.
+        var lostTails = metrics.Alarms.Where(alarm => alarm.Kind == TrashNames.LostTail)
+            .Select(alarm => (alarm.Topic, alarm.PartitionIndex)).ToHashSet();
         foreach (var topic in metrics.Topics)
         {
-            foreach (var replica in topic.Replicas.Where(each => each.DamagedRanges > 0))
+            foreach (var replica in topic.Replicas)
             {
-                var more = replica.DamagedRanges > 1 ? $" (and {MessageFormat.Count(replica.DamagedRanges - 1, "other range")})" : "";
+                var ranges = replica.DamagedRanges - (lostTails.Contains((topic.Name, replica.Partition)) ? 1 : 0);
+                if (ranges <= 0) continue;
+
+                var (from, end) = replica.Damaged;
+                var more = ranges > 1 ? $" (and {MessageFormat.Count(ranges - 1, "other range")})" : "";
                 yield return new(
-                    Problem, "damage", topic.Name, $"{topic.Name}-{replica.Partition} is damaged on node {node}, {replica.Damage}{more}",
+                    "damage", topic.Name, $"{topic.Name}-{replica.Partition} is damaged on node {node}, {replica.Damage}{more}",
                     "start any replica that is down, and retry the repair; if no good copy exists, add --accept-loss",
-                    "topics", "repair", topic.Name, "--partition", $"{replica.Partition}");
+                    "topics", "repair", topic.Name, "--partition", $"{replica.Partition}")
+                {
+                    Ranges = [new(topic.Name, replica.Partition, from, end < 0 ? null : end)],
+                };
             }
         }
 
         if (metrics.DamageRepaired > 0)
         {
             yield return new(
-                Warning, "damage-repaired", $"{node}",
+                "damage-repaired", $"{node}",
                 $"node {node} has repaired {MessageFormat.Count(metrics.DamageRepaired, "damaged range")} since it started",
                 "its disk or memory may be failing: check them, and look for more damage", "cluster", "scrub", "--wait");
         }

@@ -40,8 +40,8 @@ internal static class Diagnosis
         var trash = await DiskChecks.MeasureTrashAsync(admin, sample, ct);
         return
         [
-            .. NoticeChecks.Of(sample), .. NodeChecks.Of(sample, admin.Options.Security, trash), .. TopicChecks.Of(sample, configs),
-            .. found.SelectMany(each => each),
+            .. AlarmChecks.Of(sample), .. NoticeChecks.Of(sample), .. NodeChecks.Of(sample, admin.Options.Security, trash),
+            .. TopicChecks.Of(sample, configs), .. found.SelectMany(each => each),
         ];
 
         Task<IEnumerable<Finding>> WithAllNodes(Func<Task<IEnumerable<Finding>>> check) =>
@@ -58,7 +58,7 @@ internal static class Diagnosis
         catch (Exception failure) when (failure is BrokerException or AdministrationException)
         {
             return [new Finding(
-                Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again",
+                NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again",
                 "doctor")];
         }
     }

@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
-using static ActorBroker.Administration.Doctor.Severity;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Administration.Doctor;
@@ -28,10 +27,9 @@ internal static class DiskChecks
         var text = $"{name} has {MessageFormat.Size(disk.FreeBytes)} of {MessageFormat.Size(disk.Bytes)} free"
             + (disk.IsFull ? ", and refuses producers" : "")
             + (trashBytes > 0 ? $"; its trash takes {MessageFormat.Size(trashBytes)}" : "");
-        var (severity, check) = disk.IsFull ? (Problem, "disk-full") : (Warning, "disk-nearly-full");
         var (remedy, command) = PurgeTrash(disk, metrics, trash) ?? DeleteRecords(sample, disk, metrics)
             ?? ("no topic takes much of it: make room, or drain the node", ["cluster", "drain", $"{node}", "--wait"]);
-        return new(severity, check, $"{node}", text, remedy, command);
+        return new(disk.IsFull ? "disk-full" : "disk-nearly-full", $"{node}", text, remedy, command);
     }
 
     private static bool IsFilling(DiskFigures? disk) => disk is not null && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10);

@@ -1,7 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
-using static ActorBroker.Administration.Doctor.Severity;
 
 namespace ActorBroker.Administration.Doctor;
 
@@ -27,7 +26,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
             if (missed.GetValueOrDefault(partitions.Key) is > 0 and var lost)
             {
                 findings.Add(
-                    new(Warning, "records-missed", group,
+                    new("records-missed", group,
                         $"{topic} has deleted up to {MessageFormat.Count(lost, "record")} that group {group} had not read",
                     "keep records longer, or read sooner; its retention is shown by", "topics", "describe", topic));
             }
@@ -57,7 +56,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         return suspects.Where(committed => committed.Offset > ends[committed.Partition].Offset.Value)
             .DistinctBy(committed => (committed.GroupId, committed.Partition.Topic))
             .Select(committed => new Finding(
-                Warning, "offset-past-end", committed.GroupId,
+                "offset-past-end", committed.GroupId,
                 $"group {committed.GroupId} has committed offset {committed.Offset} in {committed.Partition}, which ends at "
                     + $"{ends[committed.Partition].Offset}: it will skip the records that are written up to there",
                 "stop its consumers, and go back to the first lost offset with `groups reset-offsets --by -N`; its offsets are shown by",
@@ -88,7 +87,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         if (read.Length > 0 && partitions.ContainsKey(retries) && !read.Contains(retries))
         {
             yield return new(
-                Warning, "retries-unread", name, $"no member of group {name} reads {retries}: its failed records are never retried",
+                "retries-unread", name, $"no member of group {name} reads {retries}: its failed records are never retried",
                 "subscribe to it beside the other topics; the members are shown by", "groups", "describe", name);
         }
 
@@ -96,7 +95,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         if (largest is not null && partitions[largest] < group.Members.Length
             && group.Members.Count(member => member.Partitions.IsEmpty) is > 0 and var idle)
         {
-            yield return new(Advice, "idle-members", name, $"{idle} of {group.Members.Length} members of group {name} have no partition",
+            yield return new("idle-members", name, $"{idle} of {group.Members.Length} members of group {name} have no partition",
                 "unless they are standbys, add partitions; this changes the partition of existing keys", "topics", "add-partitions",
                 largest, "--total", $"{group.Members.Length}");
         }
@@ -108,7 +107,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         List<Finding> findings =
         [
             .. old.Where(transaction => transaction.State == "Ongoing").Select(transaction => new Finding(
-                Warning, "long-transaction", transaction.TransactionalId,
+                "long-transaction", transaction.TransactionalId,
                 $"a transaction of {transaction.TransactionalId} is open for more than {LongTransaction.TotalMinutes} minutes: it blocks "
                     + "read_committed consumers",
                 "if its producer is stuck, fence it", "transactions", "abort", transaction.TransactionalId)),
@@ -116,7 +115,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         var blocked = MayBeBlocked();
         var hanging = blocked.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, blocked, ct).IfSupportedAsync();
         findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
-            Problem, "hanging-transaction", topic,
+            "hanging-transaction", topic,
             $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
             "if its marker was given up and another replica may have it, follow docs/repair.md. Otherwise abort it, which discards its "
             + "records even if it was committed",
@@ -132,7 +131,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         if (!isWhole) throw new AdministrationException("not all of their partitions can be reached");
         return (await admin.ListDeadLetterTopicsAsync(ct))
             .Where(topic => topic.Count > 0).Select(topic => new Finding(
-                Warning, "dead-letters", topic.Name,
+                "dead-letters", topic.Name,
                 $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
                 "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
     }
@@ -150,7 +149,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         var detail = uncommitted.Length == 0 ? ""
             : $", {uncommitted.Sum(each => each.Unread)} of them in {MessageFormat.Count(uncommitted.Length, "partition")} "
                 + "without a commit";
-        return new(Advice, "nobody-reads", group.GroupId,
+        return new("nobody-reads", group.GroupId,
             $"group {group.GroupId} has no members, and is {unread} behind in {topic}{detail}",
             "start its consumers; if it is not needed any more", "groups", "delete", group.GroupId);
     }

@@ -15,8 +15,11 @@ internal static class LinkChecks
             _ => (Severity.Problem, "no node can relay the traffic, so replication and transactions between them stall"),
         };
         return new Finding(
-            severity, link.IsAkkaPort ? "akka-link-broken" : "kafka-link-broken", $"{node}",
+            link.IsAkkaPort ? "akka-link-broken" : "kafka-link-broken", $"{node}",
             $"node {node} cannot reach the {(link.IsAkkaPort ? "Akka" : "Kafka")} port of node {link.Node} ({link.Address}): {effect}",
-            "check the network and the firewalls between the two nodes, and check again", "doctor");
+            "check the network and the firewalls between the two nodes, and check again", "doctor")
+        {
+            Severity = severity,
+        };
     });
 }

@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
-using static ActorBroker.Administration.Doctor.Severity;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Administration.Doctor;
@@ -18,7 +17,7 @@ internal static class NodeChecks
         if (cluster.Controller == NodeId.None)
         {
             yield return new(
-                Problem, "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
+                "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
                 sample.Absent.ToArray() is [_, ..] absent
                     ? $"start {MessageFormat.Nodes(absent)} (if most are gone for good or have lost their data, see "
                         + "`actorbroker-node force-new-quorum`), and check again"
@@ -28,14 +27,14 @@ internal static class NodeChecks
         if (sample.State.RollbackRelease is { } previous)
         {
             yield return new(
-                Advice, "upgrade-pending", "", $"the upgrade is not finalized: new features wait, and nodes can return to {previous}",
+                "upgrade-pending", "", $"the upgrade is not finalized: new features wait, and nodes can return to {previous}",
                 "once all nodes are upgraded and you no longer need a rollback, finalize it", "cluster", "upgrade", "finalize");
         }
 
         if (cluster.Nodes.Length == 2)
         {
             yield return new(
-                Advice, "two-nodes", "", "two nodes have no majority when one is down", "start a third one, and see it join", "cluster",
+                "two-nodes", "", "two nodes have no majority when one is down", "start a third one, and see it join", "cluster",
                 "nodes");
         }
 
@@ -43,7 +42,7 @@ internal static class NodeChecks
             && cluster.Nodes.FirstOrDefault(node => !TransportSecurity.IsLoopback(node.Host)) is { } open)
         {
             yield return new(
-                Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
+                "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
                 "generate certificates and settings to secure it",
                 ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
         }
@@ -56,13 +55,13 @@ internal static class NodeChecks
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
         {
-            yield return new(Problem, "node-away", id, $"{name} is offline", "start it; if it does not come back, decommission it",
+            yield return new("node-away", id, $"{name} is offline", "start it; if it does not come back, decommission it",
                 "cluster", "decommission", id, "--wait");
         }
         else if (sample.Unresponsive.TryGetValue(node.Id, out var failure))
         {
             yield return new(
-                Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
+                "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
                 "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
         }
         else if (sample.State.Draining.Contains(node.Id))
@@ -84,14 +83,14 @@ internal static class NodeChecks
         if (metrics.SlowDisk is { } slowDisk)
         {
             yield return new(
-                Warning, "slow-disk", id, $"{slowDisk}, so other nodes lead its partitions",
+                "slow-disk", id, $"{slowDisk}, so other nodes lead its partitions",
                 "check the disk with its data directory, or drain the node to replace it", "cluster", "drain", id, "--wait");
         }
 
         if (metrics.ClockProblem is { } clock)
         {
             yield return new(
-                Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
+                "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
         }
 
         foreach (var finding in OfLostObjects(metrics).Concat(DamageChecks.Of(node.Id, metrics))
@@ -104,7 +103,7 @@ internal static class NodeChecks
             && metrics.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var failed)
         {
             yield return new(
-                Problem, "storage-error", id, $"{name} has taken {MessageFormat.Count(failed, "partition")} offline after a storage error",
+                "storage-error", id, $"{name} has taken {MessageFormat.Count(failed, "partition")} offline after a storage error",
                 "its log says which; they recover once the disk works, or drain the node", "cluster", "drain", id, "--wait");
         }
     }
@@ -117,17 +116,17 @@ internal static class NodeChecks
         if (held.Length == 0)
         {
             return new(
-                Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain",
+                "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain",
                 id, "--undo");
         }
 
         var isMoving = state.Reassignments.Any(move => move.From.Contains(node));
         return isMoving || held.Any(replicas => state.UsableNodes.Except(replicas).Any())
             ? new(
-                Advice, "node-draining", id, $"{name} is being drained, and still holds {count}", "wait for the reassignments", "cluster",
+                "node-draining", id, $"{name} is being drained, and still holds {count}", "wait for the reassignments", "cluster",
                 "drain", id, "--wait")
             : new(
-                Advice, "node-draining", id, $"{name} is drained, but keeps {count} that no other node can take",
+                "node-draining", id, $"{name} is drained, but keeps {count} that no other node can take",
                 "start another node, or return this one to service", "cluster", "drain", id, "--undo");
     }
 
@@ -136,7 +135,7 @@ internal static class NodeChecks
         from replica in topic.Replicas
         where replica.LostObject is not null
         select new Finding(
-            Problem, "object-lost", topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}",
+            "object-lost", topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}",
             "its consumers stop there; the leader notices by itself when the object is back or the records are deleted", "doctor");
 
     private static Finding? OfUploads(string id, string name, NodeFigures metrics)
@@ -146,10 +145,10 @@ internal static class NodeChecks
         var backlog = $"{MessageFormat.Size(pending)} not uploaded, {lag.TotalSeconds:0} s overdue";
         return metrics.Notices.Any(notice => notice.Kind == TrashNames.Rollback) ? null    // that finding has the remedy
             : metrics.ObjectStoreProblem is { } problem
-            ? new(Problem, "object-store", id, $"{name} cannot update the object store ({backlog}): {problem}",
+            ? new("object-store", id, $"{name} cannot update the object store ({backlog}): {problem}",
                 "local data is kept meanwhile, and fills the disk; fix the store or broker.object-store, and check again", "doctor")
             : lag <= UploadLagMax ? null
-            : new(Warning, "upload-lag", id, $"{name} lags behind with its uploads: {backlog}",
+            : new("upload-lag", id, $"{name} lags behind with its uploads: {backlog}",
                 "the object store is slower than the producers; compare its bandwidth with their traffic", "top");
     }
 }

@@ -1,40 +1,26 @@
+using ActorBroker.Administration.Alarms;
+
 namespace ActorBroker.Administration.Doctor;
 
-/// <summary>The findings that the nodes report as notices. Pure.</summary>
+/// <summary>The findings that the nodes report as notices, and that end with their cause. Pure.</summary>
 internal static class NoticeChecks
 {
-    public static IEnumerable<Finding> Of(ClusterSample sample) => sample.Metrics.Values.SelectMany(node => node.Notices).Distinct()
-        .Select(notice => notice.Kind switch
-        {
-            CertificateNotices.Expiring or CertificateNotices.Expired => new Finding(
-                notice.Kind == CertificateNotices.Expired ? Severity.Problem : Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-                "renew the file in broker.security.certificate, which the running node reloads, and check again", "doctor"),
-            HungDiskNames.Notice => new Finding(
-                Severity.Problem, notice.Kind, notice.Subject, notice.Text,
-                "check the volume or its mount; the node recovers by itself once the disk responds", "doctor"),
-            HungDiskNames.ErrorNotice => new Finding(
-                Severity.Problem, notice.Kind, notice.Subject, notice.Text,
-                "its log has the cause; the node recovers by itself once the disk works", "doctor"),
-            TrashNames.SettingsDiffer => new Finding(
-                Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-                "give all nodes the same value in their files, restart them, and check again", "doctor"),
-            TrashNames.RestoreUnfinished => new Finding(
-                Severity.Warning, notice.Kind, notice.Subject, $"topic {notice.Subject} is only partly restored, and read-only",
-                "unless its restore is still running, continue it", "trash", "restore", notice.Text, "--as", notice.Subject),
-            TrashNames.PossibleLoss => new Finding(
-                Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-                "if `trash list` has a tail entry with these records, `trash restore` it before it expires; otherwise produce them again. "
-                + "Reset the groups that had read past that offset, and then end the alarm",
-                "trash", "purge", notice.Subject, "--kind", notice.Kind),
-            TrashNames.UncheckedRecords => new Finding(
-                Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-                "do that, and then end the alarm, which deletes no records", "trash", "purge", notice.Subject, "--kind", notice.Kind),
-            TrashNames.Rollback => new Finding(
-                Severity.Problem, notice.Kind, "", notice.Text,
-                "retention, compaction and uploads are suspended until you purge this entry; read docs/data-is-missing.md first",
-                "trash", "list"),
-            _ => new Finding(
-                notice.Kind == TrashNames.SetAside ? Severity.Problem : Severity.Warning, notice.Kind, notice.Subject, notice.Text,
-                "no recorded decision has deleted this data, so it stays until you purge it; see docs/data-is-missing.md", "trash", "list"),
-        });
+    public static IEnumerable<Finding> Of(ClusterSample sample) =>
+        from notice in sample.Metrics.Values.SelectMany(node => node.Notices).Distinct()
+        where !Alarm.NoticeKinds.Contains(notice.Kind)
+        select notice.Kind == TrashNames.RestoreUnfinished
+            ? new Finding(
+                notice.Kind, notice.Subject, $"topic {notice.Subject} is only partly restored, and read-only",
+                "unless its restore is still running, continue it", "trash", "restore", notice.Text, "--as", notice.Subject)
+            : new Finding(CheckCatalog.Reported(notice.Kind), notice.Subject, notice.Text, RemedyOf(notice.Kind), "doctor");
+
+    private static string RemedyOf(string kind) => kind switch
+    {
+        CertificateNotices.Expiring or CertificateNotices.Expired =>
+            "renew the file in broker.security.certificate, which the running node reloads, and check again",
+        HungDiskNames.Notice => "check the volume or its mount; the node recovers by itself once the disk responds",
+        HungDiskNames.ErrorNotice => "its log has the cause; the node recovers by itself once the disk works",
+        TrashNames.SettingsDiffer => "give all nodes the same value in their files, restart them, and check again",
+        _ => "use the tool of the nodes' release, which knows the remedy",
+    };
 }

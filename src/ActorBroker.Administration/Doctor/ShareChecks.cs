@@ -37,7 +37,7 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, Cance
         {
             if (offsets.TryGetValue(progress.Partition, out var at) && progress.Offset - at.Start.Value >= window * 0.9)
             {
-                findings.Add(new(Severity.Warning, "share-window-full", group,
+                findings.Add(new("share-window-full", group,
                     $"share group {group} waits for {progress.Partition}@{at.Start}: its lock window of {window} is nearly used up",
                     $"finish that record, or raise {ShareSettingNames.LocksMax}; the history is shown by", "why", "group", group));
             }
@@ -51,7 +51,7 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, Cance
         const string Accepts = $"{ShareSettingNames.AcceptsDeadLetters}=true";
         if (string.IsNullOrEmpty(topic))
         {
-            return new(Severity.Advice, "share-drops-records", group, $"share group {group} drops rejected and exhausted records",
+            return new("share-drops-records", group, $"share group {group} drops rejected and exhausted records",
                 "give it a dead-letter topic", "groups", "config", group, "--config", $"{ShareSettingNames.DeadLetterTopic}=dlq.{group}");
         }
 
@@ -62,7 +62,7 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, Cance
             : !settings.Contains(Accepts, StringComparer.OrdinalIgnoreCase) ? ("does not accept dead letters", "alter", Accepts)
             : settings.Any(IsCompaction) ? ("is compacted", "alter", "cleanup.policy=delete")
             : default;
-        return problem is null ? null : new(Severity.Warning, "share-dead-letter-topic", group,
+        return problem is null ? null : new("share-dead-letter-topic", group,
             $"{topic} {problem}: failed records of share group {group} wait for it, and fill the lock window",
             $"{command} the topic", "topics", command, topic, "--config", fix);
 

@@ -42,7 +42,7 @@ internal static class TopicChecks
             if (Setting(topic, KeyNames.Status) is { } status && status.StartsWith(KeyNames.MisplacedPrefix, StringComparison.Ordinal))
             {
                 yield return new(
-                    Problem, "misplaced-keys", topic.Name,
+                    "misplaced-keys", topic.Name,
                     $"reads by key and conditional appends are refused, because {status[KeyNames.MisplacedPrefix.Length..]}",
                     $"turn the index off with this command. Then run it with `--config {KeyNames.Index}=true --config "
                         + $"{KeyNames.Interrupted}=false`, which finds the right partitioner; if none fits, copy the topic",
@@ -53,21 +53,42 @@ internal static class TopicChecks
                 && RetryTopics.DeadLettersOf(group) is var deadLetters && !names.Contains(deadLetters))
             {
                 yield return new(
-                    Problem, "no-dead-letter-topic", topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
+                    "no-dead-letter-topic", topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
                     "create it", "topics", "create", deadLetters, "--config", "retention.ms=-1");
             }
         }
 
+        if (OfFlushing(state, topic => Setting(topic, "flush.policy")) is { } unflushed) yield return unflushed;
+
         if (state.PartitionsShortOfNodes.Count() is > 0 and var lacking)
         {
             yield return new(
-                Warning, "too-few-nodes", "",
+                "too-few-nodes", "",
                 $"{MessageFormat.Count(lacking, "partition")} cannot reach the replication factor with the available nodes",
                 "start another node, and watch the reassignment", "cluster", "describe");
         }
 
         string? Setting(TopicDescription topic, string name) =>
             configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
+    }
+
+    /// <summary>A node that only its own machine can reach counts as one for development.</summary>
+    private static Finding? OfFlushing(ClusterState state, Func<TopicDescription, string?> flushPolicyOf)
+    {
+        var inService = state.Cluster.Nodes.Where(node => !TransportSecurity.IsLoopback(node.Host)).Select(node => node.Id).ToHashSet();
+        string[] topics =
+        [
+            .. state.SingleReplicas.Where(each => inService.Contains(each.Partition.Replicas[0]) && !each.Topic.IsInternal)
+                .Select(each => each.Topic).DistinctBy(topic => topic.Name).Where(topic => flushPolicyOf(topic) == "os")
+                .Select(topic => topic.Name),
+        ];
+        if (topics is not [var first, ..]) return null;
+
+        var others = topics.Length > 1 ? $", like {MessageFormat.Count(topics.Length - 1, "other topic")}," : "";
+        return new(
+            "unflushed-topic", first, $"{first}{others} has one replica and is not flushed: a power failure takes acknowledged records",
+            "set broker.log.flush-policy=before-ack on the node, or flush this topic before each acknowledgement",
+            "topics", "alter", first, "--config", "flush.policy=before-ack");
     }
 
     private static bool HasNoMajority(PartitionDescription partition, HashSet<NodeId> absent) =>
@@ -78,7 +99,7 @@ internal static class TopicChecks
         var offline = topic.Partitions.Where(isOffline).ToArray();
         if (offline.Length > 0 && sample.State.LostTopics[topic.Name].ToArray() is [_, ..] nodesWithLostData)
         {
-            yield return new(Problem, "records-lost", topic.Name,
+            yield return new("records-lost", topic.Name,
                 $"{PartOf(topic, offline.Length)} may have lost committed records with the data of "
                     + $"{MessageFormat.Nodes(nodesWithLostData)}, and "
                     + "is offline",
@@ -87,7 +108,7 @@ internal static class TopicChecks
         else if (offline.Length > 0)
         {
             var down = sample.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
-            yield return new(Problem, "offline", topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
+            yield return new("offline", topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
                 down.Length > 0
                     ? $"start {MessageFormat.Nodes(down)}; the replicas are shown by"
                     : "their nodes are online. If a replica is damaged, run `topics repair`, which combines what all replicas have. The "
@@ -103,7 +124,7 @@ internal static class TopicChecks
         if (led.Count(partition => partition.InSync.Length < Math.Min(minInSync, partition.Replicas.Length)) is > 0 and var refusing)
         {
             yield return new(
-                Problem, "too-few-in-sync", topic.Name,
+                "too-few-in-sync", topic.Name,
                 $"{PartOf(topic, refusing)}: fewer than {minInSync} replicas are in sync, and producers with acks=all are refused",
                 "repair any damage, and start the nodes that are down; or lower min.insync.replicas",
                 "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
@@ -111,16 +132,19 @@ internal static class TopicChecks
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
             yield return new(
-                isReassigning ? Advice : Warning, "under-replicated", topic.Name,
+                "under-replicated", topic.Name,
                 $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
-                "see which, and start its node if it is down", "topics", "describe", topic.Name);
+                "see which, and start its node if it is down", "topics", "describe", topic.Name)
+            {
+                Severity = isReassigning ? Advice : Warning,
+            };
         }
 
         if (!isReassigning && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader
             && partition.InSync.Contains(first) && CouldLead(first)) is > 0 and var other)
         {
             yield return new(
-                Advice, "leader-not-preferred", topic.Name,
+                "leader-not-preferred", topic.Name,
                 $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
                 "elect the preferred leaders now", "topics", "elect", topic.Name);
         }
@@ -141,7 +165,7 @@ internal static class TopicChecks
             ["topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, Math.Min(replicas - 1, (replicas / 2) + 1))}"];
         if (minInSync > replicas)
         {
-            yield return new(Problem, "min-in-sync-unreachable", topic.Name,
+            yield return new("min-in-sync-unreachable", topic.Name,
                 $"{topic.Name} has {MessageFormat.Count(replicas, "replica")} and {MinInSync}={minInSync}: writes get fewer copies than "
                     + "configured",
                 "lower it to the replication factor", lower);
@@ -149,7 +173,7 @@ internal static class TopicChecks
         else if (minInSync == replicas && replicas >= 3)
         {
             yield return new(
-                Warning, "min-in-sync-all", topic.Name,
+                "min-in-sync-all", topic.Name,
                 $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers",
                 "require only a majority", lower);
         }
@@ -157,7 +181,7 @@ internal static class TopicChecks
         if (replicas < 3 && !topic.IsInternal && state.UsableNodes.Count() >= 3)
         {
             yield return new(
-                Warning, "few-replicas", topic.Name,
+                "few-replicas", topic.Name,
                 $"{topic.Name} has {MessageFormat.Count(replicas, "replica")}: it does not survive the loss of a node",
                 "raise the replication factor to 3", "topics", "alter", topic.Name, "--replication-factor", "3", "--wait");
         }

@@ -29,7 +29,7 @@ internal static class ValidationChecks
         let rejected = topic.Sum(client => client.Rejected)
         let stored = topic.Sum(client => client.Violations) - rejected
         select new Finding(
-            Severity.Warning, "schema-violations", topic.Key,
+            "schema-violations", topic.Key,
             $"{topic.Key} receives records that fail schema validation: {stored} stored, {rejected} rejected",
             "correct the producers or the schema; the producers and the reasons are shown by", "lineage", topic.Key);
 

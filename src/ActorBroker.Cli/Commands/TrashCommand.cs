@@ -104,7 +104,8 @@ internal static class TrashCommand
         var kind = OptionFactory.Text("--kind", KindDescription, "KIND").AcceptOnlyFromAmong(
             TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects,
             TrashNames.PossibleLoss, TrashNames.UncheckedRecords);
-        return new Command("purge", "Destroy an entry for good, and end its alarm.") { entry, kind }.WithAction(io, async context =>
+        const string Description = "Destroy an entry for good. To end its alarm and keep the data, use `alarms accept`.";
+        return new Command("purge", Description) { entry, kind }.WithAction(io, async context =>
         {
             var items = (context.Get(entry), context.Get(kind)) switch
             {
@@ -163,6 +164,6 @@ internal static class TrashCommand
         return list;
     }
 
-    private static string? TimeOf(long ms) =>
+    public static string? TimeOf(long ms) =>
         ms > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : null;
 }

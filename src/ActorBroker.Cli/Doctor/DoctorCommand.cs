@@ -17,12 +17,20 @@ internal static class DoctorCommand
     {
         var strict = OptionFactory.Flag("--strict", "Exit code 1 for warnings, too.");
         var all = OptionFactory.Flag("--all", $"Show all findings, not only {FindingsPerKindMax} of each kind.");
+        var explain = OptionFactory.Text("--explain", "Only show what a check or a Prometheus alert means, and its remedy.", "NAME");
         return new Command("doctor", "Check the cluster and suggest fixes. Changes nothing; exit code 1 if there is a problem.")
         {
             strict,
             all,
+            explain,
         }.WithAction(io, async context =>
         {
+            if (context.Get(explain) is { } name)
+            {
+                Explain(context, name);
+                return;
+            }
+
             var sample = await ClusterSample.ReadAsync(context.Admin, context.Cancellation);
             var found = await Diagnosis.FindAsync(context.Admin, context.ClientAsync, sample, context.Cancellation);
             Finding[] findings = [.. found.OrderBy(finding => finding.Severity)];
@@ -41,6 +49,27 @@ internal static class DoctorCommand
                 ? [option.Name, value.Value]
                 : Array.Empty<string>());
 
+    private static void Explain(CommandContext context, string name)
+    {
+        var check = CheckCatalog.All.FirstOrDefault(each => each.Name == name || each.Alerts.Contains(name))
+            ?? throw new UsageException($"there is no check or alert '{name}'. The checks are: "
+                + string.Join(", ", CheckCatalog.All.Select(each => each.Name).Order(StringComparer.Ordinal)));
+        if (context.IsJson)
+        {
+            context.Json.Write(new()
+            {
+                ["severity"] = NameOf(check.Severity),
+                ["check"] = check.Name,
+                ["meaning"] = check.Meaning,
+                ["remedy"] = check.Remedy,
+                ["page"] = $"docs/{check.Page}",
+            });
+            return;
+        }
+
+        context.Output.WriteLine($"{check.Name} ({NameOf(check.Severity)})\n\n{check.Meaning}\n\n{check.Remedy}\n\nSee docs/{check.Page}");
+    }
+
     private static string NameOf(Severity severity) => severity.ToString().ToLowerInvariant();
 
     private static void WriteJson(CommandContext context, Finding[] findings)
@@ -53,6 +82,7 @@ internal static class DoctorCommand
                 ["check"] = finding.Check,
                 ["subject"] = finding.Subject.Length == 0 ? null : finding.Subject,
                 ["finding"] = finding.Text,
+                ["meaning"] = finding.Definition.Meaning,
                 ["remedy"] = finding.Remedy,
                 ["command"] = finding.CommandLine(OptionsOf(context)),
             });
@@ -82,6 +112,11 @@ internal static class DoctorCommand
             }
 
             if (kind.Count() > ofAKindMax) output.WriteLine($"{Indent}… and {kind.Count() - ofAKindMax} more of this kind (--all)\n");
+            if (kind.Key.Severity != Severity.Advice)
+            {
+                var more = $"what it means for your data: {CommandLine.Name} doctor --explain {kind.Key.Check}";
+                output.WriteLine($"{Indent}{palette.Paint(TextTable.Printable(more), TextStyle.Faint)}\n");
+            }
         }
 
         var (problems, warnings) = (findings.Count(finding => finding.Severity == Severity.Problem),

@@ -41,6 +41,7 @@ public static class MetricsAdmin
         ClockProblem = metrics.ClockProblem,
         SlowDisk = metrics.SlowDisk,
         Notices = [.. metrics.Notices.Select(notice => (notice.Kind, notice.Subject, notice.Text))],
+        Alarms = metrics.Alarms,
         DamageFound = metrics.DamageFound,
         DamageRepaired = metrics.DamageRepaired,
         LastScrub = metrics.LastScrubMs is > 0 and < TimeMaxMs ? DateTimeOffset.FromUnixTimeMilliseconds(metrics.LastScrubMs) : null,
@@ -65,6 +66,7 @@ public static class MetricsAdmin
             LostObject = replica.LostObject,
             Damage = replica.Damage,
             DamagedRanges = replica.DamagedRanges,
+            Damaged = (replica.DamagedFrom, replica.DamagedEnd),
             HasOpenTransaction = replica.HasOpenTransaction,
             LogStart = replica.LogStartOffset < 0 ? null : replica.LogStartOffset,
         };

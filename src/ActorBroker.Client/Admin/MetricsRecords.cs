@@ -36,6 +36,9 @@ public sealed record NodeFigures(
 
     /// <summary>The ports of running nodes that this node cannot reach.</summary>
     public IReadOnlyList<BrokenLinkMetrics> BrokenLinks { get; init; } = [];
+
+    /// <summary>The alarms that last until an operator ends them. Nodes up to release 1.4.0 report them only as notices.</summary>
+    internal IReadOnlyList<Kafka.Messages.DescribeClusterResponse.AlarmData> Alarms { get; init; } = [];
 }
 
 /// <summary>The size and free space of a node's disk.</summary>
@@ -77,6 +80,9 @@ public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool 
 
     /// <summary>The log start offset; null if it is unknown, as it is up to release 1.4.0.</summary>
     internal long? LogStart { get; init; }
+
+    /// <summary>The offsets from the first damaged range to the end of the last one. The end is −1 if it is unknown.</summary>
+    internal (long From, long End) Damaged { get; init; }
 }
 
 /// <summary>A group's committed offset in one partition.</summary>

@@ -9,6 +9,9 @@ internal static class TrashNames
     /// <summary>Makes a hidden topic visible again. The second action does so even if records may be missing.</summary>
     public const sbyte Undelete = 4, UndeleteWithLoss = 5;
 
+    /// <summary>Ends an alarm, and keeps its data.</summary>
+    public const sbyte AcceptAlarm = 6;
+
     /// <summary>The kinds of entries that the metadata records.</summary>
     public const string Deleted = "deleted", Retention = "retention";
 
@@ -20,6 +23,9 @@ internal static class TrashNames
 
     /// <summary>The kind of an entry without data: a topic has stored records without checking their conditions or schemas.</summary>
     public const string UncheckedRecords = "unchecked-records";
+
+    /// <summary>The kind of an alarm that is no entry: a log has continued without its damaged or missing end.</summary>
+    public const string LostTail = "damage";
 
     /// <summary>The kinds of notices that are no entries.</summary>
     public const string SettingsDiffer = "settings-differ", RestoreUnfinished = "restore-unfinished";

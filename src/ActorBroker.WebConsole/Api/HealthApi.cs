@@ -8,7 +8,9 @@ using FindingSeverity = ActorBroker.Administration.Doctor.Severity;
 
 namespace ActorBroker.WebConsole.Api;
 
-internal sealed record FindingView(FindingSeverity Severity, string Check, string Subject, string Text, string Remedy, string Command);
+internal sealed record FindingView(
+    FindingSeverity Severity, string Check, string Subject, string Text, string Remedy, string Command,
+    [property: Description("What the check means for the data.")] string Meaning);
 
 internal sealed record HealthView(
     [property: Description("The most severe first, at most 20 per check. Absent until the checks have run.")] FindingView[]? Findings,
@@ -32,7 +34,8 @@ internal static class HealthApi
     }
 
     private static FindingView ViewOf(Finding finding) =>
-        new(finding.Severity, finding.Check, finding.Subject, finding.Text, finding.Remedy, finding.CommandLine([]));
+        new(finding.Severity, finding.Check, finding.Subject, finding.Text, finding.Remedy, finding.CommandLine([]),
+            finding.Definition.Meaning);
 
     /// <summary>Whether the caller may see a finding, which was made with the node's permissions. A subject is only a name, so if both a
     /// topic and a group have it, the caller must see both.</summary>
@@ -41,7 +44,8 @@ internal static class HealthApi
         var (caller, image, subject) = (call.Caller, call.Image, finding.Subject);
         var (isTopic, isGroup) =
             (image.Topic(subject) is not null, sample.States.ContainsKey(subject) || sample.Lags.Contains(subject));
-        var named = finding.Text.Split(Separators).Concat(finding.Command).Append(subject).Where(image.Topics.ContainsKey);
+        var named = finding.Text.Split(Separators).Concat(finding.Command).Concat(finding.Ranges.Select(range => range.Topic))
+            .Append(subject).Where(image.Topics.ContainsKey);
         return named.All(caller.CanDescribeTopic) && finding.Check switch
         {
             "dead-letters" => caller.MayRead(subject),

@@ -61,7 +61,8 @@ internal sealed class HealthChecks(ConsoleHost host, CancellationToken end)
         catch (Exception cause)
         {
             var why = cause is OperationCanceledException ? $"they took over {RunTimeMax.TotalSeconds} s" : cause.Message.TrimEnd('.');
-            return [new(Severity.Warning, Diagnosis.NotChecked, "", $"the health checks failed: {why}", "run them yourself", "doctor")];
+            var failed = new Finding(Diagnosis.NotChecked, "", $"the health checks failed: {why}", "run them yourself", "doctor");
+            return [failed with { Severity = Severity.Warning }];
         }
     }
 

@@ -31,8 +31,9 @@ export async function watchHealth(signal) {
   setTimeout(() => watchHealth(signal), health && !health.findings ? 2000 : badgeMs);
 }
 
-const findingItem = ({ check, subject, text, remedy, command }) => h('li',
+const findingItem = ({ check, subject, text, meaning, remedy, command }) => h('li',
   shorten(text, 500), '. ', sections[check] && h('a', { href: href(path`${sections[check]}/${subject}`) }, 'Open'),
+  h('small.below', meaning),
   h('small.below', shorten(remedy, 500), ': ', h('code', command)));
 
 const findingItems = (findings, counts) => [...Map.groupBy(findings, each => each.check)].map(([check, alike]) => [

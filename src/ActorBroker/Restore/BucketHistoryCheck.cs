@@ -15,7 +15,7 @@ internal sealed class BucketHistoryCheck(NodeStorage storage, PublishedImage pub
     /// <exception cref="ObjectStoreException">This node must not write or delete now.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
-        if (!_hasPassed && storage.Disposal is { IsSuspended: false, HasAcceptedRollback: false })
+        if (!_hasPassed && !storage.Disposal.IsSuspended)
         {
             Compare(await ReadMarkAsync(ct).ConfigureAwait(false));
         }
@@ -50,10 +50,11 @@ internal sealed class BucketHistoryCheck(NodeStorage storage, PublishedImage pub
         storage.Disposal.Suspend($"{finding}. To get the newer records, run `actorbroker cluster restore` on an empty cluster");
     }
 
+    /// <returns>Null if the store has none, or if an operator has given up that history.</returns>
     private async Task<HistoryMark?> ReadMarkAsync(CancellationToken ct)
     {
         var (store, name) = (storage.Bucket.Unfenced, new ClusterObjects(published.Current.ClusterIdText).Heartbeat);
-        return await store.StatAsync(name, ct).ConfigureAwait(false) is null
+        return await store.StatAsync(name, ct).ConfigureAwait(false) is not { } stored || storage.Disposal.HasGivenUp(stored)
             ? null
             : HistoryMark.Decode(await store.ReadAllAsync(name, ByteSizes.MiB, ct).ConfigureAwait(false));
     }

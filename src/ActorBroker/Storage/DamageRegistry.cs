@@ -63,4 +63,8 @@ internal sealed record DamageEvent(DamageEventKind Kind, TopicPartition Partitio
 /// <param name="TopicId">Tells a hidden topic from its namesakes. Empty for the metadata log.</param>
 /// <param name="IsUnrepairable">See <see cref="DamageEventKind.Unrepairable"/>. False while an offline replica may have a copy.</param>
 /// <param name="Detail">Why the last attempt failed; empty before the first has ended.</param>
-internal sealed record OpenDamage(Guid TopicId, TopicPartition Partition, DamagedRange Range, bool IsUnrepairable, string Detail);
+internal sealed record OpenDamage(Guid TopicId, TopicPartition Partition, DamagedRange Range, bool IsUnrepairable, string Detail)
+{
+    /// <summary>No batch is unreadable, but the log has continued without its last records.</summary>
+    public bool IsLostTail { get; init; }
+}

@@ -24,6 +24,10 @@ internal sealed record ServeTrash(RequestId Id, sbyte Action, TrashEntryData Ent
 /// <param name="IncludesRoom">Also report the disk space that a restore may take.</param>
 internal sealed record MeasureTrash(RequestId Id, List<TrashEntryData> Entries, bool IncludesRoom);
 
+/// <summary>Request: end an alarm of <see cref="NodeAlarms"/>, unless it has ended already. Answered by <see cref="TrashServed"/>.
+/// </summary>
+internal sealed record AcceptAlarm(RequestId Id, string EntryId);
+
 /// <param name="Data">Null if the request has failed.</param>
 /// <param name="IsTransient">The failure ends by itself.</param>
 internal sealed record TrashServed(RequestId Id, TrashData? Data, string? Failure = null, bool IsTransient = false) : IReply
@@ -71,6 +75,7 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
         Receive<EraseCopies>(request => Sender.Tell(Erase(request), ActorRefs.NoSender));
         Receive<RecordsUnchecked>(Raise);
+        Receive<AcceptAlarm>(request => Sender.Tell(Accept(request), ActorRefs.NoSender));
         Receive<CollectTick>(_ => Collect());
         Receive<TrashChanged>(_ =>
         {
@@ -151,6 +156,34 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         if (raised.Count < UncheckedAlarmsMax && !raised.Exists(entry => entry.Reason == alarm.Finding) && !TryWrite(alarm))
         {
             _unwrittenAlarms.Add(alarm);
+        }
+    }
+
+    private TrashServed Accept(AcceptAlarm request)
+    {
+        var entry = Disposal.SetAside.Alarms.FirstOrDefault(each => each.IdOn(_self) == request.EntryId);
+        if (entry?.Kind == SetAsideKind.Rollback)
+        {
+            return new(request.Id, null, "a rollback cannot be accepted, because its end resumes deletions: purge it instead");
+        }
+
+        try
+        {
+            if (entry is not null)
+            {
+                Disposal.Accept(entry);
+                _log.Info("An operator has accepted an alarm: {0}", entry.Reason);
+            }
+            else if (TrashContents.IsIdOfObjects(request.EntryId))
+            {
+                Disposal.SetAside.Accept(request.EntryId);    // also without the alarm, since this node may lead the metadata later
+            }
+
+            return new(request.Id, new TrashData());
+        }
+        catch (LogIOException cause)
+        {
+            return new(request.Id, null, cause.Message);
         }
     }
 

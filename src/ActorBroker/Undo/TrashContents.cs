@@ -10,6 +10,8 @@ namespace ActorBroker.Undo;
 /// <summary>Lists the trash as one node sees it: the metadata's entries, and what the node has set aside. Uses no disk.</summary>
 internal static class TrashContents
 {
+    private const string ObjectsPrefix = "objects-";
+
     private const string OutdatedSettings = "its retention was shortened before its deletion, so the entry has the settings from before "
         + "that. It is restored with unlimited retention: check its settings then";
 
@@ -48,33 +50,40 @@ internal static class TrashContents
     /// <summary>The entries that no operator has asked for.</summary>
     public static IEnumerable<TrashEntryData> OwnOf(IClusterMetadata metadata, NodeId self, NodeStorage storage) =>
     [
-        .. storage.Disposal.SetAside.Entries.Select(entry => new TrashEntryData
+        .. storage.Disposal.SetAside.Entries.Select(entry => Of(entry, self, storage.Disposal)),
+        .. UnknownObjectsOf(metadata, self, storage),
+    ];
+
+    public static TrashEntryData Of(SetAside entry, NodeId self, RecordDisposal disposal) => new()
+    {
+        EntryId = entry.IdOn(self),
+        Kind = entry.Kind switch
         {
-            EntryId = entry.IdOn(self),
-            Kind = entry.Kind switch
-            {
-                SetAsideKind.Records => TrashNames.SetAside,
-                SetAsideKind.Tail => TrashNames.Tail,
-                SetAsideKind.Rollback => TrashNames.Rollback,
-                SetAsideKind.Unflushed => TrashNames.PossibleLoss,
-                SetAsideKind.Unchecked => TrashNames.UncheckedRecords,
-            },
-            Topic = entry.Topic,
-            AtMs = entry.AtMs,
-            ExpiresAtMs = entry.Kind == SetAsideKind.Tail ? entry.AtMs + (long)storage.Disposal.TailRetention.TotalMilliseconds : 0,
-            Reason = entry.Kind is SetAsideKind.Rollback or SetAsideKind.Unflushed or SetAsideKind.Unchecked
-                ? entry.Reason
-                : $"node {self} has set aside {entry.Reason}",
-        }),
-        .. storage.Bucket.UnknownTopics.Where(id => metadata.Leader == self && metadata.Current.FateOf(id) == TopicFate.Unknown)
+            SetAsideKind.Records => TrashNames.SetAside,
+            SetAsideKind.Tail => TrashNames.Tail,
+            SetAsideKind.Rollback => TrashNames.Rollback,
+            SetAsideKind.Unflushed => TrashNames.PossibleLoss,
+            SetAsideKind.Unchecked => TrashNames.UncheckedRecords,
+        },
+        Topic = entry.Topic,
+        AtMs = entry.AtMs,
+        ExpiresAtMs = entry.Kind == SetAsideKind.Tail ? entry.AtMs + (long)disposal.TailRetention.TotalMilliseconds : 0,
+        Reason = entry.Kind is SetAsideKind.Records or SetAsideKind.Tail ? $"node {self} has set aside {entry.Reason}" : entry.Reason,
+    };
+
+    /// <summary>Only the metadata leader reports them.</summary>
+    public static IEnumerable<TrashEntryData> UnknownObjectsOf(IClusterMetadata metadata, NodeId self, NodeStorage storage) =>
+        storage.Bucket.UnknownTopics.Where(id => metadata.Leader == self && metadata.Current.FateOf(id) == TopicFate.Unknown)
             .Select(id => new TrashEntryData
             {
-                EntryId = $"objects-{id:N}",
+                EntryId = $"{ObjectsPrefix}{id:N}",
                 Kind = TrashNames.UnknownObjects,
                 TopicId = id,
                 Reason = $"the object store holds topics/{id:N}, and the metadata knows neither of that topic nor of its deletion",
-            }),
-    ];
+            });
+
+    public static bool IsIdOfObjects(string id) =>
+        id.StartsWith(ObjectsPrefix, StringComparison.Ordinal) && Guid.TryParseExact(id.AsSpan(ObjectsPrefix.Length), "N", out _);
 
     private static TrashEntryData Of(TopicImage hidden) => new()
     {

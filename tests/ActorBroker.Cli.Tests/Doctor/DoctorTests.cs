@@ -201,7 +201,7 @@ public sealed class DoctorTests
         var expired = Metrics(free: 500) with { Notices = [("certificate-expired", "1", "node 1's certificate expired")] };
         Assert.Equal("certificate-expired: doctor", Text(NoticeChecks.Of(healthy.With(expired))));
         var lossy = Metrics(free: 500) with { Notices = [("possible-loss", "t", "t-0 may have lost records")] };
-        Assert.Equal("possible-loss: trash purge t --kind possible-loss", Text(NoticeChecks.Of(healthy.With(lossy))));
+        Assert.Equal("possible-loss: trash list", Text(AlarmChecks.Of(healthy.With(lossy))));
         ReplicaFigures late = new() { UploadLag = TimeSpan.FromMinutes(6) };
         Assert.Equal("upload-lag: top", Check(healthy.With(Metrics(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
         ReplicaFigures lost = new() { LostObject = "the object does not exist" };

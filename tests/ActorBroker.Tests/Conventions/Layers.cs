@@ -27,7 +27,7 @@ public static class Layers
     /// may use them.</summary>
     private static readonly Dictionary<string, string[]> FoldersOf = new()
     {
-        ["ActorBroker.Administration"] = ["Doctor", "Lineage"],
+        ["ActorBroker.Administration"] = ["Alarms", "Doctor", "Lineage"],
         ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration",
             "DeadLetters", "Doctor", "Top", "Lineage", "Erasure", "Completion"],
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Telemetry", "Groups", "Tokens", "Wire", "Cluster", "Admin", "Keys",

@@ -58,6 +58,8 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
         DamagedRanges int32 0+ tag=6:0+ default=0
         HasOpenTransaction bool 0+ tag=7:0+ default=false
         LogStartOffset int64 0+ tag=8:0+ default=-1
+        DamagedFrom int64 0+ tag=9:0+ default=0
+        DamagedEnd int64 0+ tag=10:0+ default=-1
     Positions []PositionData 0+
       GroupId string 0+
       Topic string 0+
@@ -77,6 +79,15 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
     Notices []NoticeData 0+ tag=7:0+
       Kind string 0+
       Subject string 0+
+      Text string 0+
+    Alarms []AlarmData 0+ tag=8:0+
+      EntryId string 0+
+      Kind string 0+
+      Topic string 0+
+      PartitionIndex int32 0+ default=-1
+      FromOffset int64 0+
+      EndOffset int64 0+ default=-1
+      AtMs int64 0+
       Text string 0+
   Scrub ScrubData 0+ null=0+ tag=1001:0+ default=null
     State int8 0+

@@ -284,6 +284,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         private List<NoticeData>? _notices;
 
+        private List<AlarmData>? _alarms;
+
         public long DiskBytes { get; set; }
 
         public long DiskFreeBytes { get; set; }
@@ -311,6 +313,8 @@ public sealed class DescribeClusterResponse : IResponse
         public List<BrokenLinkData> BrokenLinks { get => _brokenLinks ??= []; set => _brokenLinks = value; }
 
         public List<NoticeData> Notices { get => _notices ??= []; set => _notices = value; }
+
+        public List<AlarmData> Alarms { get => _alarms ??= []; set => _alarms = value; }
 
         public static FiguresData Read(ref WireReader reader, short version)
         {
@@ -430,6 +434,26 @@ public sealed class DescribeClusterResponse : IResponse
                         }
                         reader.ExpectAt(end);
                         break;
+                    case 8:
+                        {
+                            var count = reader.ReadArrayCount(true, 33);
+                            if (count < 0)
+                            {
+                                reader.NotNull();
+                            }
+                            else if (count > 0)
+                            {
+                                var list = new List<AlarmData>(Math.Min(count, 1024));
+                                for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                                {
+                                    list.Add(AlarmData.Read(ref reader, version));
+                                }
+
+                                message.Alarms = list;
+                            }
+                        }
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -502,6 +526,11 @@ public sealed class DescribeClusterResponse : IResponse
                 tags++;
             }
 
+            if (_alarms?.Count > 0)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (ObjectStoreProblem is not null)
             {
@@ -569,6 +598,18 @@ public sealed class DescribeClusterResponse : IResponse
                 {
                     inner.WriteArrayCount(state.Message._notices?.Count ?? 0, true);
                     foreach (var element in CollectionsMarshal.AsSpan(state.Message._notices))
+                    {
+                        element.Write(inner, state.Version);
+                    }
+                });
+            }
+
+            if (_alarms?.Count > 0)
+            {
+                writer.WriteTag(8, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteArrayCount(state.Message._alarms?.Count ?? 0, true);
+                    foreach (var element in CollectionsMarshal.AsSpan(state.Message._alarms))
                     {
                         element.Write(inner, state.Version);
                     }
@@ -684,6 +725,10 @@ public sealed class DescribeClusterResponse : IResponse
 
         public long LogStartOffset { get; set; } = -1;
 
+        public long DamagedFrom { get; set; }
+
+        public long DamagedEnd { get; set; } = -1;
+
         public static ReplicaData Read(ref WireReader reader, short version)
         {
             var message = new ReplicaData();
@@ -738,6 +783,14 @@ public sealed class DescribeClusterResponse : IResponse
                         break;
                     case 8:
                         message.LogStartOffset = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 9:
+                        message.DamagedFrom = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 10:
+                        message.DamagedEnd = reader.ReadInt64();
                         reader.ExpectAt(end);
                         break;
                     default:
@@ -803,6 +856,16 @@ public sealed class DescribeClusterResponse : IResponse
             }
 
             if (LogStartOffset != -1)
+            {
+                tags++;
+            }
+
+            if (DamagedFrom != 0)
+            {
+                tags++;
+            }
+
+            if (DamagedEnd != -1)
             {
                 tags++;
             }
@@ -877,6 +940,22 @@ public sealed class DescribeClusterResponse : IResponse
                 writer.WriteTag(8, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteInt64(state.Message.LogStartOffset);
+                });
+            }
+
+            if (DamagedFrom != 0)
+            {
+                writer.WriteTag(9, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.DamagedFrom);
+                });
+            }
+
+            if (DamagedEnd != -1)
+            {
+                writer.WriteTag(10, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.DamagedEnd);
                 });
             }
 
@@ -993,6 +1072,71 @@ public sealed class DescribeClusterResponse : IResponse
             writer.WriteString(Kind, true);
 
             writer.WriteString(Subject, true);
+
+            writer.WriteString(Text, true);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class AlarmData
+    {
+        public string EntryId { get; set; } = "";
+
+        public string Kind { get; set; } = "";
+
+        public string Topic { get; set; } = "";
+
+        public int PartitionIndex { get; set; } = -1;
+
+        public long FromOffset { get; set; }
+
+        public long EndOffset { get; set; } = -1;
+
+        public long AtMs { get; set; }
+
+        public string Text { get; set; } = "";
+
+        public static AlarmData Read(ref WireReader reader, short version)
+        {
+            var message = new AlarmData();
+            message.EntryId = reader.ReadString(true);
+
+            message.Kind = reader.ReadString(true);
+
+            message.Topic = reader.ReadString(true);
+
+            message.PartitionIndex = reader.ReadInt32();
+
+            message.FromOffset = reader.ReadInt64();
+
+            message.EndOffset = reader.ReadInt64();
+
+            message.AtMs = reader.ReadInt64();
+
+            message.Text = reader.ReadString(true);
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteString(EntryId, true);
+
+            writer.WriteString(Kind, true);
+
+            writer.WriteString(Topic, true);
+
+            writer.WriteInt32(PartitionIndex);
+
+            writer.WriteInt64(FromOffset);
+
+            writer.WriteInt64(EndOffset);
+
+            writer.WriteInt64(AtMs);
 
             writer.WriteString(Text, true);
 

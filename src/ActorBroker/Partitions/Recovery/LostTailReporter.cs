@@ -2,7 +2,6 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
-using ActorBroker.Storage.Disposal;
 using Akka.Event;
 
 namespace ActorBroker.Partitions.Recovery;
@@ -42,8 +41,9 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
 
         if (_mayHaveLostAll && !power.MayLackTail && raft.Membership.Voters.Length > 2 && HasRecordsBefore(power.Epoch))
         {
-            Raise($"most replicas of {actor.PartitionContext.Name} have started without their data, so acknowledged records may be missing "
-                + $"from offset {replica.Log.EndOfEpoch(new LeaderEpoch(power.Epoch - 1)).EndOffset} on");
+            var from = replica.Log.EndOfEpoch(new LeaderEpoch(power.Epoch - 1)).EndOffset;
+            Raise(from, $"most replicas of {actor.PartitionContext.Name} have started without their data, so acknowledged records may be "
+                + $"missing from offset {from} on");
         }
 
         IsInterrupted &= power.MayLackTail;
@@ -89,15 +89,15 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
     private bool HasRecordsBefore(int epoch) => replica.Log.Offsets is var offsets && offsets.Start < offsets.End
         && replica.Log.EpochAt(offsets.Start).Value < epoch;
 
-    private void Raise(string finding) =>
-        actor.PartitionContext.Storage.Disposal.SetAside.Add(SetAsideKind.Unflushed, actor.PartitionContext.Name.Topic, finding);
+    private void Raise(Offset from, string finding) =>
+        actor.PartitionContext.Storage.Disposal.RaisePossibleLoss(actor.PartitionContext.Name, from.Value, finding);
 
     private void RaiseIfInterrupted()
     {
         if (IsInterrupted)
         {
-            var name = actor.PartitionContext.Name;
-            Raise($"a reboot or a failed flush may have taken acknowledged records of {name}, from offset {replica.Log.Recovery.End} on");
+            var (name, from) = (actor.PartitionContext.Name, replica.Log.Recovery.End);
+            Raise(from, $"a reboot or a failed flush may have taken acknowledged records of {name}, from offset {from} on");
             IsInterrupted = false;
         }
     }

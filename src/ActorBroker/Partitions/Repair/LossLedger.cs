@@ -1,7 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Replication;
-using ActorBroker.Storage.Disposal;
 using ActorBroker.Versions;
 using Akka.Actor;
 
@@ -110,7 +109,8 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
     {
         if (CountMarkers(new Offset(loss.From), new Offset(loss.End)) > loss.Markers)
         {
-            Context.Storage.Disposal.SetAside.Add(SetAsideKind.Unflushed, Context.Name.Topic,
+            // The transaction that a marker ends began at an unknown offset before it.
+            Context.Storage.Disposal.RaisePossibleLoss(Context.Name, from: 0,
                 $"offsets {loss.From} to {loss.End - 1} of {Context.Name} were given up, but node {Context.Node} still has transaction "
                 + $"markers there, so {MarkersDiffer}");
         }

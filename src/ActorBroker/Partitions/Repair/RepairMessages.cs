@@ -12,6 +12,9 @@ internal sealed record RepairDamage(RequestId Id, ImmutableArray<DamagedRange> R
 {
     public LossPolicy Loss { get; init; }
 
+    /// <summary>Ends the <see cref="CutTailAlarm"/> even if <see cref="Loss"/> gives up no damaged range.</summary>
+    public bool AcceptsLostTail { get; init; }
+
     /// <summary>The object store has undecodable batches from here on, which this replica may have indexed as their leader.</summary>
     public Offset? ReindexFrom { get; init; }
 

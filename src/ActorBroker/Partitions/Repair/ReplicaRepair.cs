@@ -128,8 +128,9 @@ internal sealed class ReplicaRepair(IReplicaView actor, Replica replica)
         }
 
         Update();
-        var endsAlarm = CutTail.IsRaised && command.Loss != LossPolicy.Keep;
-        DamageEvent[] outcomes = [.. command.ObjectOutcomes ?? [], .. CutTail.OnRepair(command.Loss)];
+        var tailLoss = command.AcceptsLostTail ? LossPolicy.Accept : command.Loss;
+        var endsAlarm = CutTail.IsRaised && tailLoss != LossPolicy.Keep;
+        DamageEvent[] outcomes = [.. command.ObjectOutcomes ?? [], .. CutTail.OnRepair(tailLoss)];
         if (endsAlarm)
         {
             // Continues once the journal has the change. After a crash, its older facts would bring the alarm back.

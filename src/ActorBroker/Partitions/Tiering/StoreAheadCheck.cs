@@ -21,9 +21,9 @@ internal sealed class StoreAheadCheck(PartitionContext context, Replica replica,
     public async Task RunAsync(RemoteRoot root, CancellationToken cancel)
     {
         var disposal = context.Storage.Disposal;
-        if (!_hasPassed && !disposal.HasAcceptedRollback
-            && await FindLaterAsync(root, cancel) is var (name, manifest)
-            && manifest.Summary.End > root.End.Value && FindDifference(manifest) is { } difference)
+        if (!_hasPassed && await FindLaterAsync(root, cancel) is var (name, manifest)
+            && manifest.Summary.End > root.End.Value && FindDifference(manifest) is { } difference
+            && !await IsGivenUpAsync(name, cancel))
         {
             var finding = $"the object store is ahead of {context.Name}: it has the records up to offset {manifest.Summary.End}, and the "
                 + $"log on node {context.Node} {difference}. To get them, run `actorbroker cluster restore` on an empty cluster";
@@ -49,6 +49,9 @@ internal sealed class StoreAheadCheck(PartitionContext context, Replica replica,
                 ? $"has another record at offset {last}"
             : null;
     }
+
+    private async Task<bool> IsGivenUpAsync(ManifestRef name, CancellationToken cancel) =>
+        await _objects.Store.StatAsync(_objects.ManifestName(name.Id), cancel) is { } stored && context.Storage.Disposal.HasGivenUp(stored);
 
     private async Task<(ManifestRef Name, RemoteManifest Manifest)?> FindLaterAsync(RemoteRoot root, CancellationToken cancel)
     {

@@ -62,6 +62,8 @@ internal static class AuditedChanges
                 + (trash.Action == TrashNames.UndeleteWithLoss ? ", also if data is lost" : "")],
         DescribeClusterRequest { Trash: { Action: TrashNames.Open or TrashNames.Purge } trash } =>
             [$"{Truncate(trash.Topic)}: {(trash.Action == TrashNames.Purge ? "purge" : "restore")} trash entry {Truncate(trash.EntryId)}"],
+        DescribeClusterRequest { Trash: { Action: TrashNames.AcceptAlarm } trash } =>
+            [$"{Truncate(trash.Topic)}: accept alarm {Truncate(trash.EntryId)}"],
         DescribeClusterRequest { Rebalance: RebalanceOperation.Start } => ["rebalance by load"],
         UpdateFeaturesRequest { ValidateOnly: false } body =>
             body.FeatureUpdates.Select(update => $"finalize {Truncate(update.Feature)} = {update.MaxVersionLevel}"),

@@ -20,10 +20,13 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Of damaged bytes that were cut off a log.</summary>
     public const string CutSuffix = ".log.cut";
 
+    private const string RollbackKey = "rollback";
+
     /// <summary>Null for storage without a node, where every removal counts as decided.</summary>
     private IDeletionDecisions? _decisions;
     private ILoggingAdapter _log = NoLogger.Instance;
     private int _erasurePasses;
+    private volatile bool _hasAcceptedRollbackSinceStart;
 
     /// <summary>How long a <see cref="SetAsideKind.Tail"/> stays. Zero keeps none.</summary>
     public TimeSpan TailRetention { get; private set; }
@@ -34,9 +37,6 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 
     /// <summary>Whether something has gone back in time. The decisions in the metadata may then be out of date.</summary>
     public bool IsSuspended => SetAside.Entries.Exists(static entry => entry.Kind == SetAsideKind.Rollback);
-
-    /// <summary>Whether an operator has ended a suspension since the node's start, and so has given up what was newer.</summary>
-    public bool HasAcceptedRollback { get; private set; }
 
     /// <summary>Changes when erased records have left a partition. Caches of records in memory are emptied then.</summary>
     public int ErasurePasses => Volatile.Read(ref _erasurePasses);
@@ -55,6 +55,16 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         _log.Error("Deletions and uploads are suspended, because {0}. See docs/data-is-missing.md", finding);
         SetAside.Add(SetAsideKind.Rollback, "", finding);
     }
+
+    /// <summary>Whether an operator has given up an object that is newer than this node's state, by ending a suspension. That does not
+    /// cover what is written later, which another rollback would lose.</summary>
+    public bool HasGivenUp(ObjectInfo newer) =>
+        _hasAcceptedRollbackSinceStart || newer.Modified.ToUnixTimeMilliseconds() <= SetAside.AcceptedAtMs(RollbackKey);
+
+    /// <summary>Raises the alarm that a partition has continued although acknowledged records may be gone.</summary>
+    /// <param name="end">Exclusive; −1 if it is unknown.</param>
+    public void RaisePossibleLoss(TopicPartition partition, long from, string finding, long end = -1) =>
+        SetAside.Add(SetAsideKind.Unflushed, partition.Topic, finding, new(partition.Partition, from, end));
 
     /// <summary>Removes the directory of a closed log from the node's partitions.</summary>
     /// <param name="topicId">Its topic, in case the directory does not say.</param>
@@ -167,7 +177,8 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     public void GiveUp(PartitionLog log, DamagedRange range)
     {
         var what = $"offsets {range.From} to {range.End.Value - 1} of {Path.GetFileName(log.Folder)}, because {range.Reason}";
-        Copy(log, Offset.Max(range.From, log.Offsets.Start), range.End, Begin(SetAsideKind.Records, log.Folder, what));
+        var target = Begin(SetAsideKind.Records, log.Folder, what, range.From.Value, range.End.Value);
+        Copy(log, Offset.Max(range.From, log.Offsets.Start), range.End, target);
         log.Damage.Add(range);
     }
 
@@ -191,9 +202,23 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>Destroys what was set aside, and ends its alarm.</summary>
     public void Purge(SetAside entry)
     {
-        HasAcceptedRollback |= entry.Kind == SetAsideKind.Rollback;
+        if (entry.Kind == SetAsideKind.Rollback)
+        {
+            // A suspension stops retention, so the disk may be full by now. The alarm may then return after a restart.
+            WithRoom(prepare: () => { }, () => SetAside.Accept(RollbackKey));
+            _hasAcceptedRollbackSinceStart = true;
+        }
+
         files.DeleteFolder(SetAside.PathOf(entry));
         SetAside.Forget(entry);
+    }
+
+    /// <summary>Ends an entry's alarm. Records that were set aside stay until they are purged.</summary>
+    public void Accept(SetAside entry)
+    {
+        Check.That(entry.Kind != SetAsideKind.Rollback);    // its end resumes deletions
+        if (entry.Kind is SetAsideKind.Unflushed or SetAsideKind.Unchecked) Purge(entry);
+        else SetAside.Accept(entry.Id);
     }
 
     private static int PartitionOf(string folder) => PartitionFolder.NumberOf(Path.GetFileName(folder));
@@ -236,7 +261,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         var name = Path.GetFileName(log.Folder);
         var finding = $"a replica of {name} has dropped its records from offset {from} on, because the leader lacks them. {UntrackedTail}";
         _log.Warning("{0}", finding);
-        SetAside.Add(SetAsideKind.Unflushed, PartitionFolder.TopicOf(name), finding);
+        RaisePossibleLoss(new(PartitionFolder.TopicOf(name), PartitionOf(log.Folder)), from.Value, finding, log.Offsets.End.Value);
     }
 
     private void KeepTail(PartitionLog log, Offset from, Removal reason)
@@ -247,16 +272,17 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         if (isAlarm || KeepsTails)
         {
             var what = $"offsets {from} to {log.Offsets.End.Value - 1} of {Path.GetFileName(log.Folder)}, because the leader lacks them";
-            var target = Begin(isAlarm ? SetAsideKind.Records : SetAsideKind.Tail, log.Folder, what);
+            var target = Begin(isAlarm ? SetAsideKind.Records : SetAsideKind.Tail, log.Folder, what, from.Value, log.Offsets.End.Value);
             Copy(log, Offset.Max(from, log.Offsets.Start), log.Offsets.End, target);
         }
     }
 
     /// <returns>The path for the partition's files.</returns>
-    private string Begin(SetAsideKind kind, string folder, string what)
+    private string Begin(SetAsideKind kind, string folder, string what, long from = 0, long end = -1)
     {
         var name = Path.GetFileName(folder);
-        var path = Path.Combine(SetAside.PathOf(SetAside.Add(kind, PartitionFolder.TopicOf(name), what)), name);
+        var entry = SetAside.Add(kind, PartitionFolder.TopicOf(name), what, new(PartitionOf(folder), from, end));
+        var path = Path.Combine(SetAside.PathOf(entry), name);
         _log.Log(kind == SetAsideKind.Tail ? LogLevel.InfoLevel : LogLevel.ErrorLevel, null, "Set aside in {0}: {1}", path, what);
         return path;
     }

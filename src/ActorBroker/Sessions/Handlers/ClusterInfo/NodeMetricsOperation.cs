@@ -4,6 +4,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Scrubbing;
+using ActorBroker.Storage;
 using ActorBroker.Undo;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
@@ -35,6 +36,8 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
             new BrokenLinkData { BrokerId = link.Node, IsAkkaPort = link.IsAkkaPort, Address = link.Address, RelayId = link.Relay ?? -1 }));
         (_metrics.DamageFound, _metrics.DamageRepaired) = (node.Storage.Damage.Found, node.Storage.Damage.Repaired);
         _metrics.LastScrubMs = node.Scrubs.LastEndedMs;
+        _metrics.Alarms =
+            [.. NodeAlarms.Of(node.Metadata, node.Node, node.Storage).Where(alarm => TrashOperation.IsVisible(Request, alarm.Topic))];
         AddNotices(node);
         AddCertificateNotice(node);
         AddMetadataNotice(node);
@@ -70,9 +73,9 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
 
     private void AddNotices(NodeServices node) => _metrics.Notices =
     [
-        .. TrashContents.OwnOf(node.Metadata, node.Node, node.Storage)
-            .Where(entry => entry.Kind != TrashNames.Tail && TrashOperation.IsVisible(Request, entry.Topic))
-            .Select(entry => new NoticeData { Kind = entry.Kind, Subject = entry.Topic, Text = entry.Reason }),
+        // Released clients know alarms only as notices, and a lost tail only as damage.
+        .. _metrics.Alarms.Where(alarm => alarm.Kind != TrashNames.LostTail)
+            .Select(alarm => new NoticeData { Kind = alarm.Kind, Subject = alarm.Topic, Text = alarm.Text }),
         .. node.Metadata.Current.Agreed.Descriptions
             .Select(each => new NoticeData { Kind = TrashNames.SettingsDiffer, Subject = each.Key, Text = each.Value }),
         .. from topic in node.Metadata.Current.Topics.Values
@@ -103,7 +106,8 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
     {
         Dictionary<string, TopicData> topics = [];
         var uploads = node.Storage.Bucket.Uploads.Partitions.ToLookup(lag => lag.Partition);
-        var damage = node.Storage.Damage.Open.OrderBy(each => !each.IsUnrepairable).ToLookup(each => (each.TopicId, each.Partition));
+        var damage = node.Storage.Damage.Open.OrderBy(each => (each.IsLostTail, !each.IsUnrepairable))
+            .ToLookup(each => (each.TopicId, each.Partition));
         foreach (var (name, route) in node.Partitions.Routes.Where(each => MayDescribe(ResourceKind.Topic, each.Key.Topic)))
         {
             if (!topics.TryGetValue(name.Topic, out var topic))
@@ -121,6 +125,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
             }
 
             var upload = uploads[node.Metadata.Current.StoredNameOf(name)].FirstOrDefault();
+            OpenDamage[] damaged = [.. damage[(route.TopicId, name)]];
             topic.Replicas.Add(new ReplicaData
             {
                 PartitionIndex = name.Partition,
@@ -135,8 +140,10 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
                 UploadPendingBytes = upload?.PendingBytes ?? 0,
                 UploadLagMs = (long?)upload?.Overdue.TotalMilliseconds ?? 0,
                 LostObject = upload?.LostObjects is [var lost, ..] ? lost : null,
-                Damage = damage[(route.TopicId, name)].Select(DamageEvents.Describe).FirstOrDefault(),
-                DamagedRanges = damage[(route.TopicId, name)].Count(),
+                Damage = damaged.Select(DamageEvents.Describe).FirstOrDefault(),
+                DamagedRanges = damaged.Length,
+                DamagedFrom = damaged.Min(each => (long?)each.Range.From.Value) ?? 0,
+                DamagedEnd = damaged.Max(each => (long?)each.Range.End.Value) ?? -1,
             });
         }
     }

@@ -6,6 +6,8 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Partitions.Repair;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
 using ActorBroker.Undo;
@@ -15,7 +17,8 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
-/// <summary>Lists, reads, undeletes and purges the trash, for a DescribeCluster request with the tagged field <c>Trash</c>.</summary>
+/// <summary>Lists, reads, undeletes and purges the trash, and accepts alarms, for a DescribeCluster request with the tagged field
+/// <c>Trash</c>.</summary>
 /// <remarks>The request is authorized for the topic that it names, so that has to be the entry's.</remarks>
 internal sealed class TrashOperation(PendingRequest request, DescribeClusterResponse response) : ScatterGatherOperation(request)
 {
@@ -39,13 +42,17 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         {
             List(command.Topic, command.IncludeSizes);
         }
-        else if (command.Action is < TrashNames.Open or > TrashNames.UndeleteWithLoss || command.PartitionIndex < 0)
+        else if (command.Action is < TrashNames.Open or > TrashNames.AcceptAlarm || command.PartitionIndex < 0)
         {
             Refuse(ErrorCode.InvalidRequest, $"the trash has no action {command.Action} for partition {command.PartitionIndex}");
         }
         else if (command.Action is TrashNames.Undelete or TrashNames.UndeleteWithLoss)
         {
             Undelete(command);
+        }
+        else if (command.Action == TrashNames.AcceptAlarm)
+        {
+            Accept(command.EntryId);
         }
         else if (TrashContents.Find(Node.Metadata, Node.Node, Node.Storage, command.EntryId) is { } entry && entry.Topic == command.Topic)
         {
@@ -79,6 +86,9 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
                 break;
             case ControllerRefused refused:
                 Refuse(refused.Error.ToErrorCode(), refused.Message);
+                break;
+            case FetchRefused:
+                Refuse(ErrorCode.NotLeaderOrFollower, $"the replica on node {Node.Node} is not ready");
                 break;
         }
     }
@@ -117,6 +127,20 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         else
         {
             Refuse(ErrorCode.InvalidRequest, "the trash has no such deleted topic: it may have been purged");
+        }
+    }
+
+    private void Accept(string entryId)
+    {
+        var id = Request.SubRequestId(0);
+        if (NodeAlarms.LostTailsOf(Node.Metadata, Node.Storage).FirstOrDefault(each => NodeAlarms.IdOf(each) == entryId) is { } tail
+            && Node.Partitions.FindAny(tail.Partition) is { } route)
+        {
+            SendSubRequest(0, route.Actor, new RepairDamage(id, []) { AcceptsLostTail = true });
+        }
+        else
+        {
+            SendSubRequest(0, Node.Trash, new AcceptAlarm(id, entryId));
         }
     }
 
