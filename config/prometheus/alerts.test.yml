@@ -144,6 +144,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook_url: docs/reference/runbook.md#cluster-missing
               summary: Prometheus finds no node of any ActorBroker cluster
               description: "No pod runs, or service discovery is broken. If the cluster was removed on purpose, silence this for a day."
 

@@ -1,4 +1,5 @@
-# Alerts for operators. Each job is one cluster. docs/monitoring.md describes the metrics.
+# Alerts for operators. Each job is one cluster. docs/monitoring.md describes the metrics, and how to make each runbook_url a link.
+# `actorbroker doctor --explain ALERT` prints the same section of the runbook.
 groups:
   - name: actorbroker
     rules:
@@ -7,6 +8,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#node-away
           summary: "Node {{ $labels.instance }} does not answer"
           description: "Others lead its partitions where there are replicas. Start it again, or replace it."
 
@@ -18,6 +20,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#node-away
           summary: "{{ $value }} nodes of {{ $labels.job }} are offline, and no failed scrape reports them"
           description: "`actorbroker cluster nodes` names them. Look for a pod that is pending or gone, or decommission the node."
 
@@ -29,6 +32,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#cluster-missing
           summary: 'Prometheus finds no node of {{ or $labels.job "any ActorBroker cluster" }}'
           description: "No pod runs, or service discovery is broken. If the cluster was removed on purpose, silence this for a day."
 
@@ -37,6 +41,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#offline
           summary: "{{ $value }} partitions of {{ $labels.job }} have no leader"
           description: "Nobody can write or read them until most of their replicas are back. `actorbroker cluster describe` names them."
 
@@ -45,6 +50,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#no-metadata-leader
           summary: "Nobody leads the metadata of {{ $labels.job }}"
           description: "Records go on; topics cannot be changed and partitions without a leader stay so. Most of the voters have to be there."
 
@@ -53,6 +59,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#too-few-in-sync
           summary: "{{ $value }} partitions of {{ $labels.job }} refuse producers with acks=all"
           description: "Fewer replicas are in sync than the topic's min.insync.replicas."
 
@@ -60,6 +67,7 @@ groups:
         expr: actorbroker_partition_fenced > 0
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#storage-error
           summary: "{{ $value }} partitions of {{ $labels.instance }} are offline after a storage error"
           description: "/health and the node's log name them and the error. They recover by themselves once the disk works. Free space, repair the disk, or drain the node."
 
@@ -68,6 +76,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#under-replicated
           summary: "{{ $value }} partitions of {{ $labels.job }} have replicas that are offline or lagging"
           description: "One more loss may take them offline."
 
@@ -76,6 +85,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#disk-nearly-full
           summary: "The disk of {{ $labels.instance }} is nearly full, or will be within a day"
           description: "A full disk fences partitions. Keep less (retention.ms, retention.bytes), or give the node more room."
 
@@ -83,6 +93,7 @@ groups:
         expr: actorbroker_disk_full > 0
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#disk-full
           summary: "{{ $labels.instance }} refuses producers: its disk is nearly full"
           description: "Free disk space, or keep less (retention.ms, retention.bytes); it goes on by itself."
 
@@ -91,6 +102,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#object-store
           summary: "Uploads of {{ $labels.instance }} to the object store fail or lag"
           description: "Its disk fills, and a restore would lose more. `actorbroker doctor` names the cause."
 
@@ -98,13 +110,15 @@ groups:
         expr: actorbroker_trash_alarms > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has set data aside, or has gone back in time"
-          description: "Topics may lack acknowledged records. `actorbroker trash list` names the cause."
+          runbook_url: docs/reference/runbook.md#set-aside
+          summary: "{{ $labels.instance }} may have lost records, has set data aside, or has gone back in time"
+          description: "Topics may lack acknowledged records. `actorbroker doctor` names the cause and the remedy."
 
       - alert: BrokerRecordsUnchecked
         expr: actorbroker_unchecked_alarms > 0
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#unchecked-records
           summary: "{{ $labels.instance }} has stored records without checking their conditions or schemas"
           description: "`actorbroker doctor` names the topic and the remedy."
 
@@ -113,6 +127,7 @@ groups:
         for: 7d
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#upgrade-pending
           summary: "An upgrade has waited for a week"
           description: "New features are off until you run actorbroker cluster upgrade finalize, which ends the possibility of a rollback."
 
@@ -121,6 +136,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#slow-disk
           summary: "The disk of {{ $labels.instance }} is far slower than the others"
           description: "Other nodes lead its partitions meanwhile. Check or replace the disk; `actorbroker doctor` shows the latencies."
 
@@ -129,6 +145,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#kafka-link-broken
           summary: "{{ $labels.instance }} cannot reach the {{ $labels.port }} port of a running node"
           description: "`actorbroker doctor` names the link. Check the network and the firewalls between the two nodes."
 
@@ -137,6 +154,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#certificate-expiring
           summary: "The TLS certificate of {{ $labels.instance }} expires within three weeks, or has expired"
           description: "Renew the file in broker.security.certificate; the running node reloads it. `actorbroker doctor` shows the date."
 
@@ -145,6 +163,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#clock
           summary: "The clock of {{ $labels.instance }} is skewed or has jumped"
           description: "Check its time synchronization. A single node accepts a jump after broker.clock.jump-delay; see `actorbroker doctor`."
 
@@ -153,6 +172,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#damage
           summary: "{{ $labels.instance }} has damaged records without a good copy"
           description: "Consumers stop at them. `actorbroker doctor` names the partition, the offsets and the remedy."
 
@@ -160,6 +180,7 @@ groups:
         expr: increase(actorbroker_damage_found_total[1h]) > 0
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#damage-repaired
           summary: "{{ $labels.instance }} has found damaged records"
           description: "Its disk or memory may be failing. `actorbroker why --kind damage` shows what was repaired."
 
@@ -168,6 +189,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#scrub-overdue
           summary: "A scrub of {{ $labels.instance }} takes longer than its interval"
           description: "Damage stays unnoticed for longer. Raise broker.storage.scrub-rate or broker.storage.scrub-interval."
 
@@ -175,6 +197,7 @@ groups:
         expr: sum by (job, topic, action) (increase(actorbroker_schema_violations_total[10m])) > 0
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#schema-violations
           summary: "Producers send records to {{ $labels.topic }} that fail schema validation (action: {{ $labels.action }})"
           description: "`actorbroker lineage {{ $labels.topic }}` shows the producers and a sample of each."
 
@@ -183,6 +206,7 @@ groups:
         for: 3m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#validation-unavailable
           summary: "{{ $labels.instance }} cannot validate the records of {{ $labels.topic }}"
           description: "Producers retry, unless the topic only warns. Check that __schemas has a leader,
             and the node's log for costly schemas."
@@ -192,6 +216,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#object-lost
           summary: "A reader or a scrub of {{ $labels.instance }} has hit a missing or damaged object"
           description: "Consumers stop at its records. `actorbroker doctor` names the object and the remedy."
 
@@ -199,6 +224,7 @@ groups:
         expr: min_over_time(actorbroker_memory_waiting[5m]) > 0
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#memory-wait
           summary: "Clients of {{ $labels.instance }} wait for memory ({{ $labels.pool }})"
           description: "They are slowed down. Raise broker.kafka.in-flight-bytes-total-max or reply-bytes-total-max, or spread the load."
 
@@ -207,6 +233,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#slow-produce
           summary: "One of a hundred produce requests to {{ $labels.instance }} takes longer than {{ $value | humanizeDuration }}"
           description: "Look at its disk, and at followers that are behind (actorbroker_partition_replica_lag)."
 
@@ -217,6 +244,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#nobody-reads
           summary: "Group {{ $labels.group }} does not go on in {{ $labels.topic }}: {{ $value }} records wait"
           description: "Its consumers are away, or do not commit. In a quiet topic, a lag of a few may be offsets without records, after a move or an election."
 
@@ -225,6 +253,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook_url: docs/reference/runbook.md#connector-failing
           summary: "Connector {{ $labels.connector }} fails, or does not go on"
           description: "actorbroker connect status says why."
 
@@ -232,5 +261,6 @@ groups:
         expr: actorbroker_connector_alarm > 0
         labels: { severity: critical }
         annotations:
+          runbook_url: docs/reference/runbook.md#connector-alarm
           summary: "The source of connector {{ $labels.connector }} needs somebody"
           description: "actorbroker connect status says what. A replication slot that holds back too much is dropped at its limit."

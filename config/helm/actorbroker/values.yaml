@@ -67,6 +67,8 @@ prometheus:
   serviceMonitor: false
   # The alerts cover all ActorBroker clusters that a Prometheus scrapes, so enable them in one release.
   rules: false
+  # Where your team reads the runbook. Each alert's runbook_url is this address with an anchor.
+  runbookUrl: docs/reference/runbook.md
   # Labels by which your Prometheus selects both.
   labels: {}
   # Required with auth: a secret with `username` and `password`. The chart creates that user, with Describe on the cluster.

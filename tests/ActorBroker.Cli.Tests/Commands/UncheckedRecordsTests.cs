@@ -69,6 +69,7 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Remedy", Check)]
     public async Task Command_that_doctor_suggests_ends_the_alarm_of_one_topic()
     {
         foreach (var topic in (string[])["carts", "accounts"])
@@ -78,10 +79,18 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
         }
 
         var alarms = await Eventually.GetAsync(CommandsByTopicAsync, found => found.Count == 2);
-        var purge = (await _node.RunAsync(alarms["carts"].Split(" --bootstrap ")[0]["actorbroker ".Length..])).Ok();
+        await FollowAsync("carts");
 
         Assert.Equal(["accounts"], (await CommandsByTopicAsync()).Keys);
-        Assert.Equal($"purged 1 {Check} entry of carts", purge.Output.TrimEnd());
+        await FollowAsync("accounts");
+        await RunAsync("doctor --strict");
+        Assert.Equal("tea", (await _node.RunAsync("get carts alice")).Ok().Output.TrimEnd());
+
+        async Task FollowAsync(string topic)
+        {
+            await RunAsync($"topics alter {topic} --config key.index=true");
+            await RunAsync(alarms[topic].Split(" --bootstrap ")[0]["actorbroker ".Length..]);
+        }
 
         async Task<Dictionary<string, string>> CommandsByTopicAsync() => (await _node.RunAsync("doctor --json")).Json
             .Where(each => each.GetProperty("check").GetString() == Check)

@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Doctor;
 using ActorBroker.Kafka;
 using ActorBroker.Tests.Conventions;
 
@@ -27,12 +28,26 @@ public sealed class GeneratedPagesTests
         "\n| Kafka | ActorBroker |\n| --- | --- |\n"
         + string.Concat(ServerProperties.Equivalents.Select(row => $"| {AsCode(row.Kafka)} | {AsCode(row.Equivalent)} |\n")));
 
+    [Fact]
+    public void The_runbook_is_current() => AssertCurrent(Runbook.Page, Runbook.Render());
+
+    [Fact]
+    public void Each_alert_links_to_its_check_in_the_runbook()
+    {
+        var alerts = Repository.Read(Runbook.AlertsFile).Text;
+
+        Assert.Equal(CheckCatalog.All.SelectMany(check => check.Alerts).Order(), Runbook.AlertsIn(alerts).Order());
+        AssertContent(Runbook.AlertsFile, Runbook.WithLinks(alerts));
+    }
+
     private static string AsCode(string names) =>
         names == ServerProperties.NotNeeded ? names : $"`{names.Replace(", ", "`, `", StringComparison.Ordinal)}`";
 
-    private static void AssertCurrent(string page, string generated)
+    private static void AssertCurrent(string page, string generated) =>
+        AssertContent(page, Repository.Read(page).Text.Split(Marker)[0] + Marker + generated);
+
+    private static void AssertContent(string page, string expected)
     {
-        var expected = Repository.Read(page).Text.Split(Marker)[0] + Marker + generated;
         if (Environment.GetEnvironmentVariable("ACTORBROKER_REGENERATE") == "1")
         {
             File.WriteAllText(Path.Combine(Repository.Root, page), expected);

@@ -164,6 +164,7 @@ internal static class KafkaCases
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Open, Topic = "t" } }, 1, new Needs("Read Topic t")),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Read, Topic = "t" } }, 1, new Needs("Read Topic t")),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Purge, Topic = "t" } }, 1, new Needs("Delete Topic t")),
+        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.AcceptAlarm, Topic = "t" } }, 1, new Needs("Alter Cluster")),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Undelete, Topic = "t" } }, 1,
             new Needs("Read Topic t, Create Topic t")),
         new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.UndeleteWithLoss, Topic = "t" } }, 1,

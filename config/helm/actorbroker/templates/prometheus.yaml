@@ -36,5 +36,5 @@ kind: PrometheusRule
 metadata:
   name: {{ $name }}
   labels: {{ $labels }}
-spec: {{- .Files.Get "files/alerts.yml" | nindent 2 }}
+spec: {{- .Files.Get "files/alerts.yml" | replace "docs/reference/runbook.md" .Values.prometheus.runbookUrl | nindent 2 }}
 {{- end }}

@@ -71,7 +71,10 @@ internal sealed class CutTailAlarm(PartitionContext context, PartitionLog log, I
             "{0}: acknowledged records from offset {1} on may have been lost in a crash: {2}. `actorbroker doctor` shows how to "
             + "end the alarm",
             context.Name, from, Problem);
-        context.Storage.Damage.Set(new OpenDamage(context.TopicId, context.Name, _tail, IsUnrepairable: true, Problem) { IsLostTail = true });
+        context.Storage.Damage.Set(new OpenDamage(context.TopicId, context.Name, _tail, IsUnrepairable: true, Problem)
+        {
+            IsLostTail = true,
+        });
     }
 
     /// <returns>The outcome for an operator who asked for a repair; none if the alarm is not raised.</returns>

@@ -1,0 +1,246 @@
+using System.Text.Json;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Cli.Tests.Remedies;
+
+/// <summary>The lasting alarms, and what ends them.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class AlarmRemedyTests : IAsyncLifetime
+{
+    private const string Tiered = "--partitions 1 --config remote.storage.enable=true --config remote.log.upload.interval.ms=100";
+
+    private readonly FailingFiles _files = new(isDurable: false) { DiskBytes = 100L * 1024 * ByteSizes.MiB };
+    private readonly TemporaryFolder _outside = new();
+    private readonly TrashCluster _cluster;
+
+    public AlarmRemedyTests() => _cluster = new()
+    {
+        Options = new() { Files = _files, Set = [$"broker.object-store.url=\"{Directory.CreateDirectory(Store).FullName}\""] },
+    };
+
+    private string Store => _outside["store"];
+
+    private string Data => _cluster.Node.DataFolder;
+
+    public Task InitializeAsync() => _cluster.FoundAsync();
+
+    public async Task DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        _outside.Dispose();
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
+    [Trait("Remedy", "possible-loss")]
+    public async Task A_power_failure_is_one_alarm_with_the_offsets_of_all_partitions_and_its_acceptance_lasts()
+    {
+        await LosePowerAsync();
+
+        var alarm = Assert.Single(await AlarmsAsync());
+        Assert.Equal(["carts-0 from 1", "orders-0 from 3"], RangesOf(alarm));
+        await _cluster.RestartAsync();
+        Assert.Equal(alarm.GetRawText(), Assert.Single(await AlarmsAsync()).GetRawText());
+        await _cluster.FollowRemedyAsync("possible-loss", $"alarms accept {IdOf(alarm)}");
+
+        await _cluster.RestartAsync();
+        Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
+        await AssertQuietAsync();
+    }
+
+    [Fact]
+    public async Task An_alarm_that_has_changed_is_not_accepted_by_its_former_id()
+    {
+        await LosePowerAsync();
+        var before = IdOf(Assert.Single(await AlarmsAsync()));
+
+        await _cluster.SucceedAsync($"alarms accept {before} --topic carts");
+
+        Assert.Contains("a new ID", await _cluster.RefusalAsync($"alarms accept {before}"), StringComparison.Ordinal);
+        var refusal = await _cluster.RefusalAsync("alarms accept possible-loss --topic carts");
+        Assert.Contains("concerns topic 'carts'", refusal, StringComparison.Ordinal);
+        Assert.Contains("nor one of the kinds", await _cluster.RefusalAsync("alarms accept loss"), StringComparison.Ordinal);
+        Assert.Equal(["orders-0 from 3"], RangesOf(Assert.Single(await AlarmsAsync())));
+        await _cluster.SucceedAsync("trash purge orders --kind possible-loss");
+        await AssertQuietAsync();
+    }
+
+    [Fact]
+    [Trait("Remedy", "damage")]
+    public async Task A_lost_tail_is_ended_like_any_other_alarm()
+    {
+        await _cluster.CreateOrdersAsync();
+        var segment = Assert.Single(_cluster.SegmentsIn("partitions/orders-0"));
+        var flushed = await File.ReadAllBytesAsync(segment);
+        await _cluster.WriteAsync("lost");
+        await RebootFromAsync(Snapshot("running"), () => File.WriteAllBytes(segment, flushed));
+        Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
+
+        Assert.Equal(["orders-0 from 3"], RangesOf(Assert.Single(await AlarmsAsync())));
+        await _cluster.FollowRemedyAsync("damage", "alarms accept damage-");
+
+        await _cluster.RestartAsync();
+        await _cluster.WriteAsync("d");
+        Assert.Equal("0=a 1=b 2=c 3=d ", await _cluster.ReadAsync("orders"));
+        await AssertQuietAsync();
+    }
+
+    [Fact]
+    [Trait("Remedy", "set-aside")]
+    public async Task Records_that_were_set_aside_outlive_the_acceptance_of_their_alarm()
+    {
+        await _cluster.StopAsync();
+        var other = new TrashCluster();
+        await other.FoundAsync();
+        await other.CreateOrdersAsync();
+        await other.StopAsync();
+        Copy(Path.Combine(other.Node.DataFolder, "partitions", "orders-0"), Path.Combine(Data, "partitions", "orders-0"));
+        await other.DisposeAsync();
+        await _cluster.StartAsync();
+        await Eventually.TrueAsync(async () => await _cluster.RemedyAsync("set-aside") is not null);
+
+        await _cluster.FollowRemedyAsync("set-aside", "alarms accept set-aside-");
+
+        await _cluster.RestartAsync();
+        await AssertQuietAsync();
+        var entry = Assert.Single(await _cluster.EntriesAsync());
+        await _cluster.SucceedAsync($"trash restore {entry} --as saved");
+        Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("saved"));
+        await _cluster.SucceedAsync($"trash purge {entry}");
+        Assert.Empty(_cluster.FilesIn("trash"));
+    }
+
+    [Fact]
+    [Trait("Remedy", "rollback")]
+    public async Task An_accepted_rollback_does_not_return_after_a_restart_but_another_rollback_is_noticed()
+    {
+        await _cluster.SucceedAsync($"topics create idle {Tiered}");
+        await UploadAsync("idle", "a");
+        await GoBackAsync("first", () => UploadAsync("idle", "newer"));
+        Assert.Contains("cannot be accepted", await _cluster.RefusalAsync("alarms accept rollback"), StringComparison.Ordinal);
+
+        // The store's newer records of this topic are still there when the node restarts.
+        var manifests = ObjectsIn("manifests").ToDictionary(file => file, file => (File.ReadAllBytes(file), File.GetLastWriteTime(file)));
+        await _cluster.FollowRemedyAsync("rollback", "trash purge --kind rollback");
+        await _cluster.StopAsync();
+        foreach (var (file, (bytes, time)) in manifests)
+        {
+            await File.WriteAllBytesAsync(file, bytes);
+            File.SetLastWriteTime(file, time);
+        }
+
+        await _cluster.StartAsync();
+        await UploadAsync("idle", "b");
+        Assert.Equal("0=a 1=b ", await _cluster.ReadAsync("idle"));
+        await AssertQuietAsync();
+        await GoBackAsync("second", () => UploadAsync("idle", "c"));
+    }
+
+    [Fact]
+    [Trait("Remedy", "unknown-objects")]
+    public async Task Unknown_objects_outlive_the_acceptance_of_their_alarm()
+    {
+        await _cluster.SucceedAsync($"topics create known {Tiered}");
+        await GoBackAsync("older", async () =>
+        {
+            await _cluster.SucceedAsync($"topics create later {Tiered}");
+            await UploadAsync("later", "a");
+        });
+        var objects = ObjectsIn("segments");
+        await _cluster.FollowRemedyAsync("rollback", "trash purge");
+        await _cluster.RestartAsync();
+        await Eventually.TrueAsync(async () => await _cluster.RemedyAsync("unknown-objects") is not null);
+
+        await _cluster.FollowRemedyAsync("unknown-objects", "alarms accept unknown-objects-");
+
+        await _cluster.RestartAsync();
+        await Eventually.TrueAsync(async () => await _cluster.EntriesAsync() is [_]);
+        await AssertQuietAsync();
+        Assert.NotEmpty(objects);
+        Assert.Equal(objects, ObjectsIn("segments"));
+    }
+
+    private static string IdOf(JsonElement alarm) => alarm.GetProperty("id").GetString()!;
+
+    private static string[] RangesOf(JsonElement alarm) =>
+    [
+        .. alarm.GetProperty("entries").EnumerateArray()
+            .Select(entry => $"{entry.GetProperty("topic")}-{entry.GetProperty("partition")} from {entry.GetProperty("firstOffset")}")
+            .Where(range => !range.StartsWith("__", StringComparison.Ordinal)).Order(StringComparer.Ordinal),
+    ];
+
+    private static void Copy(string from, string to)
+    {
+        foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            var target = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            if (new FileInfo(file).Length == 0 || file.EndsWith("lock", StringComparison.Ordinal)) File.WriteAllBytes(target, []);
+            else File.Copy(file, target);
+        }
+    }
+
+    private string[] ObjectsIn(string folder) =>
+    [
+        .. Directory.GetFiles(Store, "*", SearchOption.AllDirectories)
+            .Where(file => Path.GetFileName(Path.GetDirectoryName(file)) == folder).Order(StringComparer.Ordinal),
+    ];
+
+    private async Task UploadAsync(string topic, string value)
+    {
+        var before = ObjectsIn("segments");
+        await _cluster.ProduceAsync(topic, [value]);
+        await Eventually.TrueAsync(() => ObjectsIn("segments").Except(before).Any());
+        await Eventually.TrueAsync(async () => (await _cluster.Admin.DescribeMetricsAsync(new(1)))!.Topics
+            .All(each => each.Replicas.All(replica => replica.UploadPendingBytes == 0)));
+    }
+
+    private string Snapshot(string name)
+    {
+        Copy(Data, _outside[name]);
+        return _outside[name];
+    }
+
+    private async Task RebootFromAsync(string snapshot, Action? change = null)
+    {
+        await _cluster.StopAsync();
+        Directory.Delete(Data, recursive: true);
+        Copy(snapshot, Data);
+        change?.Invoke();
+        _files.Boot += " and a reboot";
+        await _cluster.StartAsync();
+    }
+
+    private async Task LosePowerAsync()
+    {
+        await _cluster.CreateOrdersAsync();
+        await _cluster.SucceedAsync("topics create carts --partitions 1");
+        await _cluster.ProduceAsync("carts", ["a"]);
+        var onDisk = Snapshot("running");
+        await _cluster.WriteAsync("unflushed");
+        await RebootFromAsync(onDisk);
+        await Eventually.TrueAsync(async () => await AlarmsAsync() is [var alarm] && RangesOf(alarm).Length == 2);
+    }
+
+    /// <summary>Returns the node to its present state after a change, and waits for the alarm.</summary>
+    private async Task GoBackAsync(string name, Func<Task> change)
+    {
+        await _cluster.StopAsync();
+        var older = Snapshot(name);
+        await _cluster.StartAsync();
+        await change();
+        await RebootFromAsync(older);
+        await Eventually.TrueAsync(async () => await _cluster.RemedyAsync("rollback") is not null);
+    }
+
+    private async Task<IReadOnlyList<JsonElement>> AlarmsAsync() => (await _cluster.SucceedAsync("alarms list --json")).Json;
+
+    private async Task AssertQuietAsync()
+    {
+        Assert.Empty(await AlarmsAsync());
+        var doctor = await _cluster.RunAsync("doctor --strict");
+        Assert.True(doctor.ExitCode == 0, doctor.Output);
+    }
+}
