@@ -84,7 +84,7 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
             .SelectMany(alike => SplitIntoEvents(alike.Key.Kind, alike)).OrderBy(alarm => alarm.Entries[0].Data.AtMs),
     ];
 
-    private static bool IsInternal(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
+    private static bool IsInternal(string topic) => topic.StartsWith(InternalNames.Prefix, StringComparison.Ordinal);
 
     private static IEnumerable<AlarmData> EntriesOf(NodeFigures node) => node.Alarms.Count > 0
         ? node.Alarms

@@ -37,7 +37,7 @@ public sealed class AlarmTests
     }
 
     [Fact]
-    public async Task An_unknown_check_is_answered_with_the_known_ones()
+    public async Task The_error_for_an_unknown_check_lists_the_known_ones()
     {
         var run = await CliRun.OfAsync("doctor", "--explain", "loss", "--bootstrap", "127.0.0.1:1");
 

@@ -112,7 +112,7 @@ internal sealed class SetAsideFolder(ILogFiles files, string dataFolder, TimePro
     /// <param name="key">An entry's ID, or another name that is fit for a file.</param>
     public void Accept(string key)
     {
-        var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var nowMs = RetentionTime.Of(clock).NowMs;
         files.CreateFolder(_root);
         files.Replace(Path.Combine(_root, key + AcceptedSuffix), Encoding.UTF8.GetBytes(nowMs.ToString(CultureInfo.InvariantCulture)));
         FlushRoot();
