@@ -35,7 +35,8 @@ internal static class DamageChecks
             yield return new(
                 "damage-repaired", $"{node}",
                 $"node {node} has repaired {MessageFormat.Count(metrics.DamageRepaired, "damaged range")} since it started",
-                "its disk or memory may be failing: check them, and look for more damage", "cluster", "scrub", "--wait");
+                "its disk or memory may be failing: check them. The finding ends when the node restarts; first look for more damage",
+                "cluster", "scrub", "--wait");
         }
     }
 }

@@ -28,9 +28,15 @@ internal static class DiskChecks
             + (disk.IsFull ? ", and refuses producers" : "")
             + (trashBytes > 0 ? $"; its trash takes {MessageFormat.Size(trashBytes)}" : "");
         var (remedy, command) = PurgeTrash(disk, metrics, trash) ?? DeleteRecords(sample, disk, metrics)
-            ?? ("no topic takes much of it: make room, or drain the node", ["cluster", "drain", $"{node}", "--wait"]);
+            ?? FixOrDrain(sample, node, "no topic takes much of it: make room");
         return new(disk.IsFull ? "disk-full" : "disk-nearly-full", $"{node}", text, remedy, command);
     }
+
+    /// <summary>Offers a drain only if another node can take over. The last one would be left unable to take new partitions.</summary>
+    public static (string Remedy, string[] Command) FixOrDrain(ClusterSample sample, NodeId node, string fix) =>
+        sample.State.UsableNodes.Any(other => other != node)
+            ? ($"{fix}; or drain the node to replace the disk", ["cluster", "drain", $"{node}", "--wait"])
+            : ($"{fix}; then check again", ["doctor"]);
 
     private static bool IsFilling(DiskFigures? disk) => disk is not null && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10);
 
@@ -61,8 +67,9 @@ internal static class DiskChecks
         if (largest is null || bytes < disk.Bytes / 20) return null;
         var half = largest.Replicas.Max(replica => replica.Bytes) / 2;
         return (
-            $"make room; or delete the older half of {largest.Name} for good, which takes {MessageFormat.Size(bytes)} there. Only whole "
-                + "segments are deleted, so a partition below segment.bytes frees nothing until retention.ms expires all its records",
+            $"make room; or delete the older half of {largest.Name} for good, which takes {MessageFormat.Size(bytes)} there. The limit "
+                + "stays until you raise it. Only whole segments are deleted, so a partition below segment.bytes frees nothing until "
+                + "retention.ms expires all its records",
             ["topics", "alter", largest.Name, "--config", $"retention.bytes={half}", "--purge"]);
     }
 }

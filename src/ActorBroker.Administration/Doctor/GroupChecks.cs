@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Alarms;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
@@ -25,10 +26,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
             var (group, topic) = partitions.Key;
             if (missed.GetValueOrDefault(partitions.Key) is > 0 and var lost)
             {
-                findings.Add(
-                    new("records-missed", group,
-                        $"{topic} has deleted up to {MessageFormat.Count(lost, "record")} that group {group} had not read",
-                    "keep records longer, or read sooner; its retention is shown by", "topics", "describe", topic));
+                findings.Add(OfMissedRecords(group, topic, lost, isStopped: empty.Contains(group)));
             }
             // Retry topics are skipped: their delayed records occupy offsets that no committed offset passes, so they can show lag with
             // nothing to read.
@@ -54,13 +52,8 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         // The sample may have read an end before the commit.
         var ends = await admin.OffsetsAsync([.. suspects.Select(committed => committed.Partition).Distinct()], OffsetSpec.Latest, ct: ct);
         return suspects.Where(committed => committed.Offset > ends[committed.Partition].Offset.Value)
-            .DistinctBy(committed => (committed.GroupId, committed.Partition.Topic))
-            .Select(committed => new Finding(
-                "offset-past-end", committed.GroupId,
-                $"group {committed.GroupId} has committed offset {committed.Offset} in {committed.Partition}, which ends at "
-                    + $"{ends[committed.Partition].Offset}: it will skip the records that are written up to there",
-                "stop its consumers, and go back to the first lost offset with `groups reset-offsets --by -N`; its offsets are shown by",
-                "groups", "describe", committed.GroupId));
+            .GroupBy(committed => (committed.GroupId, committed.Partition.Topic), (_, offsets) => offsets.MaxBy(RewindOf)!)
+            .Select(committed => OfOffsetPastTheEnd(committed, ends[committed.Partition].Offset.Value, RewindOf(committed)));
     }
 
     public async Task<IEnumerable<Finding>> OfMembersAsync()
@@ -133,8 +126,39 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
             .Where(topic => topic.Count > 0).Select(topic => new Finding(
                 "dead-letters", topic.Name,
                 $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
-                "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
+                $"fix the cause, and run `dead-letters replay {topic.Name} --all`. Unless they are a consumer group's, name their source "
+                    + "topic with --to. The reasons are shown by",
+                "dead-letters", "list", topic.Name, "--by-reason"));
     }
+
+    /// <summary>A reset keeps each offset within its log, so a shift by 0 changes only those that are outside.</summary>
+    private static string[] Rewind(string group, string topic, long records) =>
+        ["groups", "reset-offsets", group, "--topic", topic, "--by", $"{-records}", "--execute"];
+
+    private static Finding OfMissedRecords(string group, string topic, long count, bool isStopped)
+    {
+        const string Prevention = "keep records longer, or read sooner";
+        var text = $"{topic} has deleted up to {MessageFormat.Count(count, "record")} that group {group} had not read";
+        return isStopped
+            ? new("records-missed", group, text, $"{Prevention}. Have the group continue at the oldest record that is left",
+                Rewind(group, topic, 0))
+            : new("records-missed", group, text, $"{Prevention}; its retention is shown by", "topics", "describe", topic);
+    }
+
+    private static Finding OfOffsetPastTheEnd(PositionFigures committed, long end, long rewind) => new(
+        "offset-past-end", committed.GroupId,
+        $"group {committed.GroupId} has committed offset {committed.Offset} in {committed.Partition}, which ends at {end}: it will skip "
+            + "the records that are written up to there",
+        rewind > 0
+            ? "stop its consumers, and go back to the first lost offset; its other partitions of the topic go back as far"
+            : "stop its consumers, and go back to the end; if records were written since a loss, go back further with --by -N",
+        Rewind(committed.GroupId, committed.Partition.Topic, rewind));
+
+    /// <summary>How far a committed offset is past the first offset that an alarm reports as lost; 0 without such an alarm.</summary>
+    private long RewindOf(PositionFigures committed) => Alarm.AllOf(sample.Metrics)
+        .Where(alarm => alarm.Kind is TrashNames.PossibleLoss or TrashNames.LostTail).SelectMany(alarm => alarm.Ranges)
+        .Where(range => new TopicPartition(range.Topic, range.Partition) == committed.Partition)
+        .Select(range => committed.Offset - range.From).Append(0).Max();
 
     private static Finding? OfStoppedGroup(GroupSummary group, string topic, PartitionProgress[] partitions)
     {

@@ -62,7 +62,8 @@ internal static class NodeChecks
         {
             yield return new(
                 "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
-                "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
+                "start it if it has just stopped; otherwise correct broker.kafka.advertised-host and -port, which are shown by",
+                "cluster", "nodes");
         }
         else if (sample.State.Draining.Contains(node.Id))
         {
@@ -82,9 +83,8 @@ internal static class NodeChecks
 
         if (metrics.SlowDisk is { } slowDisk)
         {
-            yield return new(
-                "slow-disk", id, $"{slowDisk}, so other nodes lead its partitions",
-                "check the disk with its data directory, or drain the node to replace it", "cluster", "drain", id, "--wait");
+            var (remedy, command) = DiskChecks.FixOrDrain(sample, node.Id, "check the disk with its data directory");
+            yield return new("slow-disk", id, $"{slowDisk}, so other nodes lead its partitions", remedy, command);
         }
 
         if (metrics.ClockProblem is { } clock)
@@ -102,9 +102,10 @@ internal static class NodeChecks
         if (metrics.Disk?.IsFull != true
             && metrics.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var failed)
         {
+            var (remedy, command) = DiskChecks.FixOrDrain(sample, node.Id, "fix the error that its log names, and they recover");
             yield return new(
                 "storage-error", id, $"{name} has taken {MessageFormat.Count(failed, "partition")} offline after a storage error",
-                "its log says which; they recover once the disk works, or drain the node", "cluster", "drain", id, "--wait");
+                remedy, command);
         }
     }
 

@@ -51,8 +51,13 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, Cance
         const string Accepts = $"{ShareSettingNames.AcceptsDeadLetters}=true";
         if (string.IsNullOrEmpty(topic))
         {
-            return new("share-drops-records", group, $"share group {group} drops rejected and exhausted records",
-                "give it a dead-letter topic", "groups", "config", group, "--config", $"{ShareSettingNames.DeadLetterTopic}=dlq.{group}");
+            // The topic comes first, because failed records would wait for one that is missing.
+            var (text, name) = ($"share group {group} drops rejected and exhausted records", $"dlq.{group}");
+            return sample.State.Topics.Any(each => each.Name == name)
+                ? new("share-drops-records", group, text, "give it a dead-letter topic",
+                    "groups", "config", group, "--config", $"{ShareSettingNames.DeadLetterTopic}={name}")
+                : new("share-drops-records", group, text, "create a dead-letter topic, and check again for the command that assigns it",
+                    "topics", "create", name, "--config", Accepts);
         }
 
         string[]? settings = sample.State.Topics.Any(each => each.Name == topic)

@@ -44,7 +44,7 @@ internal static class TopicChecks
                 yield return new(
                     "misplaced-keys", topic.Name,
                     $"reads by key and conditional appends are refused, because {status[KeyNames.MisplacedPrefix.Length..]}",
-                    $"turn the index off with this command. Then run it with `--config {KeyNames.Index}=true --config "
+                    $"turn the index off with this command. Then run `topics alter {topic.Name} --config {KeyNames.Index}=true --config "
                         + $"{KeyNames.Interrupted}=false`, which finds the right partitioner; if none fits, copy the topic",
                     "topics", "alter", topic.Name, "--config", $"{KeyNames.Index}=false");
             }
@@ -54,7 +54,8 @@ internal static class TopicChecks
             {
                 yield return new(
                     "no-dead-letter-topic", topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
-                    "create it", "topics", "create", deadLetters, "--config", "retention.ms=-1");
+                    $"if it was deleted by mistake, `trash restore {deadLetters}` brings its records back; otherwise create it",
+                    "topics", "create", deadLetters, "--config", "retention.ms=-1");
             }
         }
 
@@ -168,7 +169,7 @@ internal static class TopicChecks
             yield return new("min-in-sync-unreachable", topic.Name,
                 $"{topic.Name} has {MessageFormat.Count(replicas, "replica")} and {MinInSync}={minInSync}: writes get fewer copies than "
                     + "configured",
-                "lower it to the replication factor", lower);
+                "raise the replication factor, or lower the setting", lower);
         }
         else if (minInSync == replicas && replicas >= 3)
         {
