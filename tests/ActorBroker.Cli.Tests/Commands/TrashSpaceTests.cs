@@ -1,4 +1,5 @@
 using ActorBroker.Backup.Trash;
+using ActorBroker.Cli.Tests.Remedies;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Tests.Support;
 
@@ -83,19 +84,38 @@ public abstract class TrashSpaceTests : IAsyncLifetime
         Assert.Equal(20 * SmallDisk.RecordsPerMiB, entry.GetProperty("records").GetInt64());
     }
 
-    [Theory]
-    [InlineData(true, "trash purge")]
-    [InlineData(false, "topics alter orders")]
-    public async Task The_remedy_for_a_filling_disk_frees_space(bool isDeleted, string remedy)
+    [Fact]
+    [Trait("Remedy", "restore-unfinished")]
+    public async Task The_remedy_for_an_abandoned_restore_completes_it()
     {
-        await _disk.CreateAsync("orders", mebibytes: 20);
+        await AbandonRestoreAsync();
+        var user = new DoctorUser("--bootstrap", _cluster.Node.Bootstrap);
+
+        await user.FollowAsync("restore-unfinished", Copy, "trash restore");
+
+        Assert.Equal(20 * SmallDisk.RecordsPerMiB, (await _cluster.Node.ReadAsync(Copy)).Count);
+        await user.ExpectQuietAsync();
+    }
+
+    [Theory]
+    [Trait("Remedy", "disk-nearly-full")]
+    [Trait("Remedy", "disk-full")]
+    [InlineData("disk-nearly-full", 8, true, "trash purge")]
+    [InlineData("disk-nearly-full", 8, false, "topics alter orders")]
+    [InlineData("disk-full", 1, false, "topics alter orders")]
+    public async Task The_remedy_for_a_filling_disk_frees_space(string check, int freeMiB, bool isDeleted, string remedy)
+    {
+        const int Records = 30 * SmallDisk.RecordsPerMiB;
+        await _disk.CreateAsync("orders", mebibytes: 30);
         if (isDeleted) await _cluster.SucceedAsync("topics delete orders");
-        _disk.LeaveFree(mebibytes: 8);
+        _disk.LeaveFree(freeMiB);
+        var user = new DoctorUser("--bootstrap", _cluster.Node.Bootstrap);
 
-        await _cluster.FollowRemedyAsync("disk-nearly-full", remedy);
+        await user.FollowAsync(check, "1", remedy);
 
-        await Eventually.TrueAsync(() => _disk.FreeMiB >= 15);
-        Assert.Null(await _cluster.RemedyAsync("disk-nearly-full"));
+        await Eventually.TrueAsync(() => _disk.FreeMiB >= freeMiB + 12);
+        await user.ExpectQuietAsync();
+        if (!isDeleted) Assert.InRange((await _cluster.Node.ReadAsync("orders")).Count, (Records / 2) - 1, Records * 2 / 3);
     }
 
     private async Task AbandonRestoreAsync()

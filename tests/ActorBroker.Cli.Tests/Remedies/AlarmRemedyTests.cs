@@ -51,6 +51,22 @@ public sealed class AlarmRemedyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Remedy", "offset-past-end")]
+    public async Task A_group_that_had_read_the_lost_records_reads_those_that_took_their_offsets()
+    {
+        await LosePowerAsync();
+        await _cluster.CommitAsync("billing", 6);
+        await _cluster.WriteAsync("d");
+        var user = new DoctorUser("--bootstrap", _cluster.Node.Bootstrap);
+
+        await user.FollowAsync("offset-past-end", "billing", "groups reset-offsets billing --topic orders --by -3");
+        await user.FollowAsync("possible-loss", null, "alarms accept");
+
+        Assert.Equal(["d"], (await _cluster.SucceedAsync("consume orders --group billing")).Lines);
+        await user.ExpectQuietAsync();
+    }
+
+    [Fact]
     public async Task An_alarm_that_has_changed_is_not_accepted_by_its_former_id()
     {
         await LosePowerAsync();

@@ -16,12 +16,17 @@ internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
     /// <summary>What all nodes begin with.</summary>
     public BrokerNodeOptions Options { get; init; } = new();
 
+    /// <summary>Changes the options of a node, given its ID, whenever it starts.</summary>
+    public Func<int, BrokerNodeOptions, BrokerNodeOptions> Adjust { get; init; } = (_, options) => options;
+
     public TemporaryFolder Folder { get; } = new();
 
     /// <summary>Node 1, which the commands ask first.</summary>
     public BrokerNode Node => _nodes[1];
 
     public BrokerAdmin Admin => _admin ??= new BrokerAdmin(Node.Bootstrap);
+
+    public BrokerNode this[int id] => _nodes[id];
 
     /// <summary>The commands that a message quotes.</summary>
     public static string[] CommandsIn(string message) => [.. QuotedCommand().Matches(message).Select(match => match.Groups[1].Value)];
@@ -149,7 +154,7 @@ internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
 
     private async Task StartAsync(int id, BrokerRelease release)
     {
-        _nodes[id] = await BrokerNode.StartAsync(Options with
+        _nodes[id] = await BrokerNode.StartAsync(Adjust(id, Options with
         {
             NodeId = id,
             Release = release,
@@ -162,7 +167,7 @@ internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
                 "broker.groups.offsets-partitions=2", "broker.groups.offsets-retention-check-interval=100ms",
                 "broker.transactions.state-partitions=1", "akka.loglevel=OFF", .. Options.Set,
             ],
-        });
+        }));
         _running.Add(id);
     }
 }

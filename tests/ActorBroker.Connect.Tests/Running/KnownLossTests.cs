@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Running;
+using ActorBroker.Connect.Tests.Remedies;
 
 namespace ActorBroker.Connect.Tests.Running;
 
@@ -17,7 +18,8 @@ public sealed class KnownLossTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _harness = await ConnectHarness.StartAsync(
-            options => options.WithKind("test", context => new Source(this, context.Settings.OptionalText("from"))));
+            options => options.WithKind("test", context => new Source(this, context.Settings.OptionalText("from"))),
+            DoctorHarness.RoomyNode);
         await _harness.CreateAsync("cdc", "test");
         await User.ExpectAsync("t differs; u differs");
     }
@@ -40,6 +42,19 @@ public sealed class KnownLossTests : IAsyncLifetime
         Assert.Equal(["t", "u"], await LossesAsync());
         await User.RunAsync("accept");
         await User.ExpectHealthyAsync();
+    }
+
+    [Fact]
+    [Trait("Remedy", "connector-alarm")]
+    public async Task Doctor_reports_the_losses_until_the_command_in_the_status_accepts_them()
+    {
+        var doctor = _harness.NewDoctorUser();
+
+        Assert.Contains("t differs", await doctor.FollowAsync("connector-alarm", "cdc", "connect status"), StringComparison.Ordinal);
+        await User.FollowAsync("t differs");
+
+        await doctor.ExpectQuietAsync();
+        Assert.Empty(await LossesAsync());
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Tests.Remedies;
 
 namespace ActorBroker.Connect.Tests.Running;
 
@@ -8,18 +9,23 @@ namespace ActorBroker.Connect.Tests.Running;
 public sealed class StallTests
 {
     [Fact]
+    [Trait("Remedy", "connector-stalled")]
     public async Task A_source_with_only_empty_batches_is_stalled_until_its_lag_is_gone()
     {
         var (clock, caughtUp) = (new BatchClock(), new TaskCompletionSource());
         var measured = Channel.CreateUnbounded<bool>();
         await using var harness = await ConnectHarness.StartAsync(
-            options => options.WithKind("empty", _ => new EmptySource(clock, measured, caughtUp.Task)) with { Clock = clock });
+            options => options.WithKind("empty", _ => new EmptySource(clock, measured, caughtUp.Task)) with { Clock = clock },
+            DoctorHarness.RoomyNode);
+        var user = harness.NewDoctorUser();
 
         var connector = await harness.CreateAsync("stuck", "empty");
 
         await harness.StatusAsync(connector, status => status.State == ConnectorState.Stalled);
+        Assert.Contains("stalled", await user.FollowAsync("connector-stalled", "stuck", "connect status"), StringComparison.Ordinal);
         caughtUp.SetResult();
         await harness.StatusAsync(connector, status => status.State == ConnectorState.Running);
+        await user.ExpectQuietAsync();
     }
 
     /// <summary>A clock whose timestamp advances by 20 seconds with each batch. Its timers use real time.</summary>

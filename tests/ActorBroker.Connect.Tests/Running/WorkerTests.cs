@@ -5,6 +5,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Testing;
+using ActorBroker.Connect.Tests.Remedies;
 using ActorBroker.Kafka;
 using ActorBroker.Samples.Connectors;
 using Akka.Actor;
@@ -76,12 +77,15 @@ public sealed class WorkerTests
     }
 
     [Fact]
-    public async Task Doctor_reports_failing_connectors_and_those_without_a_worker()
+    [Trait("Remedy", "connector-failing")]
+    [Trait("Remedy", "connector-unassigned")]
+    public async Task Doctor_reports_failing_connectors_and_those_without_a_worker_until_they_run()
     {
         await using var harness = await StartAsync();
         var error = await harness.ErrorAsync(await harness.CreateAsync("broken", "numbers"));
         await harness.StatusAsync(await harness.CreateAsync("good", "numbers", "topic=t", "count=1"), status => status.Lag?.Amount == 0);
-        await new ConnectorCatalog(harness.Client, "edge").PutAsync(new("orphan", "numbers", ConnectHarness.Settings()));
+        var edge = new ConnectorCatalog(harness.Client, "edge");
+        await edge.PutAsync(new("orphan", "numbers", ConnectHarness.Settings("topic=o", "count=2")));
 
         var run = await CliRun.OfAsync("doctor", "--json", "-b", harness.Node.Bootstrap, "--timeout", "90");
 
@@ -92,6 +96,18 @@ public sealed class WorkerTests
             findings.Select(each => $"{each.GetProperty("check")} {each.GetProperty("subject")}"));
         Assert.Contains(error.TrimEnd('.'), $"{findings[0].GetProperty("finding")}", StringComparison.Ordinal);
         Assert.Contains("connect status orphan --group edge", $"{findings[1].GetProperty("command")}", StringComparison.Ordinal);
+
+        var user = harness.NewDoctorUser();
+        var failing = await user.ExpectAsync("connector-failing", "broken", "connect status");
+        Assert.Contains(error.TrimEnd('.'), (await failing.TryAsync()).Output, StringComparison.Ordinal);
+        var unassigned = await user.ExpectAsync("connector-unassigned", "orphan", "connect status");
+        Assert.Contains("orphan", (await unassigned.TryAsync()).Output, StringComparison.Ordinal);
+        await harness.CreateAsync("broken", "numbers", "topic=b", "count=3");
+        await using var worker = ConnectWorker.Start(harness.System, harness.Options with { Group = "edge" });
+
+        await user.ExpectQuietAsync();
+        await Task.WhenAll(failing.RunAsync(), unassigned.RunAsync());
+        Assert.Equal((3, 2), ((await harness.ReadAsync("b", 3)).Count, (await harness.ReadAsync("o", 2)).Count));
     }
 
     [Fact]
@@ -210,7 +226,7 @@ public sealed class WorkerTests
     }
 
     private static Task<ConnectHarness> StartAsync() =>
-        ConnectHarness.StartAsync(options => options.WithKind("numbers", context => new NumbersSource(context)));
+        ConnectHarness.StartAsync(options => options.WithKind("numbers", context => new NumbersSource(context)), DoctorHarness.RoomyNode);
 
     private sealed class CallingSink(Action<SinkBatch> write) : SinkConnector
     {
