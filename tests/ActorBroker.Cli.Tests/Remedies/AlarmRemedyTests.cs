@@ -7,7 +7,7 @@ namespace ActorBroker.Cli.Tests.Remedies;
 
 /// <summary>The lasting alarms, and what ends them.</summary>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class AlarmRemedyTests : IAsyncLifetime
+public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
 {
     private const string Tiered = "--partitions 1 --config remote.storage.enable=true --config remote.log.upload.interval.ms=100";
 
@@ -26,11 +26,9 @@ public sealed class AlarmRemedyTests : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
-    public async Task DisposeAsync()
-    {
-        await _cluster.DisposeAsync();
-        _outside.Dispose();
-    }
+    public Task DisposeAsync() => _cluster.DisposeAsync();
+
+    public void Dispose() => _outside.Dispose();
 
     [Fact]
     [Trait(Tier.Name, Tier.Gate)]
