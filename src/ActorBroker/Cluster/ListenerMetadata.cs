@@ -31,6 +31,8 @@ internal sealed class ListenerMetadata(IClusterMetadata metadata, string listene
 
     public bool RetriesCommands => metadata.RetriesCommands;
 
+    public bool IsStopped => metadata.IsStopped;
+
     public int? VersionOf(NodeId node) => metadata.VersionOf(node);
 
     private ClusterImage Translate(ClusterImage image) => image with

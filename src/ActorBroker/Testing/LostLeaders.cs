@@ -51,6 +51,8 @@ internal sealed class LostLeaders
 
         public bool RetriesCommands => metadata.RetriesCommands;
 
+        public bool IsStopped => metadata.IsStopped;
+
         public int? VersionOf(NodeId node) => metadata.VersionOf(node);
     }
 
