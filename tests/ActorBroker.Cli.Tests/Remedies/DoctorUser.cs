@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Cli.Tests.Support;
-using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Remedies;
 
@@ -19,8 +18,7 @@ internal sealed class DoctorUser(params string[] options)
     public async Task<PrintedFinding> ExpectAsync(string check, string? subject, string command)
     {
         _reported.Add(check);
-        var run = await Eventually.GetAsync(
-            () => DiagnoseAsync(), each => Find(each) is not null, TimeLimit, "doctor", $"{check} of {subject} with `{command}`");
+        var run = await AwaitAsync(each => Find(each) is not null, $"{check} of {subject} with `{command}`");
         return Find(run)!;
 
         PrintedFinding? Find(CliRun run) => FindingsOf(run).FirstOrDefault(finding => finding.Check == check
@@ -34,15 +32,15 @@ internal sealed class DoctorUser(params string[] options)
         await (await ExpectAsync(check, subject, command)).RunAsync();
 
     /// <summary>Waits until <c>doctor --strict</c> passes, makes all checks, and has dropped even the advice that was expected.</summary>
-    public Task ExpectQuietAsync() => Eventually.GetAsync(
-        () => DiagnoseAsync("--strict"), run => run.ExitCode == 0 && !FindingsOf(run).Any(finding => _reported.Contains(finding.Check)),
-        TimeLimit, "doctor --strict", "quiet");
+    public Task ExpectQuietAsync() =>
+        AwaitAsync(run => run.ExitCode == 0 && !FindingsOf(run).Any(finding => _reported.Contains(finding.Check)), "quiet");
 
     private static IEnumerable<PrintedFinding> FindingsOf(CliRun run) =>
         run.Lines.Select(line => JsonSerializer.Deserialize<PrintedFinding>(line, JsonSerializerOptions.Web)!);
 
-    /// <summary>The short timeout spares the wait for a node that is down. The callers repeat a run that it cuts short.</summary>
-    private Task<CliRun> DiagnoseAsync(params string[] more) => CliRun.OfAsync(["doctor", "--json", "--timeout", "6", .. more, .. options]);
+    /// <summary>The short timeout spares the wait for a node that is down. A run that it cuts short is repeated.</summary>
+    private Task<CliRun> AwaitAsync(Func<CliRun, bool> isWanted, string wanted) => ActorBroker.Tests.Support.Eventually.GetAsync(
+        () => CliRun.OfAsync(["doctor", "--json", "--strict", "--timeout", "6", .. options]), isWanted, TimeLimit, "doctor", wanted);
 }
 
 /// <summary>One line of <c>doctor --json</c>.</summary>

@@ -30,8 +30,10 @@ public sealed class TransactionRemedyTests : RemedyFixture
     {
         await StartAsync();
         await BlockOrdersAsync();
-        await StopApplicationAsync();
+
+        // The node stops first, so that the producer cannot end its transaction.
         await Cluster.StopAsync();
+        await StopApplicationAsync();
         Directory.Delete(Path.Combine(Cluster.Node.DataFolder, "partitions", "__transaction_state-0"), recursive: true);
         await Cluster.StartAsync();
         await User.FollowAsync("records-lost", "__transaction_state", "topics elect");
