@@ -38,6 +38,8 @@ public sealed class TransactionRemedyTests : RemedyFixture
         await Cluster.StartAsync();
         await User.FollowAsync("records-lost", "__transaction_state", "topics elect");
 
+        // A single replica starts passivated, and reports its open transaction only once a client has activated it.
+        Assert.Equal(Orders, await ReadCommittedAsync());
         await User.FollowAsync("hanging-transaction", "orders", "transactions hanging orders --abort");
 
         await ExpectRecoveredAsync(WithoutAborted);
