@@ -30,12 +30,12 @@ internal static class DamageChecks
             }
         }
 
-        if (metrics.DamageRepaired > 0)
+        if (metrics.DamageRepaired > metrics.RepairedBeforeCleanScrub)
         {
             yield return new(
                 "damage-repaired", $"{node}",
                 $"node {node} has repaired {MessageFormat.Count(metrics.DamageRepaired, "damaged range")} since it started",
-                "its disk or memory may be failing: check them. The finding ends when the node restarts; first look for more damage",
+                "its disk or memory may be failing: check them, and look for more damage. A scrub that finds none ends this warning",
                 "cluster", "scrub", "--wait");
         }
     }

@@ -44,6 +44,7 @@ public static class MetricsAdmin
         Alarms = metrics.Alarms,
         DamageFound = metrics.DamageFound,
         DamageRepaired = metrics.DamageRepaired,
+        RepairedBeforeCleanScrub = metrics.RepairedBeforeCleanScrub,
         LastScrub = metrics.LastScrubMs is > 0 and < TimeMaxMs ? DateTimeOffset.FromUnixTimeMilliseconds(metrics.LastScrubMs) : null,
         BrokenLinks = [.. metrics.BrokenLinks.Select(link => new BrokenLinkMetrics
         {

@@ -37,6 +37,9 @@ public sealed record NodeFigures(
     /// <summary>The ports of running nodes that this node cannot reach.</summary>
     public IReadOnlyList<BrokenLinkMetrics> BrokenLinks { get; init; } = [];
 
+    /// <summary>How many of <see cref="DamageRepaired"/> a full scrub has followed without finding more.</summary>
+    internal long RepairedBeforeCleanScrub { get; init; }
+
     /// <summary>The alarms that last until an operator ends them. Nodes up to release 1.4.0 report them only as notices.</summary>
     internal IReadOnlyList<Kafka.Messages.DescribeClusterResponse.AlarmData> Alarms { get; init; } = [];
 }

@@ -49,6 +49,10 @@ internal sealed record ScrubPass(Guid Id, string? Topic, long BytesPerSecond, lo
     /// <summary>The first of them, and why.</summary>
     public string? SkipReason { get; init; }
 
+    /// <summary>How many ranges this process had repaired when the pass began. Not stored, because that count ends with the process.
+    /// </summary>
+    public long RepairedBefore { get; init; }
+
     public static ScrubPass Read(BinaryReader r) => new(Guid.Parse(r.ReadString()), Text(r), r.Long(), r.Long(), r.Long())
     {
         State = (ScrubState)r.Int(),

@@ -128,7 +128,10 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
 
     private ScrubPass Begin(Guid id, string? topic, long bytesPerSecond) => new(
         id, topic, bytesPerSecond, NowMs,
-        _node.Partitions.AllRoutes.Where(each => topic is null || each.Key.Topic == topic).Sum(each => each.Value.Metrics?.Bytes ?? 0));
+        _node.Partitions.AllRoutes.Where(each => topic is null || each.Key.Topic == topic).Sum(each => each.Value.Metrics?.Bytes ?? 0))
+    {
+        RepairedBefore = _node.Storage.Damage.Repaired,
+    };
 
     private void SwitchPass()
     {
@@ -322,6 +325,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
     {
         _schedule.End(pass, ScrubState.Done, NowMs);
         _node.Readings.LastEndedMs = _schedule.LastEndedMs;
+        if (pass is { Topic: null, Found: 0, Skipped: 0 }) _node.Storage.Damage.OnCleanScrub(pass.RepairedBefore);
         Save();
         DamageEvents.ReportPass(_node, pass, _log);
         SwitchPass();

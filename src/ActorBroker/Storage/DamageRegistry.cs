@@ -10,6 +10,7 @@ internal sealed class DamageRegistry
 {
     private readonly ConcurrentDictionary<(Guid TopicId, TopicPartition Partition, Offset From), OpenDamage> _open = [];
     private readonly long[] _counts = new long[Enum.GetValues<DamageEventKind>().Length];
+    private long _repairedBeforeCleanScrub;
 
     /// <summary>Raised on the thread of the partition, or of its work on the object store.</summary>
     public event Action<DamageEvent>? Changed;
@@ -17,6 +18,9 @@ internal sealed class DamageRegistry
     public long Found => CountOf(DamageEventKind.Found);
 
     public long Repaired => CountOf(DamageEventKind.Repaired);
+
+    /// <summary>How many of the <see cref="Repaired"/> ranges a later scrub of everything has followed without finding more.</summary>
+    public long RepairedBeforeCleanScrub => Interlocked.Read(ref _repairedBeforeCleanScrub);
 
     public long Unrepairable => CountOf(DamageEventKind.Unrepairable);
 
@@ -38,6 +42,10 @@ internal sealed class DamageRegistry
         Interlocked.Increment(ref _counts[(int)change.Kind]);
         Changed?.Invoke(change);
     }
+
+    /// <summary>Only the scrubber calls it. A background pass can end after a requested one that began later.</summary>
+    public void OnCleanScrub(long repairedBefore) =>
+        Interlocked.Exchange(ref _repairedBeforeCleanScrub, Math.Max(repairedBefore, RepairedBeforeCleanScrub));
 
     public void Set(OpenDamage open) => _open[(open.TopicId, open.Partition, open.Range.From)] = open;
 

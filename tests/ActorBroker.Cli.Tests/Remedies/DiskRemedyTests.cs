@@ -136,13 +136,8 @@ public sealed class DiskRemedyTests : RemedyFixture, IDisposable
         var damage = await User.ExpectAsync("damage", "orders", "topics repair orders --partition 0");
         await Cluster.StartAsync(3);
         await damage.RunAsync();
-        foreach (var node in (int[])[2, 1])
-        {
-            await User.FollowAsync("damage-repaired", $"{node}", "cluster scrub --wait");
-            await Cluster.SucceedAsync($"cluster ok-to-stop {node} --wait");
-            await Cluster.StopAsync(node);
-            await Cluster.StartAsync(node);
-        }
+        await User.ExpectAsync("damage-repaired", "2", "cluster scrub --wait");
+        await User.FollowAsync("damage-repaired", "1", "cluster scrub --wait");
 
         await ExpectRecoveredAsync($"{Orders}3={Record} ");
     }

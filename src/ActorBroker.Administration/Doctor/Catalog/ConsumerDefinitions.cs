@@ -11,11 +11,14 @@ internal static class ConsumerDefinitions
             "A topic has deleted records before a group had read them. The group continues as its `auto.offset.reset` says.",
             """
             If a shortened retention removed them, `actorbroker trash restore TOPIC --as NEW` brings them back. Keep records longer, or read
-            sooner. The finding ends when the group commits again.
+            sooner. The finding ends when the group commits again, or with the reset that `actorbroker doctor` prints for a stopped group.
             """),
         new("offset-past-end", Warning, "data-is-missing.md#offsets-that-are-used-again",
             "A group's committed offset is past the end of a partition, so it will skip the records that are written up to there.",
-            "Stop its consumers, and move it back to the first lost offset with `actorbroker groups reset-offsets`."),
+            """
+            Stop its consumers, and move it back to the first lost offset with the `actorbroker groups reset-offsets` command that
+            `actorbroker doctor` prints. Do this before you accept the alarm about the loss, which has that offset.
+            """),
         new("nobody-reads", Advice, "cli.md#lag",
             """
             A group has unread records, but no members; the alert also fires if its members commit nothing. Retention may delete the records
@@ -45,7 +48,10 @@ internal static class ConsumerDefinitions
             Records have failed in a consumer, a stream or a connector, and wait in a dead-letter topic. They are not lost, but their work
             is not done.
             """,
-            "`actorbroker dead-letters list TOPIC --by-reason` shows why. Fix that, and run `actorbroker dead-letters replay TOPIC`."),
+            """
+            `actorbroker dead-letters list TOPIC --by-reason` shows why. Fix that, and run `actorbroker dead-letters replay TOPIC --all`.
+            Unless the records are a consumer group's, name their source topic with `--to`.
+            """),
         new("long-transaction", Warning, "cli.md#groups-and-transactions",
             "A transaction has been open for more than five minutes, and `read_committed` consumers cannot read past it.",
             """
@@ -75,6 +81,8 @@ internal static class ConsumerDefinitions
             A share group has no dead-letter topic, so it skips rejected and exhausted records. They stay in their topic, but nothing marks
             them.
             """,
-            "Give it a dead-letter topic with the command that `actorbroker doctor` prints."),
+            """
+            Run the command that `actorbroker doctor` prints, which creates a dead-letter topic, and then the next one, which assigns it.
+            """),
     ];
 }

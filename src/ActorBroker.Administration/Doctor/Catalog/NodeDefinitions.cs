@@ -33,7 +33,7 @@ internal static class NodeDefinitions
             """,
             """
             If the node has just stopped, start it. Otherwise compare the address in `actorbroker cluster nodes` with the one that clients
-            can reach, and correct `broker.kafka.advertised-host`.
+            can reach, and correct `broker.kafka.advertised-host` and `broker.kafka.advertised-port`.
             """),
         new("cluster-missing", Problem, "monitoring.md#endpoints",
             "Prometheus finds no node of a cluster, so no other alert can fire. This says nothing about the records.",

@@ -11,7 +11,7 @@ internal static class StorageDefinitions
             "A node refuses producers, because its disk is almost full. Its records are safe and can be read.",
             """
             Enlarge the volume, or free space on it: the node continues by itself. Otherwise run the command that `actorbroker doctor`
-            prints, which purges the trash or deletes old records for good.
+            prints, which purges the trash, or deletes old records for good with a `retention.bytes` limit that stays.
             """)
         { Alerts = ["BrokerDiskFull"] },
         new("disk-nearly-full", Warning, "replication.md#full-disks",
@@ -20,8 +20,8 @@ internal static class StorageDefinitions
             later refuses producers.
             """,
             """
-            Enlarge the volume, or add a node. Otherwise run the command that `actorbroker doctor` prints, which purges the trash or deletes
-            old records for good.
+            Enlarge the volume, or add a node. Otherwise run the command that `actorbroker doctor` prints, which purges the trash, or
+            deletes old records for good with a `retention.bytes` limit that stays.
             """)
         { Alerts = ["BrokerDiskNearlyFull"] },
         new("slow-disk", Warning, "replication.md#slow-disks",
@@ -57,8 +57,8 @@ internal static class StorageDefinitions
             failing.
             """,
             """
-            Check the hardware, and look for more damage with `actorbroker cluster scrub --wait`. `actorbroker why --kind damage` shows what
-            was repaired.
+            Check the hardware, and look for more damage with `actorbroker cluster scrub --wait`. A scrub that finds none ends the warning.
+            `actorbroker why --kind damage` shows what was repaired.
             """)
         { Alerts = ["BrokerDamageFound"] },
         new("scrub-overdue", Warning, "repair.md#scrubbing",
@@ -73,7 +73,8 @@ internal static class StorageDefinitions
             """
             `actorbroker alarms list ID` shows the offsets. If `actorbroker trash list` has a tail entry of the partition, save it with
             `actorbroker trash restore ID --as NEW` before it expires; otherwise produce the records again. Rewind the groups that had read
-            past those offsets. Then run `actorbroker alarms accept ID`.
+            past those offsets; `actorbroker doctor` prints the command while a group is past the end. Then run `actorbroker alarms accept
+            ID`.
             """),
         new("set-aside", Problem, "data-is-missing.md#data-that-is-set-aside",
             """

@@ -89,6 +89,7 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
       EndOffset int64 0+ default=-1
       AtMs int64 0+
       Text string 0+
+    RepairedBeforeCleanScrub int64 0+ tag=9:0+ default=0
   Scrub ScrubData 0+ null=0+ tag=1001:0+ default=null
     State int8 0+
     BytesChecked int64 0+

@@ -316,6 +316,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public List<AlarmData> Alarms { get => _alarms ??= []; set => _alarms = value; }
 
+        public long RepairedBeforeCleanScrub { get; set; }
+
         public static FiguresData Read(ref WireReader reader, short version)
         {
             var message = new FiguresData();
@@ -454,6 +456,10 @@ public sealed class DescribeClusterResponse : IResponse
                         }
                         reader.ExpectAt(end);
                         break;
+                    case 9:
+                        message.RepairedBeforeCleanScrub = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -527,6 +533,11 @@ public sealed class DescribeClusterResponse : IResponse
             }
 
             if (_alarms?.Count > 0)
+            {
+                tags++;
+            }
+
+            if (RepairedBeforeCleanScrub != 0)
             {
                 tags++;
             }
@@ -613,6 +624,14 @@ public sealed class DescribeClusterResponse : IResponse
                     {
                         element.Write(inner, state.Version);
                     }
+                });
+            }
+
+            if (RepairedBeforeCleanScrub != 0)
+            {
+                writer.WriteTag(9, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.RepairedBeforeCleanScrub);
                 });
             }
 

@@ -35,6 +35,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
         _metrics.BrokenLinks.AddRange((node.Peers?.Links?.BrokenLinks ?? []).Select(link =>
             new BrokenLinkData { BrokerId = link.Node, IsAkkaPort = link.IsAkkaPort, Address = link.Address, RelayId = link.Relay ?? -1 }));
         (_metrics.DamageFound, _metrics.DamageRepaired) = (node.Storage.Damage.Found, node.Storage.Damage.Repaired);
+        _metrics.RepairedBeforeCleanScrub = node.Storage.Damage.RepairedBeforeCleanScrub;
         _metrics.LastScrubMs = node.Scrubs.LastEndedMs;
         _metrics.Alarms =
             [.. NodeAlarms.Of(node.Metadata, node.Node, node.Storage).Where(alarm => TrashOperation.IsVisible(Request, alarm.Topic))];
