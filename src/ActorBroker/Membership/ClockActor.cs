@@ -126,18 +126,22 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
 
     private void Publish(ClockState state, MachineTime time)
     {
-        var (before, readings) = (_clock!.Readings.Problem, ClockDiagnosis.Of(state, time, _self.Value, time.MonotonicMs - _confirmedMs));
+        var (before, readings) = (_clock!.Readings, ClockDiagnosis.Of(state, time, _self.Value, time.MonotonicMs - _confirmedMs));
         (_clock.State, _clock.Readings) = (state, readings);
-        if (before is null && readings.Problem is { } problem)
+        if (before.Problem is null && readings.Problem is { } problem)
         {
             _log.Warning("Clock problem: {0}. Check the time synchronization (NTP) of the machines", problem);
             AddEvent("doubts its clock", problem);
         }
-        else if (before is not null && readings.Problem is null)
+        else if (before.Problem is not null && readings.Problem is null)
         {
             var cause = $"its time is {DateTimeOffset.FromUnixTimeMilliseconds(state.Read(time).NowMs):u}";
             _log.Info("Node {0} trusts its clock again: {1}", _self, cause);
             AddEvent("trusts its clock again", cause);
+        }
+        else if (before.Advice is null && readings.Advice is { } advice)
+        {
+            _log.Info("Deletions by age wait: {0}", advice);
         }
 
         if (!_isSaving && state.Mode != ClockMode.Unconfirmed && IsSaveDue(state))

@@ -8,6 +8,9 @@ namespace ActorBroker.Observability;
 internal sealed record ClockReadings(TimeSpan Skew, TimeSpan DeletionLag, string? Problem)
 {
     public static readonly ClockReadings None = new(TimeSpan.Zero, TimeSpan.Zero, null);
+
+    /// <summary>Explains a <see cref="DeletionLag"/> that needs no action, and includes the node's ID; null if there is none.</summary>
+    public string? Advice { get; init; }
 }
 
 /// <summary>The metrics of a node's clock.</summary>

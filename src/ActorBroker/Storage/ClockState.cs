@@ -67,6 +67,10 @@ internal sealed record ClockState(ClockSettings Settings)
 
     public ClockJump Jump { get; init; }
 
+    /// <summary>The machine's offset when the node started or resumed, while a <see cref="Jump"/> from that moment is pending. If the
+    /// offset is still the same, no part of the jump happened while the node ran.</summary>
+    public long? StartOffset { get; init; }
+
     /// <summary>See <see cref="RetentionTime.FileTimeMinMs"/>.</summary>
     public long FileTimeMinMs { get; init; }
 
@@ -109,7 +113,7 @@ internal sealed record ClockState(ClockSettings Settings)
     /// <see cref="ClockSettings.JumpDelay"/>.</summary>
     public ClockState AdvanceStandalone(MachineTime time)
     {
-        var alone = this with { Mode = ClockMode.Alone, Supported = null, Estimate = time.Offset, Jump = default };
+        var alone = this with { Mode = ClockMode.Alone, Supported = null, Estimate = time.Offset, Jump = default, StartOffset = null };
         if ((Supported ?? Estimate) is not { } trusted)
         {
             return alone;
@@ -126,9 +130,10 @@ internal sealed record ClockState(ClockSettings Settings)
         var jump = Math.Sign(by) != Math.Sign(Jump.ByMs) ? new ClockJump(by, 0)
             : Math.Abs(by) < Math.Abs(Jump.ByMs) ? Jump with { ByMs = by }
             : Jump;
+        var waiting = alone with { StartOffset = Mode == ClockMode.Unconfirmed ? time.Offset : StartOffset };
         return jump.WaitedMs >= Settings.JumpDelay.TotalMilliseconds
-            ? (alone with { Estimate = trusted + jump.ByMs }).AdvanceStandalone(time)
-            : alone with { Estimate = trusted, Jump = jump };
+            ? (waiting with { Estimate = trusted + jump.ByMs }).AdvanceStandalone(time)
+            : waiting with { Estimate = trusted, Jump = jump };
     }
 
     /// <summary>Moves the time as little as possible into the range that a majority supports. Without a majority nothing changes.</summary>

@@ -3,7 +3,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Storage;
 
-/// <summary>A single node reports a jump of its clock, also one across a restart.</summary>
+/// <summary>A single node reports a jump of its clock, also one across a restart, but not an ordinary stop.</summary>
 public sealed class ClockReportTests
 {
     private const int NodeId = 5901;
@@ -33,6 +33,25 @@ public sealed class ClockReportTests
 
         clock.Days = 0;
         await Eventually.TrueAsync(() => node.Health().Clock is null);
+    }
+
+    [Fact]
+    public async Task A_stop_of_a_day_delays_deletions_and_is_not_suspect()
+    {
+        using var folder = new TemporaryFolder();
+        var clock = new SteppedClock();
+        var options = new BrokerNodeOptions { NodeId = NodeId, DataFolder = folder.Path, Clock = clock, ChecksClock = true };
+        await using (await BrokerNode.StartAsync(options))
+        {
+            await Eventually.TrueAsync(() => File.Exists(Path.Combine(folder.Path, "clock.checkpoint")));
+        }
+
+        clock.Days = 1;
+        await using var node = await BrokerNode.StartAsync(options);
+        await Eventually.TrueAsync(() => TimeSpan.FromSeconds(Metrics()["actorbroker.clock.deletion_lag"]).TotalHours > 23);
+
+        Assert.Null(node.Health().Clock);
+        Assert.Equal(0, Metrics()["actorbroker.clock.suspect"]);
     }
 
     private static Dictionary<string, double> Metrics()

@@ -27,6 +27,8 @@ public sealed class ClockStateTests
 
     private string? Problem => ClockDiagnosis.Of(_state, Machine, 1, unconfirmedMs: 2 * Minute).Problem;
 
+    private string? Advice => ClockDiagnosis.Of(_state, Machine, 1, unconfirmedMs: 2 * Minute).Advice;
+
     [Theory]
     [InlineData(Year, 3, "365 days ahead of")]
     [InlineData(-Year, 3, "365 days behind")]
@@ -217,6 +219,50 @@ public sealed class ClockStateTests
         Assert.Equal((0, -Year), Errors);
         RunAlone(2 * Minute);
         Assert.Equal((0, 0), Errors);
+    }
+
+    [Fact]
+    public void A_night_s_stop_delays_deletions_and_is_no_problem_even_if_the_next_one_comes_before_the_delay_ends()
+    {
+        RunAlone(Minute);
+        Restart(downtime: 14 * Hour);
+        RunAlone(40 * Minute);
+        Assert.Equal(((0L, -14 * Hour), (string?)null), (Errors, Problem));
+        Assert.StartsWith("node 1 was stopped for 14 h; what expired meanwhile is kept for another 20", Advice, StringComparison.Ordinal);
+
+        Restart(downtime: 23 * Hour);
+        RunAlone(30 * Minute);
+        Assert.Equal(((0L, -23 * Hour), (string?)null), (Errors, Problem));
+        RunAlone(Hour);
+        Assert.Equal(((0L, 0L), (string?)null, (string?)null), (Errors, Problem, Advice));
+    }
+
+    [Theory]
+    [InlineData(5 * 24 * Hour, "jumped 5 days forward")]
+    [InlineData(-14 * Hour, "jumped 14 h back")]
+    public void A_start_with_a_time_that_no_ordinary_stop_explains_is_a_problem(long error, string text)
+    {
+        RunAlone(Minute);
+        Restart(downtime: 0);
+        _ownClockErrorMs = error;
+        RunAlone(Second);
+
+        Assert.Contains(text, Problem, StringComparison.Ordinal);
+        Assert.Null(Advice);
+    }
+
+    [Theory]
+    [InlineData(Minute)]
+    [InlineData(2 * Hour)]
+    public void A_jump_after_a_night_s_stop_is_a_problem(long runningMs)
+    {
+        RunAlone(Minute);
+        Restart(downtime: 14 * Hour);
+        RunAlone(runningMs);
+        _ownClockErrorMs = 10 * Minute;
+        RunAlone(Second);
+
+        Assert.Contains("forward", Problem, StringComparison.Ordinal);
     }
 
     [Fact]
