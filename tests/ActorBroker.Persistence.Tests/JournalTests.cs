@@ -107,6 +107,39 @@ public sealed class JournalTests(BrokerFixture broker)
         Assert.Equal(5001, (await app.RecoverAsync("a")).Replayed.Count);
     }
 
+    [Theory]
+    [InlineData("", "before-ack")]
+    [InlineData("flush.policy=os", "os")]
+    [InlineData("flush.ms=500", "interval")]
+    public async Task New_topics_flush_before_they_acknowledge_unless_told_otherwise(string setting, string policy)
+    {
+        var list = setting == "" ? "[]" : $"[\"{setting}\"]";
+        await using var app = await broker.StartAsync(settings: $"""
+            akka.persistence.journal.actorbroker.topic-settings = {list}
+            akka.persistence.snapshot-store.actorbroker.topic-settings = {list}
+            """);
+        var entity = await app.WriteAsync("a", 1);
+        Assert.IsType<DeleteMessagesSuccess>(await entity.DoAsync(actor => actor.DeleteMessages(1)));
+
+        foreach (var suffix in (string[])["events", "deletions", "snapshots"])
+        {
+            Assert.Equal(policy, await FlushPolicyAsync(app, $"{app.Name}.{suffix}"));
+        }
+    }
+
+    [Fact]
+    public async Task An_existing_topic_keeps_its_flush_policy()
+    {
+        await using var first = await broker.StartAsync(
+            settings: """akka.persistence.journal.actorbroker.topic-settings = ["flush.policy=os"]""");
+        await first.WriteAsync("a", 1);
+
+        await using var second = await broker.StartAsync(first.Name);
+        await second.WriteAsync("a", 2);
+
+        Assert.Equal("os", await FlushPolicyAsync(second, second.Events));
+    }
+
     [Fact]
     public async Task A_snapshot_above_the_limit_of_a_request_is_refused_whatever_its_topic_allows()
     {
@@ -273,4 +306,7 @@ public sealed class JournalTests(BrokerFixture broker)
         Assert.Equal(new Paid(2), Assert.IsType<SnapshotOffer>(Assert.Single((await app.RecoverAsync("a")).Replayed)).Snapshot);
         Assert.Equal([new Paid(1)], await app.EventsAsync(app.Queries.CurrentEventsByPersistenceId("a", 0, long.MaxValue)));
     }
+
+    private static async Task<string?> FlushPolicyAsync(Application app, string topic) =>
+        (await app.Client.Admin.DescribeConfigsAsync(topic)).Single(entry => entry.Name == "flush.policy").Value;
 }

@@ -40,6 +40,12 @@ internal sealed class TopicSource
                     $"topic-settings has \"{setting}\", but Akka.Persistence needs {name}={_required[name]}. Remove the setting.");
         }
 
+        // An application acts on a persisted event, so it must survive a power failure. flush.policy would override flush.ms.
+        if (!settings.Keys.Any(name => name.StartsWith("flush.", StringComparison.Ordinal)))
+        {
+            settings["flush.policy"] = "before-ack";
+        }
+
         _definition = new NewTopic(
             $"{plugin.GetString("name")}.{suffix}", plugin.GetInt("partitions"), plugin.GetInt("replication-factor"), settings);
     }

@@ -34,12 +34,11 @@ internal static class PersistenceBenchmark
         var address = $"127.0.0.1:{fleet.KafkaPort(1)}";
         if (only != "recovery")
         {
-            const string Flushed = "akka.persistence.journal.actorbroker.topic-settings = [\"flush.policy=before-ack\"]";
             await InSystemAsync(
                 akka => akka.AddHocon(NullJournal.Settings, HoconAddMode.Prepend),
                 system => WriteAsync("Akka's limit, with a journal that stores nothing", system, time / 4, end.Token));
             var ours = await InSystemAsync(
-                akka => akka.AddHocon(Flushed, HoconAddMode.Prepend).WithActorBrokerPersistence("writes", address),
+                akka => akka.WithActorBrokerPersistence("writes", address),
                 system => WriteAsync("ActorBroker", system, time, end.Token));
             await using var postgres = new PostgresServer();
             await postgres.StartAsync();
