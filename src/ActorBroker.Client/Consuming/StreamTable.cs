@@ -142,6 +142,7 @@ internal sealed class StreamTable(
         if (_links.TryGetValue(opened.Node, out var link))
         {
             (link.IsOpen, link.CreditBytesMax, link.Pause) = (true, Math.Max(1, opened.CreditBytesMax), TimeSpan.Zero);
+            link.HasWarned = false;
             OpenAll(all);
         }
     }
@@ -153,14 +154,7 @@ internal sealed class StreamTable(
             return;
         }
 
-        if (link.Pause == TimeSpan.Zero)    // log only the first failure, not each reconnect
-        {
-            var place = cluster.AddressOf(closed.Node) is { } address ? $" at {address}" : "";    // the view may have dropped it already
-            _logging.Warning(
-                "Consumer's session with node {0}{1} ended: {2}{3}", closed.Node, place,
-                closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
-        }
-
+        LogClosed(closed, link);
         foreach (var partition in all.Where(partition => partition.Stream != 0 && partition.Node == closed.Node).ToArray())
         {
             _streams.Remove(partition.Stream);
@@ -276,6 +270,22 @@ internal sealed class StreamTable(
         }
     }
 
+    /// <summary>Every restart of a node ends its sessions, and its partitions move on at once. So a session that merely ends is a warning
+    /// only if the consumer still needs the node when the backoff has reached its maximum.</summary>
+    private void LogClosed(LinkClosed closed, Link link)
+    {
+        var mustWarn = !link.HasWarned && (closed.Error != SessionError.None || link.Pause >= cluster.Settings.MetadataBackoff.Max);
+        if (mustWarn || link.Pause == TimeSpan.Zero)
+        {
+            link.HasWarned |= mustWarn;
+            var place = cluster.AddressOf(closed.Node) is { } address ? $" at {address}" : "";    // the view may have dropped it already
+            var error = closed.Error == SessionError.None ? "" : $"{closed.Error}, ";
+            _logging.Log(
+                mustWarn ? LogLevel.WarningLevel : LogLevel.InfoLevel, null,
+                "Consumer's session with node {0}{1} ended: {2}", closed.Node, place, error + closed.Reason);
+        }
+    }
+
     /// <summary>Refreshes metadata, one request at a time. <see cref="ClusterAccess"/> throttles the requests.</summary>
     /// <param name="names">The topics whose leaders are needed. If empty, only the nodes are refreshed.</param>
     private void Refresh(params IReadOnlyCollection<string> names)
@@ -303,6 +313,9 @@ internal sealed class StreamTable(
         public int CreditBytesMax { get; set; } = 1;
 
         public TimeSpan Pause { get; set; }
+
+        /// <summary>Since the session was last open.</summary>
+        public bool HasWarned { get; set; }
     }
 }
 

@@ -23,6 +23,9 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private readonly HashSet<Address> _members = [];
     private readonly HashSet<Address> _unmetSeeds;
     private readonly HashSet<Address> _discovered = [];
+
+    /// <summary>The processes that shut down in order. Akka downs one if its successor joins before it has been removed.</summary>
+    private readonly HashSet<UniqueAddress> _leaving = [];
     private readonly Dictionary<Address, Member> _unreachable = [];
     private readonly Action<MajorityReachabilityChanged> _report;
     private readonly string _seeds;
@@ -36,8 +39,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     {
         (_hadOthers, _report, _unmetSeeds) = (hadOthers, report, [.. _cluster.Settings.SeedNodes]);
         _seeds = string.Join(", ", _cluster.Settings.SeedNodes.Where(seed => !seed.Equals(_cluster.SelfAddress)).Select(HostAndPort));
-        Receive<ClusterEvent.UnreachableMember>(
-            OnUnreachable, lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
+        Receive<ClusterEvent.UnreachableMember>(OnUnreachable, lost => !IsLeaving(lost.Member));
         Receive<ClusterEvent.ReachableMember>(OnReachable);
         Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<ClusterEvent.IMemberEvent>(OnMember);
@@ -86,6 +88,9 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         member.Roles.FirstOrDefault(
             role => role.StartsWith(ClusterMembersActor.RolePrefix, StringComparison.Ordinal))?[ClusterMembersActor.RolePrefix.Length..];
 
+    private bool IsLeaving(Member member) =>
+        member.Status is MemberStatus.Leaving or MemberStatus.Exiting || _leaving.Contains(member.UniqueAddress);
+
     private void OnUnreachable(ClusterEvent.UnreachableMember lost)
     {
         LogWarning(lost.Member, "cannot be reached");
@@ -122,6 +127,11 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 
     private void OnMember(ClusterEvent.IMemberEvent change)
     {
+        if (IsLeaving(change.Member))
+        {
+            _leaving.Add(change.Member.UniqueAddress);
+        }
+
         _unmetSeeds.Remove(change.Member.Address);
         if (_members.Add(change.Member.Address))
         {
@@ -138,7 +148,8 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     {
         _members.Remove(removed.Member.Address);
         _unreachable.Remove(removed.Member.Address);
-        if (removed.PreviousStatus == MemberStatus.Down)
+        var hasLeft = _leaving.Remove(removed.Member.UniqueAddress);
+        if (removed.PreviousStatus == MemberStatus.Down && !hasLeft)
         {
             LogWarning(removed.Member, removed.Member.Address.Equals(_cluster.SelfAddress)
                 ? "(this one) was isolated for too long; restarting to rejoin"

@@ -130,7 +130,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         foreach (var move in moves)
         {
             var topic = leadership.ProposedState.Image.Topic(move.TopicId)!.Name;
-            leadership.Log.Warning("Node {0} lost its replica of {1}-{2}; rebuilding it", move.To, topic, move.Partition);
+            leadership.Log.Info("Node {0} lost its replica of {1}-{2}; rebuilding it", move.To, topic, move.Partition);
         }
 
         if (moves.Length > 0)
@@ -336,7 +336,8 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
             }
             else if (leadership.Now - _started[move.Number] > timeout)
             {
-                Cancel(topicId, partition, move, $"it took longer than {timeout} (broker.cluster.reassignment-timeout)");
+                var reason = $"it took longer than {timeout} (broker.cluster.reassignment-timeout)";
+                Cancel(topicId, partition, move, reason, LogLevel.WarningLevel);
             }
         }
 
@@ -379,7 +380,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
                 + $"`actorbroker cluster decommission {node}` says what is lost, and with --accept-loss recovers them");
     }
 
-    private void Cancel(Guid topicId, int partition, PartitionMove move, string reason)
+    private void Cancel(Guid topicId, int partition, PartitionMove move, string reason, LogLevel level = LogLevel.InfoLevel)
     {
         if (!move.HasTarget || !_ending.Add(move.Number))
         {
@@ -388,7 +389,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
 
         var topic = leadership.ProposedState.Image.Topic(topicId)!;
         var name = new TopicPartition(topic.Name, partition);
-        leadership.Log.Warning("{0}: its reassignment ({1}) is aborted: {2}", name, Text(move.From, move.To), reason);
+        leadership.Log.Log(level, null, "{0}: its reassignment ({1}) is aborted: {2}", name, Text(move.From, move.To), reason);
         leadership.Settings.Events?.Add(MetadataHistory.Cancelled(name, topic.Partitions[partition], move, reason));
         _backoffUntil[name] = leadership.Now + leadership.Settings.Cluster.MoveRetryDelay;
 
