@@ -10,7 +10,8 @@ namespace ActorBroker.MultiNode;
 internal static class Program
 {
     private const string Usage =
-        "usage: dotnet exec ActorBroker.MultiNode.dll --role NAME --conductor PORT --play broker|echo --config FILE [--clock stepped]";
+        "usage: dotnet exec ActorBroker.MultiNode.dll --role NAME --conductor PORT --play broker|echo|machine --config FILE "
+        + "[--clock stepped] [--boot ID --clock-step TIME]";
 
     public static async Task<int> Main(string[] args)
     {
@@ -30,6 +31,10 @@ internal static class Program
                 return await BrokerRole.RunAsync(
                     agent, await File.ReadAllTextAsync(config), words.ContainsKey("--clock") ? new SteppedClock() : null,
                     () => RunCommandsAsync(agent));
+            case "machine" when words.TryGetValue("--config", out var file):
+                _ = RunCommandsAsync(agent);
+                return await MachineRole.RunAsync(
+                    file, new Machine(words["--boot"], TimeSpan.Parse(words["--clock-step"], CultureInfo.InvariantCulture)));
             case "echo" when words.TryGetValue("--config", out var config):
                 return await EchoRole.RunAsync(agent, await File.ReadAllTextAsync(config), () => RunCommandsAsync(agent));
             default:

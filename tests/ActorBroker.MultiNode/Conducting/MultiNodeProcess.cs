@@ -26,6 +26,8 @@ public sealed class MultiNodeProcess(
 
     public string Role => role;
 
+    public string LogFile => logFile;
+
     public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>Between <see cref="Pause"/> and <see cref="Resume"/>.</summary>

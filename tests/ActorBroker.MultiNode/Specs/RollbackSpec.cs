@@ -20,15 +20,15 @@ public sealed class RollbackSpec(ITestOutputHelper output)
     {
         var cluster = upgrade.Cluster;
         await upgrade.ReplaceAsync(1, Current, isKilled: false);
-        Assert.Matches("node 2 runs an older.*node 3 runs an older", await RunToolAsync(cluster[2], "cluster upgrade finalize", 1));
-        Assert.Matches(@"(?s)2 +1\.4\.0.*any node can return to 1\.4\.0", await RunToolAsync(cluster[2], "cluster upgrade status"));
+        Assert.Matches("node 2 runs an older.*node 3 runs an older", await Tool.RunAsync(cluster[2], "cluster upgrade finalize", 1));
+        Assert.Matches(@"(?s)2 +1\.4\.0.*any node can return to 1\.4\.0", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
         await upgrade.CompleteAsync();
         await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "mistake");
-        await RunToolAsync(cluster[1], "topics delete mistake");
+        await Tool.RunAsync(cluster[1], "topics delete mistake");
         await upgrade.RollBackAsync();
-        Assert.Contains("mistake", await RunToolAsync(cluster[2], "trash list"), StringComparison.Ordinal);
-        Assert.Matches(@"upgrade to 1\.4\.0 was already finalized", await RunToolAsync(cluster[2], "cluster upgrade finalize"));
-        Assert.Matches(@"(?s)1 +1\.4\.0.*any node can run 1\.4\.0 or", await RunToolAsync(cluster[2], "cluster upgrade status"));
+        Assert.Contains("mistake", await Tool.RunAsync(cluster[2], "trash list"), StringComparison.Ordinal);
+        Assert.Matches(@"upgrade to 1\.4\.0 was already finalized", await Tool.RunAsync(cluster[2], "cluster upgrade finalize"));
+        Assert.Matches(@"(?s)1 +1\.4\.0.*any node can run 1\.4\.0 or", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
         await upgrade.RepeatAndFinalizeAsync();
         await AssertLockedOutAsync(cluster[3], upgrade.Previous);
     });
@@ -38,15 +38,15 @@ public sealed class RollbackSpec(ITestOutputHelper output)
     {
         var cluster = upgrade.Cluster;
         await upgrade.ReplaceAsync(1, Current, isKilled: false);
-        Assert.Matches("node 2 runs an older.*node 3 runs an older", await RunToolAsync(cluster[2], "cluster upgrade finalize", 1));
-        Assert.Matches(@"(?s)2 +1\.3\.0.*any node can return to 1\.3\.0", await RunToolAsync(cluster[2], "cluster upgrade status"));
+        Assert.Matches("node 2 runs an older.*node 3 runs an older", await Tool.RunAsync(cluster[2], "cluster upgrade finalize", 1));
+        Assert.Matches(@"(?s)2 +1\.3\.0.*any node can return to 1\.3\.0", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
         await upgrade.CompleteAsync();
         await upgrade.RollBackAsync();
         await upgrade.RepeatAndFinalizeAsync();
         await AssertLockedOutAsync(cluster[3], upgrade.Previous);
     });
 
-    private static string ProgramOf(string commit) =>
+    internal static string ProgramOf(string commit) =>
         Environment.GetEnvironmentVariable(RollingUpgradeSpec.EarlierNode)?.Split(Path.PathSeparator)
             .FirstOrDefault(path => path.Contains(commit, StringComparison.Ordinal))
         ?? throw new MultiNodeException($"there is no node of commit {commit}: run .ci/upgrade, which builds one");
@@ -94,16 +94,6 @@ public sealed class RollbackSpec(ITestOutputHelper output)
             .ToDictionary(file => file, file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))));
     }
 
-    private static async Task<string> RunToolAsync(ClusterNode node, string command, int exitCode = 0)
-    {
-        await using var tool = new MultiNodeProcess(
-            "tool", Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"),
-            [.. command.Split(' '), "--bootstrap", $"127.0.0.1:{node.KafkaPort}"], Path.Combine(node.Folder, "tool.log"));
-        tool.Start();
-        Assert.True(await tool.EndAsync(Cluster.TimeLimit) == exitCode, tool.Tail());
-        return tool.Tail();
-    }
-
     private sealed record Upgrade(Cluster Cluster, string Previous, FeatureLoad Features, ReplicatedLoad Load)
     {
         /// <summary>Node 1 is upgraded already.</summary>
@@ -127,7 +117,7 @@ public sealed class RollbackSpec(ITestOutputHelper output)
             await ReplaceAsync(1, Current, isKilled: true);
             await ReplaceAsync(2, Current, isKilled: false);
             await ReplaceAsync(3, Current, isKilled: false);
-            await Load.RunFaultAsync("the upgrade is finalized", () => RunToolAsync(Cluster[1], "cluster upgrade finalize"));
+            await Load.RunFaultAsync("the upgrade is finalized", () => Tool.RunAsync(Cluster[1], "cluster upgrade finalize"));
             await Features.VerifyAsync();
             await Load.VerifyAsync();
         }

@@ -87,6 +87,13 @@ internal sealed class ClusterNode
         (_advertisedPeersPort, other._advertisedPeersPort) = (other._advertisedPeersPort, _advertisedPeersPort);
     }
 
+    /// <summary>From the next start on, runs this version's node program on that machine. It runs no commands.</summary>
+    public void RunOn(Machine machine) => Process.ProgramOverride =
+    [
+        RoleProcess.Program, .. RoleProcess.Arguments(Role, "machine", _cluster.Conductor),
+        "--config", _configFile, "--boot", machine.Boot, "--clock-step", machine.ClockStep.ToString(),
+    ];
+
     public void Launch()
     {
         File.WriteAllText(_configFile, $$"""

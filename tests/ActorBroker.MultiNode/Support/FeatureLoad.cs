@@ -23,6 +23,9 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
     private readonly List<string> _rounds = [];
     private Func<Task>? _commit;
 
+    /// <summary>A node without authorization rightly warns of each new ACL.</summary>
+    public bool WritesAcls { get; init; } = true;
+
     private BrokerClient Client => BrokerClient.Get(_system);
 
     private string SourceFile => Path.Combine(_folder, "source.log");
@@ -64,7 +67,11 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
         await producer.SendAsync(new("compacted", round, round));
         await File.AppendAllLinesAsync(SourceFile, [round]);
         await Client.Admin.AlterGroupOffsetsAsync(round, new Dictionary<TopicPartition, Offset> { [Tiered] = new(_rounds.Count) });
-        await Client.Admin.AddAccessAsync([new(ResourceKind.Topic, round, false, "User:shop", "*", AccessOperation.Write, true)]);
+        if (WritesAcls)
+        {
+            await Client.Admin.AddAccessAsync([new(ResourceKind.Topic, round, false, "User:shop", "*", AccessOperation.Write, true)]);
+        }
+
         await cluster.AwaitAllAsync(async node => node != registry || await TryRegisterAsync(node, round), "the schema is registered");
         await BeginTransactionAsync(round);
         await producer.SendAsync(new ProducerRecord<string, string>("delayed", round, round).DeliverAfter(TimeSpan.FromSeconds(3)));
@@ -93,13 +100,19 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
     {
         await CommitAsync();
         await Task.WhenAll(((string[])["transfers", "delayed", "lines", "compacted", Tiered.Topic]).Select(AwaitRoundsAsync));
-        Assert.Equal(_rounds, (await Client.Admin.ListAccessAsync()).Select(rule => rule.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(WritesAcls ? _rounds : [], (await Client.Admin.ListAccessAsync()).Select(rule => rule.Name).Order(StringComparer.Ordinal));
         Assert.Equal(_rounds, await _http.GetFromJsonAsync<string[]>($"http://127.0.0.1:{cluster[1].SparePort}/subjects"));
         foreach (var (index, round) in _rounds.Index())
         {
             Assert.Equal(index + 1, (await Client.Admin.GroupOffsetsAsync(round))[Tiered].Offset.Value);
         }
     }
+
+    /// <summary>Commits the last round's transaction, unless that is done.</summary>
+    public Task CommitAsync() => Interlocked.Exchange(ref _commit, null)?.Invoke() ?? Task.CompletedTask;
+
+    public Task AwaitRoundsAsync(string topic) => cluster.AwaitAllAsync(
+        async _ => (await ReadAsync(new(topic, 0))).SequenceEqual(_rounds), $"{topic} holds the record of each round, once");
 
     public async ValueTask DisposeAsync()
     {
@@ -139,11 +152,6 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
             await producer.DisposeAsync();
         };
     }
-
-    private Task CommitAsync() => Interlocked.Exchange(ref _commit, null)?.Invoke() ?? Task.CompletedTask;
-
-    private Task AwaitRoundsAsync(string topic) => cluster.AwaitAllAsync(
-        async _ => (await ReadAsync(new(topic, 0))).SequenceEqual(_rounds), $"{topic} holds the record of each round, once");
 
     private async Task<List<string>> ReadAsync(TopicPartition partition)
     {
