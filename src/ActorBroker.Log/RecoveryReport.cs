@@ -21,7 +21,8 @@ public sealed record RecoveryReport(
     long BytesScanned,
     IReadOnlyList<string> RebuiltIndexes)
 {
-    /// <summary>The names of the files that keep what lay after the truncation point, unless that was only a torn write.</summary>
+    /// <summary>The names of the files that keep what lay after the truncation point, unless that was only a torn write, and of
+    /// leftover segments that a compacted one covers.</summary>
     public IReadOnlyList<string> SetAside { get; init; } = [];
 
     /// <summary>A flush had failed earlier, so unflushed records may be missing although the machine has kept running.</summary>

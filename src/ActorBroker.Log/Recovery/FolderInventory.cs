@@ -33,6 +33,9 @@ internal sealed class FolderInventory
     /// <summary>See <see cref="WrittenEnd"/>.</summary>
     public bool HasWrittenEnd { get; private set; }
 
+    /// <summary>See <see cref="CleanerCheckpoint"/>.</summary>
+    public bool WasCompacted { get; private set; }
+
     public static FolderInventory Read(ILogFiles files, string folder)
     {
         var inventory = new FolderInventory();
@@ -43,6 +46,7 @@ internal sealed class FolderInventory
             inventory.HasLostTail |= name == LostTail.FileName;
             inventory.HasCutTailFile |= name == LogDamage.CutTailFileName;
             inventory.HasWrittenEnd |= name == WrittenEnd.FileName;
+            inventory.WasCompacted |= name == CleanerCheckpoint.FileName;
             if (SegmentFileName.TryParse(name, SegmentFileName.Log, out var baseOffset))
             {
                 inventory.Segments.Add(SegmentFile.Read(files, folder, baseOffset));

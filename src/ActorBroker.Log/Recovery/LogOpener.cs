@@ -86,6 +86,7 @@ internal sealed class LogOpener
 
     private OpenedLog Inspect()
     {
+        if (_inventory.WasCompacted && _options is not null) SetAsideCoveredSegments();
         var start = ReadStart();
         var recoveryPoint = _checkpoints.ReadRecoveryPoint(out var isDamaged);
         if (isDamaged) _rebuilt.Add(LogCheckpoints.RecoveryPointName);
@@ -128,6 +129,24 @@ internal sealed class LogOpener
         if (isClean && !hasEpochs) CollectEpochs();
         IndexAndVerifyEpochs(start, isClean, wasRebuilt: !hasEpochs);
         return Load(start, end, isClean, hasCleanMarker: isClean);
+    }
+
+    /// <summary>Completes the merges whose replaced segments are still there, or are there again.</summary>
+    private void SetAsideCoveredSegments()
+    {
+        var covered = CoveredSegments.Find(_files, _folder, _inventory.Segments, _facts.FirstSegment);
+        if (covered.Count == 0) return;
+        foreach (var segment in covered) SetAsideSegment(segment.BaseOffset);
+        _files.FlushFolder(_folder);
+        _inventory = FolderInventory.Read(_files, _folder);
+    }
+
+    private void SetAsideSegment(Offset baseOffset)
+    {
+        var name = SegmentFileName.Of(baseOffset, SegmentFileName.Log);
+        _files.Rename(Path.Combine(_folder, name), Path.Combine(_folder, name + SegmentFileName.TruncatedSuffix));
+        SegmentList.DeleteFiles(_files, _folder, baseOffset);
+        _setAside.Add(name);
     }
 
     /// <summary>Rebuilds in memory what <see cref="LogSettings.SmallLogBytes"/> let closing omit.</summary>
@@ -368,15 +387,7 @@ internal sealed class LogOpener
         if (_hasMarkedLostTail) LostTail.Mark(_files, _folder, HasCutDamage, _lostEnd);
         if (_checkpoints.SmallClose is not null && _epochs.IsVerified) _epochs.Save();    // the marker may hold the only copy
         _checkpoints.RemoveCleanClose();
-        for (var i = _inventory.Segments.Count - 1; i > _scan.LastSegment; i--)
-        {
-            var baseOffset = _inventory.Segments[i].BaseOffset;
-            var name = SegmentFileName.Of(baseOffset, SegmentFileName.Log);
-            _files.Rename(Path.Combine(_folder, name), Path.Combine(_folder, name + SegmentFileName.TruncatedSuffix));
-            SegmentList.DeleteFiles(_files, _folder, baseOffset);
-            _setAside.Add(name);
-        }
-
+        for (var i = _inventory.Segments.Count - 1; i > _scan.LastSegment; i--) SetAsideSegment(_inventory.Segments[i].BaseOffset);
         foreach (var name in _inventory.Leftovers) _files.DeleteFile(Path.Combine(_folder, name));
         foreach (var orphan in _inventory.OrphanedIndexes) SegmentList.DeleteFiles(_files, _folder, orphan);
         var last = _segments[^1];
