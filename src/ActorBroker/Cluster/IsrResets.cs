@@ -7,10 +7,11 @@ namespace ActorBroker.Cluster;
 internal static class IsrResets
 {
     /// <summary>Removes a restarted node from the ISR of its partitions. A partition's only replica stays in the ISR, unless the node has
-    /// restarted with an empty data directory.</summary>
-    public static ClusterImage OnStarted(ClusterImage image, NodeId node, bool isEmpty) => Reset(
-        image, node, partition => isEmpty ? partition.WithLostLog(node) : partition.Replicas.Length > 1 ? partition.WithOutOfSync(node)
-            : partition);
+    /// restarted with another data directory.</summary>
+    public static ClusterImage OnStarted(ClusterImage image, NodeImage node, NodeStarted started) => Reset(image, node.Id, partition =>
+        started.IsEmpty ? partition.WithOtherFolder(node.Id, started.FormerFolder, node.FolderId)
+        : partition.Replicas.Length > 1 ? partition.WithOutOfSync(node.Id)
+        : partition);
 
     /// <summary>Leaders report nothing about an offline node, so a node that comes back may have fallen behind. It leaves the ISR of every
     /// replicated partition that it does not lead.</summary>

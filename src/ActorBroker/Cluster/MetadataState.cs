@@ -97,7 +97,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             ? ImageOf(registered) with { IsDrained = known.IsDrained, Throttle = known.Throttle, Process = known.Process }
             : ImageOf(registered)),
         NodeStarted started => FindNode(started.Node) is { } node
-            ? WithImage(IsrResets.OnStarted(WithNode(node with { Process = started.Process }).Image, node.Id, started.IsEmpty))
+            ? WithImage(IsrResets.OnStarted(WithNode(node with { Process = started.Process }).Image, node, started))
             : this,
         ReplicaLogsLost lostLogs => WithImage(IsrResets.IncrementResetCount(WithLostLogs(lostLogs.Replicas).Image)),
         NodeStatusChanged changed => FindNode(changed.Node) is { } node ? WithNode(WithStatus(node, changed)) : this,
@@ -195,7 +195,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         replicas,
         replica => (replica.TopicId, replica.Partition),
         (partition, replica) => partition.Replicas.Contains(new NodeId(replica.Node))
-            ? partition.WithLostLog(new NodeId(replica.Node))
+            ? partition.WithLostLog(new NodeId(replica.Node), replica.FolderWithLog)
             : null);
 
     /// <summary>Uses one builder per topic, which may have thousands of partitions. A reassignment's target may be elected before the
@@ -321,7 +321,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         .Where(partition => !partition.ReplicasWithLostLog.IsEmpty)
         .SelectMany(
             partition => partition.ReplicasWithLostLog,
-            (partition, node) => new ReplicaWithLostLog(topic.Id, partition.Number, node.Value));
+            (partition, node) => new ReplicaWithLostLog(topic.Id, partition.Number, node.Value) { FolderWithLog = partition.FolderWithLog });
 
     private static StoredTopic ToStored(TopicImage topic) => new(
         new TopicCreated(

@@ -57,6 +57,10 @@ public sealed record PartitionImage(
     /// <see cref="OutOfSync"/>.</summary>
     internal ImmutableArray<NodeId> ReplicasWithLostLog { get; init; } = [];
 
+    /// <summary>If its only replica is in <see cref="ReplicasWithLostLog"/> because the node has started with another data directory: the
+    /// directory that has the log. Otherwise empty.</summary>
+    internal Guid FolderWithLog { get => ReplicasWithLostLog.IsEmpty ? Guid.Empty : field; init; }
+
     internal LeaderStatus LeaderStatus =>
         Leader == NodeId.None ? LeaderStatus.AwaitingSurvivor : IsOutOfSync(Leader) ? LeaderStatus.Leaderless : LeaderStatus.Elected;
 
@@ -137,8 +141,16 @@ public sealed record PartitionImage(
     internal PartitionImage WithOutOfSync(NodeId node) =>
         IsOutOfSync(node) ? this : WithOutOfSync(each => each == node || IsOutOfSync(each));
 
-    internal PartitionImage WithLostLog(NodeId node) =>
-        WithOutOfSync(node) with { ReplicasWithLostLog = ReplicasWithLostLog.Remove(node).Add(node) };
+    internal PartitionImage WithLostLog(NodeId node, Guid folderWithLog = default) =>
+        WithOutOfSync(node) with { ReplicasWithLostLog = ReplicasWithLostLog.Remove(node).Add(node), FolderWithLog = folderWithLog };
+
+    /// <summary>The partition after the node of a replica has changed its data directory. A single replica takes no writes while its log
+    /// is away, so it is complete again when that directory returns. Any other replica has to catch up.</summary>
+    internal PartitionImage WithOtherFolder(NodeId node, Guid former, Guid current) =>
+        Replicas.Length > 1 ? WithLostLog(node)
+        : ReplicasWithLostLog.IsEmpty ? WithLostLog(node, folderWithLog: former)
+        : FolderWithLog != Guid.Empty && FolderWithLog == current ? WithOutOfSync(_ => false) with { FolderWithLog = Guid.Empty }
+        : this;
 
     /// <summary>The partition in a new epoch. The election has shown that the leader holds every committed record.</summary>
     /// <param name="keepsIsr">False before <see cref="Versions.ClusterFeature.IsrResets"/>, when every epoch began with all replicas in the

@@ -36,7 +36,9 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         NodeStatusChanged status when image.Nodes.Count > 1 && image.Nodes.TryGetValue(new NodeId(status.Node), out var node) =>
             OfStatus(node, status, isRegistered: all[0] is NodeRegistered),
         NodeRegistered back when image.Nodes.TryGetValue(new NodeId(back.Node), out var node) && node.FolderId != back.FolderId =>
-            [OfNode(node, "has lost its data", "it was started with another data folder")],
+            [all.Any(each => each is NodeStarted { HasReturned: true })
+                ? OfNode(node, "has its earlier data again", "it was started with a data folder that another one had replaced")
+                : OfNode(node, "has lost its data", "it was started with another data folder")],
         InSyncChanged sync => sync.Partitions.SelectMany(OfLagging).GroupBy(
             // Merged, because one event per partition would overflow the recorder's queue.
             each => (each.What, each.Cause, each.Epoch, each.Partitions[0].Topic),
@@ -51,7 +53,8 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
                     ? "the other replicas have agreed"
                     : $"node {move.To} has caught up", name, partition, move.From, move.To)],
         NodeStarted { IsEmpty: true } started => OfLostLogs(new NodeId(started.Node), image.Topics.Values.SelectMany(
-            topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.Number), partition))),
+            topic => topic.Partitions.Where(partition => !(started.HasReturned && partition.MayHaveLostRecords)),
+            (topic, partition) => (new TopicPartition(topic.Name, partition.Number), partition))),
         ReplicaLogsLost lostLogs => lostLogs.Replicas.GroupBy(replica => new NodeId(replica.Node)).SelectMany(replicas =>
             OfLostLogs(
                 replicas.Key, replicas.Select(each => Find(each.TopicId, each.Partition)).OfType<(TopicPartition, PartitionImage)>())),

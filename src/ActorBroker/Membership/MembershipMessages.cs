@@ -74,7 +74,14 @@ internal sealed record NodeAccepted(
 internal sealed record NodeRejected(
     [property: JsonPropertyName("Reason")] string Reason,
     [property: JsonPropertyName("FolderId")] Guid? FolderId = null,
-    [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage;
+    [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage
+{
+    /// <summary>If set, the node does not stop. It gives up the metadata replica of this incarnation, which a later one has replaced, and
+    /// registers again with <see cref="RegisterNode.HasLostState"/>.</summary>
+    [JsonPropertyName("ReplacedIncarnation")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ReplacedIncarnation { get; init; }
+}
 
 /// <summary>Reply of a node that does not lead, or whose Akka cluster lacks the sender.</summary>
 /// <param name="HasMetadata">Whether it belongs to a bootstrapped cluster.</param>

@@ -51,6 +51,9 @@ internal sealed record PeerLiveness(ImmutableDictionary<int, PeerSession> Sessio
     public PeerSession SessionWith(int node) => Sessions.TryGetValue(node, out var session) ? session : PeerSession.None;
 
     public bool CanReach(int node) => SessionWith(node) != PeerSession.None;
+
+    public bool CanReachVoters(Raft.Membership group, Raft.ReplicaId self) =>
+        group.Voters.All(voter => voter == self || CanReach(voter.Node));
 }
 
 /// <summary>Detects lost nodes for all partitions, with one heartbeat per pair of nodes instead of one per Raft group.</summary>

@@ -14,6 +14,8 @@ internal sealed record RaftTiming
     public static readonly RaftTiming Default = new(electionTicks: 8, metadataElectionTicks: 20);
 
     private const int HeartbeatTicks = 2;
+
+    /// <summary>A restored volume snapshot can look like any other start, to its own node and to the other voters.</summary>
     private const int SkippedEpochsMax = 1000;
 
     /// <summary>After this long a silent peer link is reopened and a silent follower leaves the ISR, whatever is set here.</summary>
@@ -27,6 +29,7 @@ internal sealed record RaftTiming
             ElectionTicksMax = electionTicks * 7 / 4,
             HeartbeatTicks = HeartbeatTicks,
             RetriesSplitVotes = true,
+            SkippedEpochsMax = SkippedEpochsMax,
             QuietTicks = 5,    // unquiescing a group costs less than ticking it
             BytesInFlightMax = 2 * ByteSizes.MiB,    // all partitions share one connection
         };
@@ -36,7 +39,7 @@ internal sealed record RaftTiming
             ElectionTicksMax = metadataElectionTicks * 27 / 20,
             HeartbeatTicks = HeartbeatTicks,
             RetriesSplitVotes = true,
-            SkippedEpochsMax = SkippedEpochsMax,    // a candidate cannot tell that one of its voters was restored
+            SkippedEpochsMax = SkippedEpochsMax,
         };
     }
 
@@ -55,10 +58,6 @@ internal sealed record RaftTiming
 
     /// <summary>How long a stopping node waits for a metadata leader: longer than an election takes, if one is possible.</summary>
     public TimeSpan MetadataLeaderAbsence => 5 * Metadata.ElectionTicksMin * Tick;
-
-    /// <summary>A restored volume snapshot looks like a reboot. See <see cref="RaftOptions.SkippedEpochsMax"/>.</summary>
-    public static RaftOptions ForBoot(RaftOptions options, bool hasRebooted) =>
-        hasRebooted ? options with { SkippedEpochsMax = SkippedEpochsMax } : options;
 
     public static RaftTiming Read(SettingsReader at)
     {

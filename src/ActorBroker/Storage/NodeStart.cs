@@ -9,5 +9,8 @@ internal sealed record NodeStart(long At, bool HasRebooted, long ProducerIdsEnd)
     /// <summary>How long elections wait for a node that starts later.</summary>
     public static readonly TimeSpan WaitForAllReplicas = TimeSpan.FromSeconds(10);
 
+    /// <summary>See <see cref="Replication.ProcessId"/>.</summary>
+    public int Process { get; init; }
+
     public bool IsRecent(TimeProvider clock) => clock.GetElapsedTime(At) < WaitForAllReplicas;
 }

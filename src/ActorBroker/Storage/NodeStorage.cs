@@ -27,9 +27,13 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     internal bool HadTornJournal { get; set; }
 
-    /// <summary>A restored volume snapshot looks like a reboot, and a journal that was cut off like an interrupted write. See
+    internal bool HasJustStarted => Start?.IsRecent(Clock) == true;
+
+    internal RestoreDetector Restore { get; } = new();
+
+    /// <summary>A restored volume snapshot often looks like a reboot, and a journal that was cut off like an interrupted write. See
     /// <see cref="Raft.RaftCore.MayBeRestored"/>.</summary>
-    internal bool MayBeRestored => (HasRebooted || HadTornJournal) && Start?.IsRecent(Clock) == true;
+    internal bool MayBeRestored => (HasRebooted || HadTornJournal) && HasJustStarted;
 
     /// <summary>Null for storage that no node has claimed.</summary>
     internal DataIdentity? Identity { get; init; }

@@ -44,6 +44,7 @@ internal sealed record ClusterFeature(int Version, string Name)
     public static readonly ClusterFeature GroupAcls = Add(12, "ACLs for the groups in a token");
 
     public static readonly ClusterFeature HiddenTopics = Add(13, "undeleting a topic without a copy");
+    public static readonly ClusterFeature ReturningDirectories = Add(13, "the return of a data directory that another one has replaced");
 
     public static IReadOnlyList<ClusterFeature> All => Table;
 

@@ -70,7 +70,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
 
     public ClusterPeers Peers { get; }
 
-    public ILoggingAdapter Log => NoLogger.Instance;
+    public ILoggingAdapter Log { get; set; } = NoLogger.Instance;
 
     public TimeSpan Now { get; set; } = TimeSpan.FromHours(1);
 

@@ -3,6 +3,8 @@ using ActorBroker.Controller.Nodes;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
+using Akka.Event;
 using static ActorBroker.Tests.Controller.FakeMetadataLeader;
 
 namespace ActorBroker.Tests.Controller;
@@ -110,6 +112,77 @@ public sealed class NodeIdentityTests
         _leader.Commit();
 
         Assert.Equal(1, _client.One<NodeAccepted>().Incarnation);
+    }
+
+    [Fact]
+    public void A_replaced_data_directory_returns_at_the_nodes_address_as_a_new_incarnation()
+    {
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version), Registered(2) with { FolderId = OtherFolder, Incarnation = 1 });
+        var request = Request(2, at: 2) with { Process = 7, EventsVersion = BrokerRelease.Current.Version };
+
+        _registry.Register(request, _client);
+        Assert.Equal(0, _client.One<NodeRejected>().ReplacedIncarnation);
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            _registry.Register(request with { HasLostState = true }, _client);
+            _leader.Commit();
+            Assert.Equal(2, _client.One<NodeAccepted>().Incarnation);
+        }
+
+        Assert.Equal(FolderOf(2), Node(2).FolderId);
+    }
+
+    [Theory]
+    [InlineData(77)]
+    [InlineData(2)]
+    public void A_copy_from_an_earlier_incarnation_is_refused_at_another_address_even_while_the_node_is_down(int registeredFolder)
+    {
+        var current = Registered(2) with { FolderId = FolderOf(registeredFolder), Incarnation = 2 };
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version), current);
+        _leader.MarkUnreachable(2);
+
+        _registry.Register(Request(2, at: 9) with { EventsVersion = BrokerRelease.Current.Version }, _client);
+
+        Assert.Null(_client.One<NodeRejected>().ReplacedIncarnation);
+        Assert.Empty(_leader.Proposed);
+    }
+
+    [Fact]
+    public void A_single_replica_is_complete_again_only_with_the_directory_that_has_its_log()
+    {
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
+        _leader.GivenTopic("t", 2);
+
+        bool[] isLost = [.. new[] { 77, 78, 77, 2 }.Select(IsLostAfterStartWith)];
+
+        Assert.Equal([true, true, true, false], isLost);
+
+        bool IsLostAfterStartWith(int folder)
+        {
+            var request = Request(2, at: 2) with { FolderId = FolderOf(folder), HasLostState = true, Process = folder };
+            _registry.Register(request with { EventsVersion = BrokerRelease.Current.Version }, _client);
+            _leader.Commit();
+            var restored = MetadataState.From(_leader.ProposedState.ToSnapshot(), version: 1).Image.Topics["t"].Partitions[0];
+            Assert.Equal(restored.MayHaveLostRecords ? FolderOf(2) : Guid.Empty, restored.FolderWithLog);
+            return restored.MayHaveLostRecords;
+        }
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void Only_a_node_that_disappears_without_a_shutdown_causes_a_warning(bool isLeaving, int warnings)
+    {
+        var events = new EventStream(debug: false);
+        events.Subscribe(_client, typeof(Warning));
+        _leader.Log = new BusLogging(events, "leader", GetType(), DefaultLogMessageFormatter.Instance);
+        _leader.Given(new NodeStatusChanged(3, IsAlive: true, IsDrained: false, isLeaving));
+        _leader.MarkUnreachable(3);
+
+        _registry.OnTick();
+        _leader.Commit();
+
+        Assert.Equal((warnings, false), (_client.Take().Count(), Node(3).IsOnline));
     }
 
     [Fact]

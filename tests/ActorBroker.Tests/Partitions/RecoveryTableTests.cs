@@ -62,6 +62,15 @@ public sealed class RecoveryTableTests
     }
 
     [Fact]
+    public void A_replica_that_joins_its_group_late_logs_something_only_if_its_node_has_lost_data()
+    {
+        var late = new RecoveryCase(Origin.Blank, LogEvidence.Absent, Voters.More, LossRecord.Unaware);
+
+        Assert.Null(RecoveryMessages.Of(late, "t", failure: null));
+        Assert.NotNull(RecoveryMessages.Of(late with { Loss = LossRecord.Acknowledged }, "t", failure: null));
+    }
+
+    [Fact]
     public void A_node_reports_an_assigned_replica_whose_data_is_missing()
     {
         var assigned = RemovalOf(new(3), last: Self);

@@ -21,7 +21,12 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
         var isEmpty = known is not null && known.FolderId != request.FolderId;
         if (image.Supports(ClusterFeature.IsrResets) && (isEmpty || known?.Process != request.Process))
         {
-            yield return new NodeStarted(request.Node, request.Process, isEmpty);
+            var mayReturn = isEmpty && image.Supports(ClusterFeature.ReturningDirectories);
+            yield return new NodeStarted(request.Node, request.Process, isEmpty)
+            {
+                FormerFolder = mayReturn ? known!.FolderId : Guid.Empty,
+                HasReturned = mayReturn && request.ClusterId != Guid.Empty,
+            };
         }
 
         // The target of a reassignment may already vote. Without its data it must not continue as the same replica.

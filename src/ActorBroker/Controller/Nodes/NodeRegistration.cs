@@ -175,6 +175,10 @@ internal sealed class NodeRegistration(
             context.Log.Warning("This process is no longer node {0}: {1}; restarting to register again", context.Id, rejected.Reason);
             _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
         }
+        else if (rejected.ReplacedIncarnation is { } replaced)
+        {
+            RenewIncarnation(replaced);
+        }
         else if (NodeRegistry.IsOtherCluster(rejected.Reason) && IsFromMinorityWithoutData(from))
         {
             _admission.Responded(from, hasMetadata: true);
@@ -193,6 +197,16 @@ internal sealed class NodeRegistration(
         {
             IsComplete = true;
             onComplete(image);
+        }
+    }
+
+    private void RenewIncarnation(int replaced)
+    {
+        if (replica.Log is not null && replica.Incarnation == replaced && leader.Local is null)
+        {
+            context.Log.Info("Node {0} has run with another data folder since this one: copying the metadata again", context.Id);
+            replica.GiveUpState();
+            SendToAll(Request());
         }
     }
 

@@ -52,15 +52,28 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             return;
         }
 
-        if (MustIgnore(id, command))
+        if (known is not null && IsSuperseded(command, known) && !command.HasLostState)
         {
-            return;
+            // Its metadata replica has left the quorum, and the current incarnation may have voted.
+            client.Tell(new NodeRejected("it needs a new incarnation", command.FolderId) { ReplacedIncarnation = command.Incarnation });
         }
+        else if (!MustIgnore(id, command))
+        {
+            Admit(command, known, client);
+        }
+    }
 
+    private void Admit(RegisterNode command, NodeImage? known, IActorRef client)
+    {
+        var id = new NodeId(command.Node);
         var isSameFolder = known is not null && known.FolderId == command.FolderId;
         var keepsState = isSameFolder && (!command.HasLostState || known!.Process == command.Process);    // same process: a retry
         var incarnation = known is null ? IncarnationOfUnknownNode(command) : keepsState ? known.Incarnation : known.Incarnation + 1;
-        if (known is not null && !isSameFolder)
+        if (known is not null && !isSameFolder && command.ClusterId != Guid.Empty)
+        {
+            leadership.Log.Info("Node {0} is back with a data folder that it has had before", id);
+        }
+        else if (known is not null && !isSameFolder)
         {
             leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is lost", id);
         }
@@ -208,10 +221,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             }
             else if (!isAlive && node.IsOnline && !IsFalselySuspected(node))
             {
-                var (stopped, held) = CountOfflineWithout(node.Id);
-                leadership.Log.Warning(
-                    "Node {0} at {1} cannot be reached: {2} partitions are offline until a majority of their replicas is back, {3} are "
-                        + "under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
+                LogUnreachable(node);
                 events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving));
             }
             else if (isAlive && !node.IsOnline && !node.IsLeaving)
@@ -230,6 +240,25 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             leadership.Propose(events);
         }
     }
+
+    private void LogUnreachable(NodeImage node)
+    {
+        if (node.IsLeaving)
+        {
+            // A metadata leader that shuts down may know no successor to which it could report its departure.
+            LogDeparture(node.Id);
+            return;
+        }
+
+        var (stopped, held) = CountOfflineWithout(node.Id);
+        leadership.Log.Warning(
+            "Node {0} at {1} cannot be reached: {2} partitions are offline until a majority of their replicas is back, {3} are "
+                + "under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
+    }
+
+    private void LogDeparture(NodeId node) => leadership.Log.Info(
+        "Node {0} has left{1}", node,
+        CountPartitions(leadership.ProposedState.Image, node).Alone > 0 ? "; its partitions are offline until it is back" : "");
 
     /// <summary>Akka.Cluster reports a member as unreachable if any other member misses it. A node that can send but not receive misses
     /// all others, and would take them offline.</summary>
@@ -284,7 +313,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     {
         _leaving.Remove(node.Id);
         var (alone, shared) = CountPartitions(leadership.ProposedState.Image, node.Id);
-        leadership.Log.Info("Node {0} has left{1}", node.Id, alone > 0 ? "; its partitions are offline until it is back" : "");
+        LogDeparture(node.Id);
         leadership.Propose([alone + shared == 0
             ? new NodeRemoved(node.Id.Value)
             : new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, IsLeaving: true)]);
@@ -337,19 +366,28 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                 ? $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it to "
                     + $"{BrokerRelease.Introducing(image.ClusterVersion).Name} or later. A finalized upgrade cannot be rolled back"
             : known is null ? TieredStorageRules.ValidateNodeJoin(leadership.Settings, image)
-            : IsSuperseded(command, known)
-                ? $"node {id} has run with another data folder since this one, last at {known.AkkaAddress}: use that one. "
-                    + "If it is lost, start the node with an empty data folder, while the other nodes run"
-                    + (command.Incarnation == known.Incarnation
-                        ? $". If this is that folder, and its node.properties was deleted, set folder.id={known.FolderId} in that file"
-                        : "")
+            : IsSuperseded(command, known) ? WhyNotReturn(command, known)
             : _clones.WhyRefused(command, known);
     }
 
-    /// <summary>Whether the node has run with another data directory since it last used this one. Such a request is refused, because
-    /// registering it would raise the node's incarnation and lock out the newer directory as well.</summary>
-    private static bool IsSuperseded(RegisterNode command, NodeImage known) =>
-        command.ClusterId != Guid.Empty && command.FolderId != known.FolderId && command.Incarnation <= known.Incarnation;
+    /// <summary>Whether the node has run with another data directory, or as a later incarnation, since it last used this one.</summary>
+    private static bool IsSuperseded(RegisterNode command, NodeImage known) => command.ClusterId != Guid.Empty
+        && (command.Incarnation < known.Incarnation || (command.Incarnation == known.Incarnation && command.FolderId != known.FolderId));
+
+    /// <summary>A superseded directory may return at the node's address, as after a late mount. Anywhere else it is a machine that was
+    /// replaced, which would take the node ID whenever its replacement restarts.</summary>
+    private string? WhyNotReturn(RegisterNode command, NodeImage known)
+    {
+        var obstacle = command.Incarnation == known.Incarnation
+                ? $"If this is that folder, and its node.properties was deleted, set folder.id={known.FolderId} in that file"
+            : !leadership.Committed.Supports(ClusterFeature.ReturningDirectories)
+                ? $"Keep this one: {ClusterFeature.ReturningDirectories.Refusal}"
+            : command.AkkaAddress != known.AkkaAddress ? "To return to this one, start it at that address"
+            : null;
+        return obstacle is null ? null
+            : $"node {known.Id} has run with another data folder since this one, last at {known.AkkaAddress}: use that one. "
+                + $"If it is lost, start the node with an empty data folder, while the other nodes run. {obstacle}";
+    }
 
     /// <summary>Tells a running process that it was removed or replaced while it could not be reached.</summary>
     private void Verify(RegisterNode command, NodeImage? known, IActorRef client)

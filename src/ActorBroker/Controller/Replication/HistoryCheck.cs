@@ -29,7 +29,10 @@ internal sealed class HistoryCheck(ControllerContext context)
     {
         var history = log.History;
         context.Node.Storage.Start ??= new NodeStart(
-            context.Node.Storage.Clock.GetTimestamp(), HasRebooted, Math.Max(ProducerIdsEnd, log.State.ProducerIdsEnd));
+            context.Node.Storage.Clock.GetTimestamp(), HasRebooted, Math.Max(ProducerIdsEnd, log.State.ProducerIdsEnd))
+        {
+            Process = context.Settings.Process,
+        };
 
         // A restored log can reuse the mark's epoch, but a process never leads in an epoch from before its start.
         if (HistoryMark.Decode(_stored) is { } mark && mark.ClusterId == history.End.ClusterId

@@ -47,6 +47,8 @@ internal sealed class MetadataReplica : IMetadataLogHost
     private readonly NodeFailure _failure;
     private MetadataStore? _store;
     private bool _hasPublishedLostRecords;
+    private bool _seemsRestored;
+    private bool _awaitsFirstLeader;
     private long _openedAt;
     private TimeSpan _nextDamageWarning;
     private (int Node, TimeSpan Until) _ignored;
@@ -115,6 +117,13 @@ internal sealed class MetadataReplica : IMetadataLogHost
         _owner.Persist(stored, () => Start(_store, stored));
     }
 
+    /// <summary>Ends a replica that a later incarnation has replaced. Its files stay until <see cref="Join"/>.</summary>
+    public void GiveUpState()
+    {
+        Close(cleanly: false, damage: null);
+        (Log, _store, HasLostState) = (null, null, true);
+    }
+
     /// <param name="damage">What stopped the controller, if that was a damaged file.</param>
     public void Close(bool cleanly, LogCorruptException? damage)
     {
@@ -151,7 +160,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
         _recovery.Repair?.OnTick();
         if (Log is { } log)
         {
-            log.Replica.MayBeRestored &= _storage.Clock.GetElapsedTime(_openedAt) < NodeStart.WaitForAllReplicas;
+            HoldBackPreVotes(log.Replica);
             log.RunOrQueue(replica => replica.Tick());
             _fetcher.OnTick();
             _scrub.OnTick(_store!);
@@ -188,6 +197,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
 
         log.RunOrQueue(replica =>
         {
+            _storage.Restore.OnMessage(envelope.Message, replica);
             if (!replica.Step(envelope.Message, envelope.Bytes) && _context.Now >= _nextDamageWarning)
             {
                 _nextDamageWarning = _context.Now + DamageWarningInterval;
@@ -266,11 +276,11 @@ internal sealed class MetadataReplica : IMetadataLogHost
         if (written.Failure is { } failure)
         {
             _context.Log.Warning("Metadata snapshot was not written, the log stays longer than needed: {0}", failure);
-            Log!.SnapshotNotStored();
+            Log?.SnapshotNotStored();
         }
         else
         {
-            Log!.SnapshotStored(written.Snapshot);
+            Log?.SnapshotStored(written.Snapshot);
         }
     }
 
@@ -322,6 +332,19 @@ internal sealed class MetadataReplica : IMetadataLogHost
             $"the cluster's metadata has gone back in time, and lacks what this node has applied up to offset {published.Version}"));
     }
 
+    /// <summary>Any start may be from a restored snapshot. With a sign of that, an election waits for all voters. Without one, it waits
+    /// only for voters that are running.</summary>
+    private void HoldBackPreVotes(ReplicatedLog replica)
+    {
+        var isRecent = _storage.Clock.GetElapsedTime(_openedAt) < NodeStart.WaitForAllReplicas;
+        _awaitsFirstLeader &= isRecent && replica.Leader is null;
+        _seemsRestored &= isRecent && replica.MayBeRestored;
+        replica.MayBeRestored = _seemsRestored || (_awaitsFirstLeader && replica.Membership.Voters.All(IsRunning));
+    }
+
+    private bool IsRunning(ReplicaId voter) => voter.Node == _context.Id.Value
+        || (Image.Nodes.GetValueOrDefault(new NodeId(voter.Node)) is { } node && _context.Peers.IsReachable(node));
+
     private void OnSnapshotFetched(long end, MetadataSnapshot? snapshot)
     {
         if (snapshot is not null)
@@ -330,7 +353,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
             _storage.Identity?.Require(snapshot.State.ClusterVersion);
         }
 
-        Log!.SnapshotFetched(end, snapshot);
+        Log?.SnapshotFetched(end, snapshot);
     }
 
     private MetadataCopy Copy(MetadataLog log) => new(
@@ -346,7 +369,8 @@ internal sealed class MetadataReplica : IMetadataLogHost
         EndAtStart = store.MayLackTail || state.Power.MayLackTail ? 0 : store.End;
         var options = settings.Timing.Metadata;
         Log = new MetadataLog(self, options, state, store, this, _storage.Clock, settings.Random, settings.Cluster.RecordsPerSnapshot);
-        (Log.Replica.MayBeRestored, _openedAt) = (History.MayBeRestored(store.End), _storage.Clock.GetTimestamp());
+        (_seemsRestored, _awaitsFirstLeader, _openedAt) = (History.MayBeRestored(store.End), true, _storage.Clock.GetTimestamp());
+        Log.Replica.MayBeRestored = _seemsRestored;
         _storage.Identity?.Require(Image.ClusterVersion);
         Log.Begin();
         _context.Links.Attach(Image);

@@ -272,7 +272,7 @@ internal sealed class PartitionRegistry(
         }
 
         var summary = stored is null ? ReplicaSummary.OfNew(assigned) : ReplicaSummary.Decode(stored);
-        if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsStable(assigned)
+        if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsStable(assigned) || assigned.HasLostLog
             || settings.Keys.IsChecking || assigned.IsBelowEpochMinOf(settings)
             || summary.MissedCompaction(settings) || summary.Log.AwaitsRestore(settings) || !(summary.IsEmpty || known.HadFolder(name)))
         {

@@ -134,7 +134,7 @@ internal sealed class LogMaintenance(
         received.CleanedTo > log.Offsets.End.Value && received.CleanedTo > log.CleanedTo.Value
         && received.Message is AppendRequest request && request.Epoch >= raft.Epoch
         && log.Recovery.End.Value > Math.Max(log.Offsets.Start.Value, received.LogStart)
-        && raft.Membership.IsVoter(raft.Self) && !replica.Assignment.HasLostLog;
+        && raft.Membership.IsVoter(raft.Self) && (!replica.Assignment.HasLostLog || replica.WasSuperseded);
 
     public void OnPeerMessage(ReplicaEnvelope received)
     {

@@ -34,7 +34,7 @@ internal sealed class PassivatedRaft(
 
     public PeerLiveness Peers { get; private set; } = PeerLiveness.Empty;
 
-    public Random Random { get; } = ReplicaRandom.Of(node.Id);
+    public Random Random => field ??= ReplicaRandom.Of(node.Id, node.Storage);    // first used when the node has registered
 
     public int Exchanges => _exchanges.Count;
 
@@ -138,8 +138,7 @@ internal sealed class PassivatedRaft(
     private Exchange Begin(PassivatedReplica replica)
     {
         var summary = ReplicaSummary.Decode(replica.Summary);
-        var options = RaftTiming.ForBoot(Options, node.Storage.HasRebooted);
-        var core = new RaftCore(new ReplicaId(node.Id.Value, summary.Incarnation), options, summary.Hard, summary.RaftLog, Random);
+        var core = new RaftCore(new ReplicaId(node.Id.Value, summary.Incarnation), Options, summary.Hard, summary.RaftLog, Random);
         foreach (var peer in replica.Partition.Assigned.Replicas)
         {
             if (peer != node.Id && !Peers.CanReach(peer.Value))
@@ -149,7 +148,8 @@ internal sealed class PassivatedRaft(
         }
 
         var role = replica.Role;
-        core.MayBeRestored = role.Leader is null && node.Storage.MayBeRestored;
+        var runsWithAllVoters = node.Storage.HasJustStarted && Peers.CanReachVoters(core.Membership.Membership, core.Self);
+        core.MayBeRestored = role.Leader is null && (node.Storage.MayBeRestored || runsWithAllVoters);
         var exchange = new Exchange(replica, core, summary) { Since = Now, HadLeader = role.ReachesLeader(Peers) };
         role.Resume(core, Peers, isLeaderSilent: Now >= replica.LeaderLeaseUntil);
         while (core.Effects.TryTake(out var effect))

@@ -78,7 +78,8 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         try
         {
             var closed = actor.HasPeers ? summary?.Log : assigned.Passivated;
-            return identity.State is null ? LogEvidence.Unusable : Compare(identity, Log ?? Open(identity, closed?.Start), closed?.End);
+            var log = identity.State is null ? LogEvidence.Unusable : Compare(identity, Log ?? Open(identity, closed?.Start), closed?.End);
+            return log == LogEvidence.Intact && IsSuperseded(identity, assigned) ? LogEvidence.Superseded : log;
         }
         catch (LogCorruptException damage) when (Log is null)
         {
@@ -86,6 +87,11 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
             return damage.IsWholeLog ? LogEvidence.Worthless : LogEvidence.Unusable;
         }
     }
+
+    /// <summary>Whether the state claims a complete log that the metadata lists as lost, as when a volume returns after a late mount.
+    /// A replica that this process has passivated has caught up, even if the metadata does not show that yet.</summary>
+    public bool IsSuperseded(ReplicaIdentity identity, ReplicaAssignment assigned) => actor.HasPeers && Log is not null
+        && assigned is { HasLostLog: true, Suspended: null } && identity is { IsStored: true, State.Power.MayLackTail: false };
 
     /// <summary>Begins an empty log.</summary>
     public PartitionLog Create()
@@ -197,6 +203,12 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         {
             actor.Logger.Warning("{0}: cut {1} bytes from offset {2} on, in {3} at byte {4}: {5}. Every batch before it is whole.",
                 Context.Name, report.CutBytes, report.End, report.File, report.Position, report.Reason);
+        }
+        else if (report is { SetAside.Count: > 0, Reason: null })
+        {
+            actor.Logger.Warning(
+                "{0}: set aside {1} leftover segments that compaction had replaced, as after a copy that deletes no files",
+                Context.Name, report.SetAside.Count);
         }
         else if (!report.WasClean && report.BytesScanned > 0 && log.Damage.Ranges.Count == 0)
         {

@@ -16,10 +16,12 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
     private int _sureVoteEpoch;
 
     /// <summary>A volume snapshot from before the topic's creation looks like a replica that has never run.</summary>
-    private bool _mayHaveLostAll = start.IsBlank && actor.PartitionContext.Storage.HasRebooted;
+    private bool _mayHaveLostAll = start.IsBlank;
 
     /// <summary>See <see cref="Flushing.Interrupted"/>.</summary>
     public bool IsInterrupted { get; private set; } = actor.Stored.Facts?.Flushing == Flushing.Interrupted;
+
+    private bool SeemsRestored => actor.PartitionContext.Storage is { HasRebooted: true } or { Restore.IsRestored: true };
 
     public void BeforeMessage(RaftMessage message)
     {
@@ -39,7 +41,7 @@ internal sealed class LostTailReporter(PartitionActor actor, Replica replica, Re
             RaiseIfInterrupted();
         }
 
-        if (_mayHaveLostAll && !power.MayLackTail && raft.Membership.Voters.Length > 2 && HasRecordsBefore(power.Epoch))
+        if (_mayHaveLostAll && SeemsRestored && !power.MayLackTail && raft.Membership.Voters.Length > 2 && HasRecordsBefore(power.Epoch))
         {
             var from = replica.Log.EndOfEpoch(new LeaderEpoch(power.Epoch - 1)).EndOffset;
             Raise(from, $"most replicas of {actor.PartitionContext.Name} have started without their data, so acknowledged records may be "

@@ -33,6 +33,10 @@ internal enum LogEvidence
 {
     Intact,
 
+    /// <summary>It is intact, but the metadata says that the replica has run without it since, and may have voted and acknowledged
+    /// records then.</summary>
+    Superseded,
+
     /// <summary>A power failure or a failed flush may have taken acknowledged records.</summary>
     Unflushed,
 

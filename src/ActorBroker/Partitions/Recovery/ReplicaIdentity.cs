@@ -67,6 +67,10 @@ internal sealed record ReplicaIdentity(Origin Origin, HardState? State, int Inca
     public static bool IsLeaving(ReplicaAssignment assigned, NodeId self) =>
         assigned.Move is { Kind: MoveKind.Cleanup } && !assigned.Replicas.Contains(self);
 
+    /// <summary>Skips the epochs that the metadata knows of, so that the replica cannot give a deposed leader its majority back.</summary>
+    public ReplicaIdentity InEpochOf(ReplicaAssignment assigned) =>
+        State!.Epoch < assigned.EpochMin.Value ? this with { State = State with { Epoch = assigned.EpochMin.Value, Vote = null } } : this;
+
     /// <summary>The state for <see cref="RecoveryVerdict.Unsure"/>.</summary>
     public HardState Distrusted(DateTimeOffset now) => IsStored ? State!.WithoutLog() : State! with
     {

@@ -40,6 +40,7 @@ internal sealed class Replica : IReplicatedLogHost
     private long _lastTick;
     private int _campaignTick;
     private bool _isQuiesced;
+    private bool _awaitsFirstLeader;
     private ReplicaRepair? _repair;
     private ColdFollowerReads? _coldReads;
     private int _damageVersion;
@@ -47,11 +48,11 @@ internal sealed class Replica : IReplicatedLogHost
     public Replica(PartitionActor actor, ReplicaAssignment assignment, ReplicaStart start, PartitionLog log)
     {
         (_actor, Assignment, Log, LostTail) = (actor, assignment, log, new LostTailReporter(actor, this, start));
-        var options = RaftTiming.ForBoot(PartitionContext.Settings.Timing.Partitions, PartitionContext.Storage.HasRebooted);
-        var clock = PartitionContext.Storage.Clock;
+        var (options, clock) = (PartitionContext.Settings.Timing.Partitions, PartitionContext.Storage.Clock);
+        (WasSuperseded, _awaitsFirstLeader) = (start.IsSuperseded, start is { Appointed: null, Suspended: null or { Leader: null } });
         Raft = new ReplicatedLog(start.Id, options, start.State, log, LogEpochs.Of(log), this, clock, ReplicaRandom.Of(PartitionContext))
         {
-            MayBeRestored = PartitionContext.Storage.MayBeRestored && start is { Appointed: null, Suspended: null or { Leader: null } },
+            MayBeRestored = PartitionContext.Storage.MayBeRestored && _awaitsFirstLeader,
             CountsOnlyFlushed = actor.Topic.FlushPolicy == FlushPolicy.BeforeAck,
             Speed = actor.HasPeers ? PartitionContext.Storage.Speed : null,
         };
@@ -68,6 +69,9 @@ internal sealed class Replica : IReplicatedLogHost
     public TieredLog Tier { get; }
 
     public LostTailReporter LostTail { get; }
+
+    /// <summary>See <see cref="ReplicaStart.IsSuperseded"/>.</summary>
+    public bool WasSuperseded { get; }
 
     public ReplicaFacts Facts => new(
         Log.Facts, Tier.Encoded, LostTail.IsInterrupted ? Flushing.Interrupted : FlushingOf(_actor.Topic), _repair?.Losses.Pending,
@@ -288,6 +292,7 @@ internal sealed class Replica : IReplicatedLogHost
             _actor.Grace.OnVote();
         }
 
+        PartitionContext.Storage.Restore.OnMessage(received.Message, Raft);
         LostTail.BeforeMessage(received.Message);
         (_received, _receivedProducers) = (received.Records, received.Producers);
         if (!Raft.Step(received.Message, received.Records?.Bytes ?? default))
@@ -544,7 +549,7 @@ internal sealed class Replica : IReplicatedLogHost
         }
 
         Raft.DefersTimeouts = _actor.Grace.IsActive;
-        Raft.MayBeRestored = Raft.MayBeRestored && PartitionContext.Storage.MayBeRestored;
+        HoldBackPreVotes();
         if (_repair is not { SuppressesHeartbeats: true } && !TryFailOver())
         {
             // A leader that lost its majority campaigns as soon as a node is back. The others wait, which avoids a split vote.
@@ -558,6 +563,15 @@ internal sealed class Replica : IReplicatedLogHost
             _isQuiesced = true;
             _actor.TellHost(ReplicaQuiesced.Instance);
         }
+    }
+
+    /// <summary>Any start may be from a restored snapshot. With a sign of that, an election waits for all voters. Without one, it waits
+    /// only for voters that are running, which delays no failover.</summary>
+    private void HoldBackPreVotes()
+    {
+        _awaitsFirstLeader = _awaitsFirstLeader && Raft.Leader is null && PartitionContext.Storage.HasJustStarted;
+        Raft.MayBeRestored = (Raft.MayBeRestored && PartitionContext.Storage.MayBeRestored)
+            || (_awaitsFirstLeader && _actor.Peers.CanReachVoters(Raft.Membership, Raft.Self));
     }
 
     private void ResumeTicks()

@@ -21,4 +21,7 @@ internal sealed record ReplicaStart(ReplicaId Id, HardState State)
 
     /// <summary>See <see cref="Recovery.Origin.Blank"/>.</summary>
     public bool IsBlank { get; init; }
+
+    /// <summary>See <see cref="Recovery.LogInspection.IsSuperseded"/>.</summary>
+    public bool IsSuperseded { get; init; }
 }

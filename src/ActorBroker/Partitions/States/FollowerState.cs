@@ -25,6 +25,9 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
     private int _transferEpoch = -1;
     private int _excludedTicks;
 
+    /// <summary>The leader's last request was for a later member on this node.</summary>
+    private bool _isReplaced;
+
     /// <summary>Null while no leader is known.</summary>
     private FollowerFetchReader? _reads;
 
@@ -91,21 +94,22 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
 
     /// <summary>A replica stays outside its group if the reassignment that was to add it is cancelled. It then requests another.</summary>
     /// <remarks>A learner that was offline has missed its removal, and still takes itself for a member. But it may as well have missed its
-    /// promotion, so it waits longer, and keeps its log until a majority is in sync without it.</remarks>
+    /// promotion, so it waits longer, and keeps its log until a majority is in sync without it. So does a voter that was rebuilt after
+    /// this copy of it was made.</remarks>
     public void OnTick()
     {
-        if (replica.Assignment.Move is not null || Raft.Membership.IsVoter(Raft.Self))
+        if (replica.Assignment.Move is not null || (Raft.Membership.IsVoter(Raft.Self) && !_isReplaced))
         {
             _excludedTicks = 0;
             return;
         }
 
         _excludedTicks++;
-        var isLearner = Raft.Membership.IsLearner(Raft.Self);
-        var hasWaited = !isLearner || _excludedTicks >= LearnerTicksMax;
+        var isMember = Raft.Membership.Contains(Raft.Self);
+        var hasWaited = !isMember || _excludedTicks >= LearnerTicksMax;
         if (hasWaited && _excludedTicks % Replica.LostReportTicks == 0)
         {
-            actor.TellHost(new ReplicaLost(PartitionContext.Name, PartitionContext.TopicId) { HasUnusableLog = isLearner });
+            actor.TellHost(new ReplicaLost(PartitionContext.Name, PartitionContext.TopicId) { HasUnusableLog = isMember });
         }
     }
 
@@ -113,6 +117,11 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
     /// <see cref="Replicas.Replica.TryReceive"/>.</summary>
     private void OnPeerMessage(ReplicaEnvelope received)
     {
+        if (received.Message is AppendRequest or InstallRequest)
+        {
+            _isReplaced = received.Message.To.Incarnation > Raft.Self.Incarnation;
+        }
+
         if (replica.Maintenance.HasMissedTombstones(received) && !Raft.IsBusy)
         {
             received.Records?.Dispose();

@@ -172,6 +172,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         {
             MayLackUnflushed = verdict == RecoveryVerdict.Unsure && log is not null && _inspection.AcknowledgedUnflushed,
             IsBlank = identity.Origin == Origin.Blank,
+            IsSuperseded = _inspection.IsSuperseded(identity, assignment),
         };
 
         // A member without a log gets the root from its leader. A sole voter has no other way to its records in the object store.
@@ -185,7 +186,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         }
         else if (verdict == RecoveryVerdict.Unsure)
         {
-            var state = identity.Distrusted(PartitionContext.Storage.Clock.GetUtcNow());
+            var current = start.IsSuperseded ? identity.InEpochOf(assignment) : identity;
+            var state = current.Distrusted(PartitionContext.Storage.Clock.GetUtcNow());
             state = found.Log == LogEvidence.BadTail ? GuessedEpochs.WithoutCommitOfDamagedTail(state, log!) : state;
             Join(assignment, start with { State = state }, log, isStored: false);
         }
