@@ -6,6 +6,12 @@ namespace ActorBroker.Simulation.Generators;
 /// With few of them on, the same ones meet often, and none hides another.</summary>
 internal sealed class SwarmGenerator
 {
+    private const string Restore = "age $N .";
+
+    // What happens to a volume in ordinary operation: a late mount, and a migration by two runs of rsync.
+    private const string LateMount = "stop $N; unmount $N; start $N; wait 8; write *; stop $N; mount $N; start $N; check";
+    private const string Migration = "wait 8; stop $N; leave-over $N partitions; start $N; check";
+
     /// <summary>In steps, <c>$N</c> stands for the chosen node, <c>$P</c> for a peer, and <c>$T</c> for a topic.</summary>
     private static readonly string[][] LastingFaults =
     [
@@ -20,7 +26,7 @@ internal sealed class SwarmGenerator
     /// <summary>What happens to a node while it is down.</summary>
     private static readonly string[] OfflineChanges =
     [
-        "age $N .", "age $N metadata", "age $N partitions/$T-0", "delete $N .", "delete $N partitions/$T-0",
+        Restore, "age $N metadata", "age $N partitions/$T-0", "delete $N .", "delete $N partitions/$T-0",
         "shorten $N partitions/$T-0/*.log@0", "flip $N partitions/$T-0",
         "configure $N broker.log.flush-policy=before-ack", "configure $N broker.log.flush-policy=os",
         "configure $N broker.log.retention-age=7d", "configure $N broker.partition.idle-timeout=1s broker.log.segment-age=1s",
@@ -44,8 +50,8 @@ internal sealed class SwarmGenerator
     private readonly List<string> _steps = [];
     private readonly HashSet<int> _down = [];
     private readonly int[] _nodes;
-    private readonly bool _drains, _upgrades, _erases;
-    private readonly string? _mistake;
+    private readonly bool _drains, _upgrades, _erases, _rebootsAfterRestore;
+    private readonly string? _mistake, _volumeEvent;
     private readonly string[] _topics = ["a", "b", "c"];
     private readonly string[] _faults, _endings, _changes, _actions, _settings, _ways, _shapes;
 
@@ -57,6 +63,9 @@ internal sealed class SwarmGenerator
         (_endings, _changes, _actions) = (Some(Endings, 3), Some(OfflineChanges, 7), Some(Actions, 5));
         (_drains, _upgrades, _erases) = (_random.OneIn(3), seed % 5 == 0, seed % 4 == 3);
         _mistake = seed % 5 == 1 ? UndoGenerator.Mistakes[seed % UndoGenerator.Mistakes.Length] : null;
+        _rebootsAfterRestore = seed % 2 == 0;
+        _volumeEvent = (seed % 5) switch { 2 when _nodes.Length > 1 => LateMount, 4 => Migration, _ => null };
+        _volumeEvent = _volumeEvent?.Replace("$N", $"{_nodes[seed / 5 % _nodes.Length]}", StringComparison.Ordinal);
         (_ways, _shapes) = (Some(TopicChoices.Ways, 4), Some(TopicChoices.Shapes.Except(["large", "limit", "oversized"]), 4));
 
         // The fault budget goes by the nodes' flush policy.
@@ -93,6 +102,7 @@ internal sealed class SwarmGenerator
         _steps.Add($"wait {_random.OneOf(2, 8)}; snapshot *");
         Write();
         if (_mistake is not null) _steps.Add($"mistake c kind={_mistake}");    // the next check undoes it
+        if (_volumeEvent is not null) _steps.Add(_volumeEvent);
         var hasRandomFaults = _random.OneIn(12);
         if (hasRandomFaults && isLinked && _nodes.Length > 1) _steps.Add("reassign linked 1,2,3; wait 5");    // they replace disks
         if (hasRandomFaults) AddRandomFaults();
@@ -139,7 +149,8 @@ internal sealed class SwarmGenerator
         {
             // On all nodes, a shorter retention would be the operator's decision.
             var victims = nodes.Where(node => node < _nodes.Length || !change.Contains("retention", StringComparison.Ordinal));
-            foreach (var node in _random.Shuffled(victims).Take(_random.OneOf(1, 1, 2))) Add(change, node);
+            var steps = change == Restore && _rebootsAfterRestore ? $"{change}; reboot $N" : change;
+            foreach (var node in _random.Shuffled(victims).Take(_random.OneOf(1, 1, 2))) Add(steps, node);
         }
 
         foreach (var node in _random.Shuffled(nodes))

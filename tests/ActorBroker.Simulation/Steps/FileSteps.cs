@@ -20,6 +20,21 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
 
     public static string RelativePathOf(string file) => file[(Node.DataFolder.Length + 1)..].Replace('\\', '/');
 
+    /// <summary>Durably writes these files.</summary>
+    public static void Write(Node node, IEnumerable<KeyValuePair<string, byte[]>> files)
+    {
+        foreach (var (name, bytes) in files)
+        {
+            node.Disk.CreateFolder(Path.GetDirectoryName(name)!);
+            using var file = node.Disk.Open(name);
+            file.SetLength(0);
+            file.Write(bytes, 0);
+            file.Flush();
+        }
+
+        node.Disk.FlushFolder("/");
+    }
+
     public void AddTo(Verbs verbs)
     {
         verbs.AddForNodes("snapshot NODES", (node, _) => _snapshots[node] = node.Disk.Contents());
@@ -28,6 +43,14 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
         AddEdit(verbs, "shorten", (node, path) =>
             Select(node, path).ForEach(file => node.Disk.Shorten(file, node.Disk.Peek(file).Length / 2)));
         AddEdit(verbs, "age", Age);
+        verbs.AddForNodes("leave-over NODES PATH", LeaveOver);
+        verbs.AddForNodes("reboot NODES", (node, _) =>
+        {
+            faults.Kill(node);
+            Write(node, node.Disk.Contents());
+            node.CutPower(CrashKind.LoseUnflushed);
+        });
+        new MountSteps(run, faults).AddTo(verbs);
         verbs.AddForNodes("flip NODES PATH [batch=N] [byte=N]", (node, step) =>
         {
             run.Budget.LoseData(node, isRollback: false);
@@ -89,23 +112,27 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
         }
     }
 
-    /// <summary>Puts back what the snapshot has. The whole directory comes back on a machine that has rebooted.</summary>
+    /// <summary>Puts back what the snapshot has. The boot ID stays, as when a volume is restored on a running host.</summary>
     private void Age(Node node, string path)
     {
         Select(node, path).ForEach(node.Disk.DeleteFile);
         node.Disk.DeleteFolder(path == "." ? Node.DataFolder : $"{Node.DataFolder}/{path}");
-        foreach (var name in Select(_snapshots[node].Keys, path))
-        {
-            node.Disk.CreateFolder(Path.GetDirectoryName(name)!);
-            using var file = node.Disk.Open(name);
-            file.SetLength(0);
-            file.Write(_snapshots[node][name], 0);
-            file.Flush();
-        }
-
-        node.Disk.FlushFolder("/");
-        if (path == ".") node.CutPower(CrashKind.LoseUnflushed);
+        PutBack(node, Select(_snapshots[node].Keys, path));
     }
+
+    /// <summary>Adds the snapshot's files that the node has deleted since, as a second <c>rsync</c> without <c>--delete</c> does.</summary>
+    private void LeaveOver(Node node, Step step)
+    {
+        if (run.SkipIf(!_snapshots.ContainsKey(node), step, $"node {node.Id} has no snapshot")) return;
+        faults.Kill(node);
+        faults.Heal(node);
+        List<string> deleted = [.. Select(_snapshots[node].Keys, step[1]).Where(name => !node.Disk.FileExists(name))];
+        run.SkipIf(deleted.Count == 0, step, $"node {node.Id} has deleted no such file");
+        PutBack(node, deleted);
+    }
+
+    private void PutBack(Node node, List<string> names) =>
+        Write(node, names.Select(name => KeyValuePair.Create(name, _snapshots[node][name])));
 
     /// <summary>Flips a bit in one batch of the segments. By default, it is in the last byte of the last batch.</summary>
     private void Flip(Node node, Step step)

@@ -1,0 +1,53 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Simulation.Checks;
+using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.Workload;
+
+namespace ActorBroker.Simulation.Steps;
+
+/// <summary>A late mount. After <c>unmount</c>, a node has the directory beneath its mount point, which is empty the first time.
+/// <c>mount</c> gives it its volume again. Both kill a running node first.</summary>
+internal sealed class MountSteps(ScriptContext run, FaultSteps faults)
+{
+    /// <summary>Far above the number of disks that a run replaces, so that no other directory gets the ID of a mount point.</summary>
+    private const int MountPointNumber = 10_000;
+
+    private readonly Dictionary<Node, Directory> _volumes = [], _mountPoints = [];
+
+    public void AddTo(Verbs verbs)
+    {
+        verbs.AddForNodes("unmount NODES", (node, step) =>
+        {
+            if (run.SkipIf(_volumes.ContainsKey(node), step, $"node {node.Id} has no volume")) return;
+            _volumes[node] = Swap(node, _mountPoints.GetValueOrDefault(node) ?? new(MountPointNumber, []));
+        });
+        verbs.AddForNodes("mount NODES", (node, step) =>
+        {
+            if (run.SkipIf(!_volumes.Remove(node, out var volume), step, $"node {node.Id} has its volume")) return;
+            run.Budget.TopicsWithoutSpare.UnionWith(run.Topics.Where(topic => IsWritableOnlyOn(node, topic.Name)).Select(it => it.Name));
+            StoredCopies.Inject(run, () => _mountPoints[node] = Swap(node, volume!));
+        });
+    }
+
+    /// <summary>The number from which <see cref="Node.FolderId"/> is derived.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_folders")]
+    private static extern ref int DirectoryNumberOf(Node node);
+
+    private bool IsWritableOnlyOn(Node node, string topic) =>
+        run.Cluster.Image.Topic(topic)?.Partitions is [{ Replicas: [var only], MayHaveLostRecords: false }] && only == node.Id;
+
+    private Directory Swap(Node node, Directory next)
+    {
+        faults.Kill(node);
+        faults.Heal(node);
+        run.Budget.LoseData(node, isRollback: false);
+        run.Budget.HasLostMetadata = true;
+        var current = new Directory(DirectoryNumberOf(node), node.Disk.Contents());
+        node.Replace();
+        DirectoryNumberOf(node) = next.Number;
+        FileSteps.Write(node, next.Files);
+        return current;
+    }
+
+    private sealed record Directory(int Number, SortedDictionary<string, byte[]> Files);
+}
