@@ -173,9 +173,7 @@ public sealed class NodeIdentityTests
     [InlineData(false, 1)]
     public void Only_a_node_that_disappears_without_a_shutdown_causes_a_warning(bool isLeaving, int warnings)
     {
-        var events = new EventStream(debug: false);
-        events.Subscribe(_client, typeof(Warning));
-        _leader.Log = new BusLogging(events, "leader", GetType(), DefaultLogMessageFormatter.Instance);
+        SendWarningsToClient();
         _leader.Given(new NodeStatusChanged(3, IsAlive: true, IsDrained: false, isLeaving));
         _leader.MarkUnreachable(3);
 
@@ -183,6 +181,22 @@ public sealed class NodeIdentityTests
         _leader.Commit();
 
         Assert.Equal((warnings, false), (_client.Take().Count(), Node(3).IsOnline));
+    }
+
+    [Theory]
+    [InlineData(0, 1, 2, 3)]
+    [InlineData(1, 3)]
+    public void A_new_disk_causes_a_warning_only_if_the_old_one_had_an_only_replica(int warnings, params int[] replicas)
+    {
+        SendWarningsToClient();
+        _leader.GivenReplicatedTopic("t", 1, replicas);
+        SetMembers(Member(1), Member(2), Member(3) with { Status = Akka.Cluster.MemberStatus.Exiting });
+
+        _registry.Register(Request(3, at: 3) with { ClusterId = Guid.Empty, FolderId = OtherFolder }, new RecordingActorRef());
+        _leader.Commit();
+        _registry.OnTick();
+
+        Assert.Equal((warnings, OtherFolder), (_client.Take().Count(), Node(3).FolderId));
     }
 
     [Fact]
@@ -228,6 +242,13 @@ public sealed class NodeIdentityTests
     private NodeImage Node(int node) => _leader.Committed.Nodes[new NodeId(node)];
 
     private static ClusterMember Member(int node, int? at = null) => MemberAt(node, AddressOf(at ?? node)) with { Folder = FolderOf(node) };
+
+    private void SendWarningsToClient()
+    {
+        var events = new EventStream(debug: false);
+        events.Subscribe(_client, typeof(Warning));
+        _leader.Log = new BusLogging(events, "leader", GetType(), DefaultLogMessageFormatter.Instance);
+    }
 
     private static RegisterNode Request(int node, int at) =>
         new(node, FolderOf(node), ClusterId, 0, "localhost", 9092 + at, null, AddressOf(at));

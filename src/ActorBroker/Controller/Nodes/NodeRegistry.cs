@@ -18,6 +18,9 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     private const string OtherClusterPrefix = "its data folder belongs to cluster";
 
     private readonly HashSet<NodeId> _proposed = [];
+
+    /// <summary>The nodes that have registered, and have not been reachable since.</summary>
+    private readonly HashSet<NodeId> _joining = [];
     private readonly Dictionary<NodeId, TimeSpan> _leaving = [];
     private readonly NodeIdConflicts _conflicts = new(leadership);
     private readonly CloneDetector _clones = new(leadership);
@@ -75,7 +78,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         }
         else if (known is not null && !isSameFolder)
         {
-            leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is lost", id);
+            LogNewFolder(id);
         }
 
         // Propose even if nothing changes: the commit proves that this leader's image is current.
@@ -88,6 +91,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 
         events.AddRange(IsrManager.OnRegistration(leadership.ProposedState.Image, command).Concat(DeclarationsOf(command)));
         _leaving.Remove(id);
+        _joining.Add(id);
         _proposed.Add(id);
         leadership.Propose(events, isCommitted =>
         {
@@ -215,6 +219,11 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         foreach (var node in leadership.ProposedState.Image.Nodes.Values)
         {
             var isAlive = leadership.Peers.IsReachable(node) || node.Id == leadership.Settings.Node.Id;
+            if (isAlive)
+            {
+                _joining.Remove(node.Id);
+            }
+
             if (!isAlive && node is { IsOnline: true, IsLeaving: true, IsDrained: true })
             {
                 OnDeparted(node);    // its process can end before its last message is sent
@@ -241,12 +250,33 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         }
     }
 
+    /// <summary>A replaced disk needs the operator only if it held a partition's only replica.</summary>
+    private void LogNewFolder(NodeId node)
+    {
+        if (CountPartitions(leadership.ProposedState.Image, node).Alone is > 0 and var alone)
+        {
+            leadership.Log.Warning(
+                "Node {0} is back with another data folder, and the old one has the only replica of {1}. See docs/data-is-missing.md",
+                node, MessageFormat.Count(alone, "partition"));
+        }
+        else
+        {
+            leadership.Log.Info("Node {0} is back with another data folder, and copies its replicas from the other nodes", node);
+        }
+    }
+
     private void LogUnreachable(NodeImage node)
     {
         if (node.IsLeaving)
         {
             // A metadata leader that shuts down may know no successor to which it could report its departure.
             LogDeparture(node.Id);
+            return;
+        }
+
+        if (_joining.Contains(node.Id) && !leadership.Peers.IsMember(node))
+        {
+            leadership.Log.Info("Node {0} waits until Akka.Cluster has removed its previous process", node.Id);
             return;
         }
 

@@ -21,7 +21,9 @@ internal static class RecoveryMessages
                 + $"To continue with what is left, run `actorbroker topics elect {topic} --accept-loss`"),
             RecoveryVerdict.Rebuild when found.Log >= LogEvidence.Worthless =>
                 (LogLevel.ErrorLevel, $"{cause}. It is rebuilt once a majority of the replicas is in sync"),
-            RecoveryVerdict.Rebuild => (LogLevel.WarningLevel, $"{cause}. It is rebuilt from the other replicas"),
+            RecoveryVerdict.Rebuild => (
+                found is { Origin: Origin.Lost, Log: LogEvidence.Absent } ? LogLevel.InfoLevel : LogLevel.WarningLevel,    // a new disk
+                $"{cause}. It is rebuilt from the other replicas"),
 
             // No loss is known: the node has most likely started the replica after its group, as in a new cluster.
             RecoveryVerdict.Unsure when found is { Origin: Origin.Blank, Loss: LossRecord.Unaware } => null,
