@@ -37,7 +37,11 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
         (_forDeletion, _forStartup) = (DiskReserve.ForDeletion(storage), DiskReserve.ForStartup(storage));
         var self = Self;
         _checkNow = () => self.Tell(new CheckTick(IsPeriodic: false), ActorRefs.NoSender);
-        Receive<CheckTick>(tick => Check(mayReserve: tick.IsPeriodic));
+        Receive<CheckTick>(tick =>
+        {
+            Check(mayReserve: tick.IsPeriodic);
+            RaiseRestoreAlarms();
+        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -46,6 +50,18 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
     {
         _checkNow();
         Timers.StartPeriodicTimer(nameof(CheckTick), new CheckTick(IsPeriodic: true), _settings.CheckInterval);
+    }
+
+    private void RaiseRestoreAlarms()
+    {
+        try
+        {
+            _storage.Restore.RaiseAlarms();
+        }
+        catch (LogIOException)
+        {
+            // The alarm is published, and the next tick stores it.
+        }
     }
 
     private void Check(bool mayReserve)

@@ -29,7 +29,7 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     internal bool HasJustStarted => Start?.IsRecent(Clock) == true;
 
-    internal RestoreDetector Restore { get; } = new();
+    internal RestoreDetector Restore => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this));
 
     /// <summary>A restored volume snapshot often looks like a reboot, and a journal that was cut off like an interrupted write. See
     /// <see cref="Raft.RaftCore.MayBeRestored"/>.</summary>

@@ -1,16 +1,29 @@
+using System.Collections.Concurrent;
+using ActorBroker.Log;
+using ActorBroker.Messages;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 
 namespace ActorBroker.Storage;
 
-/// <summary>Learns from the leaders of the node's replicas that its data directory is an older copy.</summary>
+/// <summary>Learns from the leaders of the node's replicas that its data directory is an older copy. Those replicas catch up, but a
+/// partition's only replica cannot, so it gets an alarm.</summary>
 /// <remarks>Any thread.</remarks>
-internal sealed class RestoreDetector
+internal sealed class RestoreDetector(NodeStorage storage)
 {
+    /// <summary>Each alarm takes several fsyncs, and the caller has other work.</summary>
+    private const int AlarmsPerCallMax = 200;
+
+    /// <summary>A leader that can tell does so at its first contact with the replica.</summary>
+    private static readonly TimeSpan EvidenceWithin = TimeSpan.FromMinutes(5);
+
+    private readonly ConcurrentQueue<(TopicPartition Name, Offset End)> _singleReplicas = [];
     private volatile bool _isRestored;
 
     /// <summary>A replica that took itself for complete has lacked records that it had acknowledged.</summary>
     public bool IsRestored => _isRestored;
+
+    private bool AwaitsEvidence => storage.Start is { } start && storage.Clock.GetElapsedTime(start.At) < EvidenceWithin;
 
     /// <summary>Call it before the replica gets the message.</summary>
     public void OnMessage(RaftMessage message, ReplicatedLog replica)
@@ -19,6 +32,31 @@ internal sealed class RestoreDetector
             && replica.HardState.Power is { MayLackTail: false } power && -request.RegainedAfter > power.Cuts)
         {
             _isRestored = true;
+        }
+    }
+
+    /// <summary>Notes where a partition that is older than this process continues.</summary>
+    public void OnSingleReplicaStarted(TopicPartition name, Offset end)
+    {
+        if (AwaitsEvidence) _singleReplicas.Enqueue((name, end));
+    }
+
+    /// <summary>Call it periodically, from one actor. It blocks.</summary>
+    /// <exception cref="LogIOException">An alarm is not durable yet. The next call stores it.</exception>
+    public void RaiseAlarms()
+    {
+        if (!IsRestored)
+        {
+            if (!AwaitsEvidence) _singleReplicas.Clear();
+            return;
+        }
+
+        for (var count = 0; count < AlarmsPerCallMax && _singleReplicas.TryPeek(out var replica); count++)
+        {
+            var (name, from) = (replica.Name, replica.End.Value);
+            storage.Disposal.RaisePossibleLoss(name, from, $"the only replica of {name} is in a data directory that was restored from an "
+                + $"older copy, so acknowledged records may be missing from offset {from} on");
+            _singleReplicas.TryDequeue(out _);
         }
     }
 }

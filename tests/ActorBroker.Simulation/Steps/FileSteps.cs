@@ -20,6 +20,13 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
 
     public static string RelativePathOf(string file) => file[(Node.DataFolder.Length + 1)..].Replace('\\', '/');
 
+    /// <summary>Tells the fault budget of the topics whose only replica takes writes on this node of a larger cluster.</summary>
+    public static void NoteSingleReplicas(ScriptContext run, Node node) => run.Budget.TopicsWithoutSpare.UnionWith(
+        from topic in run.Topics
+        where run.Cluster.Nodes.Length > 1
+        where run.Cluster.Image.Partition(topic.Partition) is { Replicas: [var only], MayHaveLostRecords: false } && only == node.Id
+        select topic.Name);
+
     /// <summary>Durably writes these files.</summary>
     public static void Write(Node node, IEnumerable<KeyValuePair<string, byte[]>> files)
     {
@@ -82,6 +89,7 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
     private void AddEdit(Verbs verbs, string verb, Action<Node, string> edit) => verbs.AddForNodes($"{verb} NODES PATH", (node, step) =>
     {
         if (run.SkipIf(verb == "age" && !_snapshots.ContainsKey(node), step, $"node {node.Id} has no snapshot")) return;
+        if (verb == "age" && step[1] == ".") NoteSingleReplicas(run, node);
         faults.Kill(node);
         run.SkipIf(Select(node, step[1]).Count == 0, step, $"node {node.Id} has no such file");
         faults.Heal(node);

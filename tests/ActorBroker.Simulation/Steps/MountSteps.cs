@@ -24,7 +24,7 @@ internal sealed class MountSteps(ScriptContext run, FaultSteps faults)
         verbs.AddForNodes("mount NODES", (node, step) =>
         {
             if (run.SkipIf(!_volumes.Remove(node, out var volume), step, $"node {node.Id} has its volume")) return;
-            run.Budget.TopicsWithoutSpare.UnionWith(run.Topics.Where(topic => IsWritableOnlyOn(node, topic.Name)).Select(it => it.Name));
+            FileSteps.NoteSingleReplicas(run, node);
             StoredCopies.Inject(run, () => _mountPoints[node] = Swap(node, volume!));
         });
     }
@@ -32,9 +32,6 @@ internal sealed class MountSteps(ScriptContext run, FaultSteps faults)
     /// <summary>The number from which <see cref="Node.FolderId"/> is derived.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_folders")]
     private static extern ref int DirectoryNumberOf(Node node);
-
-    private bool IsWritableOnlyOn(Node node, string topic) =>
-        run.Cluster.Image.Topic(topic)?.Partitions is [{ Replicas: [var only], MayHaveLostRecords: false }] && only == node.Id;
 
     private Directory Swap(Node node, Directory next)
     {

@@ -242,6 +242,7 @@ internal sealed class PartitionRegistry(
         if (log is not null)
         {
             Check.That(partition.Route.TryPassivate(log));
+            if (!assigned.IsFirstEpoch) node.Storage.Restore.OnSingleReplicaStarted(partition.Name, log.End);
             routes.SetLeader(partition, log.Epoch);
             node.Broker.Tell(new LeaderElected(partition.Name, topicId, node.Id, log.Epoch));
             if (!isStored && SingleReplicaSummary.CanStore(log))

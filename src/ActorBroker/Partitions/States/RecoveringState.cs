@@ -203,6 +203,10 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     private void Lead(ReplicaAssignment assignment, ReplicaStart start, PartitionLog log)
     {
         _inspection.Deferred?.Run();    // the log was opened for an activation that had to wait
+        if (assignment is { Passivated: null, IsFirstEpoch: false, IsSoleSurvivor: false })
+        {
+            PartitionContext.Storage.Restore.OnSingleReplicaStarted(PartitionContext.Name, log.Offsets.End);
+        }
 
         // A resumed term is stored too, because that replaces the log's summary before the log can change.
         var term = MayResumeTerm(assignment, log) ? actor.Stored.DurableTerm : NextTerm(assignment, log.LastEpoch);
