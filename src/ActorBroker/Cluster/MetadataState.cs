@@ -321,7 +321,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         .Where(partition => !partition.ReplicasWithLostLog.IsEmpty)
         .SelectMany(
             partition => partition.ReplicasWithLostLog,
-            (partition, node) => new ReplicaWithLostLog(topic.Id, partition.Number, node.Value) { FolderWithLog = partition.FolderWithLog });
+            (each, node) => new ReplicaWithLostLog(topic.Id, each.Number, node.Value) { FolderWithLog = each.FolderWithLog });
 
     private static StoredTopic ToStored(TopicImage topic) => new(
         new TopicCreated(

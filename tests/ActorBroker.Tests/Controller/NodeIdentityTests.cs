@@ -182,7 +182,7 @@ public sealed class NodeIdentityTests
         _registry.OnTick();
         _leader.Commit();
 
-        Assert.Equal((warnings, false), (_client.Take().Count(), Node(3).IsOnline));
+        Assert.Equal((warnings, false), (_client.Take().Length, Node(3).IsOnline));
     }
 
     [Fact]
