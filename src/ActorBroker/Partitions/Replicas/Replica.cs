@@ -282,7 +282,7 @@ internal sealed class Replica : IReplicatedLogHost
 
         if (received.Message is AppendRequest { RegainedAfter: < 0 } request && -request.RegainedAfter > Raft.HardState.Power.Cuts)
         {
-            _actor.Logger.Warning(
+            _actor.Logger.Info(
                 "{0}: lacks records that it has acknowledged, as after a restore from a copy: catching up from the leader",
                 PartitionContext.Name);
         }
