@@ -5,6 +5,8 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Tests.Support;
+using Akka.Actor;
+using Akka.Event;
 
 namespace ActorBroker.Client.Tests.Consuming;
 
@@ -73,6 +75,29 @@ public sealed class LostConnectionTests
         await node.DisposeAsync();
         await Eventually.TrueAsync(() => consumer.Lag(partition) is null);
         Assert.False(next.IsCompleted);
+        await consumer.DisposeAsync();
+        await Task.WhenAny(next);
+    }
+
+    [Fact]
+    public async Task An_ended_session_is_a_warning_only_if_its_node_stays_away()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        using var system = Applications.Remote("akka.loglevel = INFO", node.Bootstrap);
+        var levels = new ConcurrentQueue<LogLevel>();
+        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new SessionLogReader(levels))), typeof(LogEvent));
+        var client = BrokerClient.Get(system);
+        await client.Admin.CreateTopicAsync(new NewTopic("t", 1));
+        await using var consumer = client.CreateConsumer<string, string>();
+        consumer.Assign(new TopicPartitionStart(new("t", 0), Start.Earliest));
+        await using var records = consumer.GetAsyncEnumerator();
+        var next = records.MoveNextAsync().AsTask();
+        await Eventually.TrueAsync(() => consumer.Lag(new("t", 0)) == 0);
+
+        await node.DisposeAsync();
+        await Eventually.TrueAsync(() => levels.Contains(LogLevel.WarningLevel));
+
+        Assert.Equal([LogLevel.InfoLevel, LogLevel.WarningLevel], levels);
         await consumer.DisposeAsync();
         await Task.WhenAny(next);
     }
@@ -217,5 +242,11 @@ public sealed class LostConnectionTests
             await Eventually.TrueAsync(() => consumer.Assignment.Count == 1, within: TimeSpan.FromSeconds(20));
             await system.Terminate();
         }
+    }
+
+    private sealed class SessionLogReader : ReceiveActor
+    {
+        public SessionLogReader(ConcurrentQueue<LogLevel> levels) => Receive<LogEvent>(
+            line => levels.Enqueue(line.LogLevel()), line => $"{line.Message}".StartsWith("Consumer's session", StringComparison.Ordinal));
     }
 }

@@ -100,7 +100,8 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
     {
         await CommitAsync();
         await Task.WhenAll(((string[])["transfers", "delayed", "lines", "compacted", Tiered.Topic]).Select(AwaitRoundsAsync));
-        Assert.Equal(WritesAcls ? _rounds : [], (await Client.Admin.ListAccessAsync()).Select(rule => rule.Name).Order(StringComparer.Ordinal));
+        var acls = await Client.Admin.ListAccessAsync();
+        Assert.Equal(WritesAcls ? _rounds : [], acls.Select(rule => rule.Name).Order(StringComparer.Ordinal));
         Assert.Equal(_rounds, await _http.GetFromJsonAsync<string[]>($"http://127.0.0.1:{cluster[1].SparePort}/subjects"));
         foreach (var (index, round) in _rounds.Index())
         {

@@ -196,7 +196,7 @@ public sealed class NodeIdentityTests
         _leader.Commit();
         _registry.OnTick();
 
-        Assert.Equal((warnings, OtherFolder), (_client.Take().Count(), Node(3).FolderId));
+        Assert.Equal((warnings, OtherFolder), (_client.Take().Length, Node(3).FolderId));
     }
 
     [Fact]
