@@ -3,6 +3,8 @@ using ActorBroker.Controller.Nodes;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
+using Akka.Event;
 using static ActorBroker.Tests.Controller.FakeMetadataLeader;
 
 namespace ActorBroker.Tests.Controller;
@@ -113,6 +115,91 @@ public sealed class NodeIdentityTests
     }
 
     [Fact]
+    public void A_replaced_data_directory_returns_at_the_nodes_address_as_a_new_incarnation()
+    {
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version), Registered(2) with { FolderId = OtherFolder, Incarnation = 1 });
+        var request = Request(2, at: 2) with { Process = 7, EventsVersion = BrokerRelease.Current.Version };
+
+        _registry.Register(request, _client);
+        Assert.Equal(0, _client.One<NodeRejected>().ReplacedIncarnation);
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            _registry.Register(request with { HasLostState = true }, _client);
+            _leader.Commit();
+            Assert.Equal(2, _client.One<NodeAccepted>().Incarnation);
+        }
+
+        Assert.Equal(FolderOf(2), Node(2).FolderId);
+    }
+
+    [Theory]
+    [InlineData(77)]
+    [InlineData(2)]
+    public void A_copy_from_an_earlier_incarnation_is_refused_at_another_address_even_while_the_node_is_down(int registeredFolder)
+    {
+        var current = Registered(2) with { FolderId = FolderOf(registeredFolder), Incarnation = 2 };
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version), current);
+        _leader.MarkUnreachable(2);
+
+        _registry.Register(Request(2, at: 9) with { EventsVersion = BrokerRelease.Current.Version }, _client);
+
+        Assert.Null(_client.One<NodeRejected>().ReplacedIncarnation);
+        Assert.Empty(_leader.Proposed);
+    }
+
+    [Fact]
+    public void A_single_replica_is_complete_again_only_with_the_directory_that_has_its_log()
+    {
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
+        _leader.GivenTopic("t", 2);
+
+        bool[] isLost = [.. new[] { 77, 78, 77, 2 }.Select(IsLostAfterStartWith)];
+
+        Assert.Equal([true, true, true, false], isLost);
+
+        bool IsLostAfterStartWith(int folder)
+        {
+            var request = Request(2, at: 2) with { FolderId = FolderOf(folder), HasLostState = true, Process = folder };
+            _registry.Register(request with { EventsVersion = BrokerRelease.Current.Version }, _client);
+            _leader.Commit();
+            var restored = MetadataState.From(_leader.ProposedState.ToSnapshot(), version: 1).Image.Topics["t"].Partitions[0];
+            Assert.Equal(restored.MayHaveLostRecords ? FolderOf(2) : Guid.Empty, restored.FolderWithLog);
+            return restored.MayHaveLostRecords;
+        }
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void Only_a_node_that_disappears_without_a_shutdown_causes_a_warning(bool isLeaving, int warnings)
+    {
+        SendWarningsToClient();
+        _leader.Given(new NodeStatusChanged(3, IsAlive: true, IsDrained: false, isLeaving));
+        _leader.MarkUnreachable(3);
+
+        _registry.OnTick();
+        _leader.Commit();
+
+        Assert.Equal((warnings, false), (_client.Take().Length, Node(3).IsOnline));
+    }
+
+    [Theory]
+    [InlineData(0, 1, 2, 3)]
+    [InlineData(1, 3)]
+    public void A_new_disk_causes_a_warning_only_if_the_old_one_had_an_only_replica(int warnings, params int[] replicas)
+    {
+        SendWarningsToClient();
+        _leader.GivenReplicatedTopic("t", 1, replicas);
+        SetMembers(Member(1), Member(2), Member(3) with { Status = Akka.Cluster.MemberStatus.Exiting });
+
+        _registry.Register(Request(3, at: 3) with { ClusterId = Guid.Empty, FolderId = OtherFolder }, new RecordingActorRef());
+        _leader.Commit();
+        _registry.OnTick();
+
+        Assert.Equal((warnings, OtherFolder), (_client.Take().Length, Node(3).FolderId));
+    }
+
+    [Fact]
     public void A_running_process_learns_that_it_was_replaced_or_removed_and_changes_nothing()
     {
         _leader.Given(Registered(2) with { AkkaAddress = AddressOf(9) }, new NodeRemoved(3));
@@ -155,6 +242,13 @@ public sealed class NodeIdentityTests
     private NodeImage Node(int node) => _leader.Committed.Nodes[new NodeId(node)];
 
     private static ClusterMember Member(int node, int? at = null) => MemberAt(node, AddressOf(at ?? node)) with { Folder = FolderOf(node) };
+
+    private void SendWarningsToClient()
+    {
+        var events = new EventStream(debug: false);
+        events.Subscribe(_client, typeof(Warning));
+        _leader.Log = new BusLogging(events, "leader", GetType(), DefaultLogMessageFormatter.Instance);
+    }
 
     private static RegisterNode Request(int node, int at) =>
         new(node, FolderOf(node), ClusterId, 0, "localhost", 9092 + at, null, AddressOf(at));

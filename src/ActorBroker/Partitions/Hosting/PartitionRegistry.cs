@@ -242,6 +242,7 @@ internal sealed class PartitionRegistry(
         if (log is not null)
         {
             Check.That(partition.Route.TryPassivate(log));
+            if (!assigned.IsFirstEpoch) node.Storage.Restore.OnSingleReplicaStarted(partition.Name, log.End);
             routes.SetLeader(partition, log.Epoch);
             node.Broker.Tell(new LeaderElected(partition.Name, topicId, node.Id, log.Epoch));
             if (!isStored && SingleReplicaSummary.CanStore(log))
@@ -272,7 +273,7 @@ internal sealed class PartitionRegistry(
         }
 
         var summary = stored is null ? ReplicaSummary.OfNew(assigned) : ReplicaSummary.Decode(stored);
-        if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsStable(assigned)
+        if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsStable(assigned) || assigned.HasLostLog
             || settings.Keys.IsChecking || assigned.IsBelowEpochMinOf(settings)
             || summary.MissedCompaction(settings) || summary.Log.AwaitsRestore(settings) || !(summary.IsEmpty || known.HadFolder(name)))
         {

@@ -172,6 +172,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         {
             MayLackUnflushed = verdict == RecoveryVerdict.Unsure && log is not null && _inspection.AcknowledgedUnflushed,
             IsBlank = identity.Origin == Origin.Blank,
+            IsSuperseded = _inspection.IsSuperseded(identity, assignment),
         };
 
         // A member without a log gets the root from its leader. A sole voter has no other way to its records in the object store.
@@ -185,7 +186,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         }
         else if (verdict == RecoveryVerdict.Unsure)
         {
-            var state = identity.Distrusted(PartitionContext.Storage.Clock.GetUtcNow());
+            var current = start.IsSuperseded ? identity.InEpochOf(assignment) : identity;
+            var state = current.Distrusted(PartitionContext.Storage.Clock.GetUtcNow());
             state = found.Log == LogEvidence.BadTail ? GuessedEpochs.WithoutCommitOfDamagedTail(state, log!) : state;
             Join(assignment, start with { State = state }, log, isStored: false);
         }
@@ -201,6 +203,10 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     private void Lead(ReplicaAssignment assignment, ReplicaStart start, PartitionLog log)
     {
         _inspection.Deferred?.Run();    // the log was opened for an activation that had to wait
+        if (assignment is { Passivated: null, IsFirstEpoch: false, IsSoleSurvivor: false })
+        {
+            PartitionContext.Storage.Restore.OnSingleReplicaStarted(PartitionContext.Name, log.Offsets.End);
+        }
 
         // A resumed term is stored too, because that replaces the log's summary before the log can change.
         var term = MayResumeTerm(assignment, log) ? actor.Stored.DurableTerm : NextTerm(assignment, log.LastEpoch);
