@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Raft;
-using ActorBroker.Replication;
 
 namespace ActorBroker.Storage;
 
@@ -26,10 +25,9 @@ internal sealed class RestoreDetector(NodeStorage storage)
     private bool AwaitsEvidence => storage.Start is { } start && storage.Clock.GetElapsedTime(start.At) < EvidenceWithin;
 
     /// <summary>Call it before the replica gets the message.</summary>
-    public void OnMessage(RaftMessage message, ReplicatedLog replica)
+    public void OnMessage(RaftMessage message, ReplicaId replica, PowerLoss power)
     {
-        if (message is AppendRequest { RegainedAfter: < 0 } request && request.To == replica.Self
-            && replica.HardState.Power is { MayLackTail: false } power && -request.RegainedAfter > power.Cuts)
+        if (message is AppendRequest request && request.To == replica && !power.MayLackTail && -request.RegainedAfter > power.Cuts)
         {
             _isRestored = true;
         }

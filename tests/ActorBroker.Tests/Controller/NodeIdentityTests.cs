@@ -159,7 +159,7 @@ public sealed class NodeIdentityTests
 
         bool IsLostAfterStartWith(int folder)
         {
-            var request = Request(2, at: 2) with { FolderId = FolderOf(folder), HasLostState = true, Process = folder };
+            var request = Request(2, at: 2) with { FolderId = FolderOf(folder), ClusterId = Guid.Empty, Process = folder };
             _registry.Register(request with { EventsVersion = BrokerRelease.Current.Version }, _client);
             _leader.Commit();
             var restored = MetadataState.From(_leader.ProposedState.ToSnapshot(), version: 1).Image.Topics["t"].Partitions[0];

@@ -41,7 +41,8 @@ public sealed class PartitionLifecycleTests
         await trio.StartNodeAsync(1);
         trio.Publish(trio.Partition with { Epoch = new LeaderEpoch(2), Move = hasPeers ? AddNode2 : null });
 
-        Assert.Equal(8, (await trio[1].NextAsync<LeaderElected>()).Epoch.Value);
+        var skippedMax = hasPeers ? RaftTiming.Default.Partitions.SkippedEpochsMax : 0;
+        Assert.InRange((await trio[1].NextAsync<LeaderElected>()).Epoch.Value, 8, 8 + skippedMax);
         Assert.Equal(["a"], await trio.ReadAsync(1));
     }
 

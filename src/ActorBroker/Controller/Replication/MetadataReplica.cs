@@ -197,7 +197,7 @@ internal sealed class MetadataReplica : IMetadataLogHost
 
         log.RunOrQueue(replica =>
         {
-            _storage.Restore.OnMessage(envelope.Message, replica);
+            _storage.Restore.OnMessage(envelope.Message, replica.Self, replica.HardState.Power);
             if (!replica.Step(envelope.Message, envelope.Bytes) && _context.Now >= _nextDamageWarning)
             {
                 _nextDamageWarning = _context.Now + DamageWarningInterval;

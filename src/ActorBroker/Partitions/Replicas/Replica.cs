@@ -49,6 +49,7 @@ internal sealed class Replica : IReplicatedLogHost
     {
         (_actor, Assignment, Log, LostTail) = (actor, assignment, log, new LostTailReporter(actor, this, start));
         var (options, clock) = (PartitionContext.Settings.Timing.Partitions, PartitionContext.Storage.Clock);
+        options = start.Campaigns ? options with { SkippedEpochsMax = 0 } : options;    // it has led until now, so it knows the last epoch
         (WasSuperseded, _awaitsFirstLeader) = (start.IsSuperseded, start is { Appointed: null, Suspended: null or { Leader: null } });
         Raft = new ReplicatedLog(start.Id, options, start.State, log, LogEpochs.Of(log), this, clock, ReplicaRandom.Of(PartitionContext))
         {
@@ -282,6 +283,7 @@ internal sealed class Replica : IReplicatedLogHost
 
         if (received.Message is AppendRequest { RegainedAfter: < 0 } request && -request.RegainedAfter > Raft.HardState.Power.Cuts)
         {
+            PartitionContext.Storage.Restore.OnMessage(request, Raft.Self, Raft.HardState.Power);
             _actor.Logger.Warning(
                 "{0}: lacks records that it has acknowledged, as after a restore from a copy: catching up from the leader",
                 PartitionContext.Name);
@@ -292,7 +294,6 @@ internal sealed class Replica : IReplicatedLogHost
             _actor.Grace.OnVote();
         }
 
-        PartitionContext.Storage.Restore.OnMessage(received.Message, Raft);
         LostTail.BeforeMessage(received.Message);
         (_received, _receivedProducers) = (received.Records, received.Producers);
         if (!Raft.Step(received.Message, received.Records?.Bytes ?? default))
