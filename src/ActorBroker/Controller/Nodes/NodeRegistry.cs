@@ -75,7 +75,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         }
         else if (known is not null && !isSameFolder)
         {
-            leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is lost", id);
+            leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is missing", id);
         }
 
         // Propose even if nothing changes: the commit proves that this leader's image is current.

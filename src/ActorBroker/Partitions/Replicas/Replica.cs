@@ -281,7 +281,8 @@ internal sealed class Replica : IReplicatedLogHost
             return false;
         }
 
-        if (received.Message is AppendRequest { RegainedAfter: < 0 } request && -request.RegainedAfter > Raft.HardState.Power.Cuts)
+        if (received.Message is AppendRequest { RegainedAfter: < 0 } request && -request.RegainedAfter > Raft.HardState.Power.Cuts
+            && !WasSuperseded)
         {
             PartitionContext.Storage.Restore.OnMessage(request, Raft.Self, Raft.HardState.Power);
             _actor.Logger.Warning(
