@@ -7,7 +7,7 @@ namespace ActorBroker.Cli.Tests.Remedies;
 
 /// <summary>The lasting alarms, and what ends them.</summary>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class AlarmRemedyTests : IAsyncLifetime
+public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
 {
     private const string Tiered = "--partitions 1 --config remote.storage.enable=true --config remote.log.upload.interval.ms=100";
 
@@ -26,11 +26,9 @@ public sealed class AlarmRemedyTests : IAsyncLifetime
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
-    public async Task DisposeAsync()
-    {
-        await _cluster.DisposeAsync();
-        _outside.Dispose();
-    }
+    public Task DisposeAsync() => _cluster.DisposeAsync();
+
+    public void Dispose() => _outside.Dispose();
 
     [Fact]
     [Trait(Tier.Name, Tier.Gate)]
@@ -48,6 +46,22 @@ public sealed class AlarmRemedyTests : IAsyncLifetime
         await _cluster.RestartAsync();
         Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
         await AssertQuietAsync();
+    }
+
+    [Fact]
+    [Trait("Remedy", "offset-past-end")]
+    public async Task A_group_that_had_read_the_lost_records_reads_those_that_took_their_offsets()
+    {
+        await LosePowerAsync();
+        await _cluster.CommitAsync("billing", 6);
+        await _cluster.WriteAsync("d");
+        var user = new DoctorUser("--bootstrap", _cluster.Node.Bootstrap);
+
+        await user.FollowAsync("offset-past-end", "billing", "groups reset-offsets billing --topic orders --by -3");
+        await user.FollowAsync("possible-loss", null, "alarms accept");
+
+        Assert.Equal(["d"], (await _cluster.SucceedAsync("consume orders --group billing")).Lines);
+        await user.ExpectQuietAsync();
     }
 
     [Fact]

@@ -281,11 +281,10 @@ internal sealed class Replica : IReplicatedLogHost
             return false;
         }
 
-        if (received.Message is AppendRequest { RegainedAfter: < 0 } request && -request.RegainedAfter > Raft.HardState.Power.Cuts
-            && !WasSuperseded)
+        if (received.Message is AppendRequest { RegainedAfter: < 0 } request && -request.RegainedAfter > Raft.HardState.Power.Cuts)
         {
             PartitionContext.Storage.Restore.OnMessage(request, Raft.Self, Raft.HardState.Power);
-            _actor.Logger.Warning(
+            _actor.Logger.Info(
                 "{0}: lacks records that it has acknowledged, as after a restore from a copy: catching up from the leader",
                 PartitionContext.Name);
         }
