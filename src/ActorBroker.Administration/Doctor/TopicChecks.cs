@@ -104,7 +104,8 @@ internal static class TopicChecks
                 $"{PartOf(topic, offline.Length)} may have lost committed records with the data of "
                     + $"{MessageFormat.Nodes(nodesWithLostData)}, and "
                     + "is offline",
-                "to continue with the records that are left, accept the loss", "topics", "elect", topic.Name, "--accept-loss");
+                "if a volume was only not mounted, restart its node with it. Otherwise continue with the records that are left",
+                "topics", "elect", topic.Name, "--accept-loss");
         }
         else if (offline.Length > 0)
         {
