@@ -47,10 +47,10 @@ internal sealed class Runner(Options options)
             pairs?.Add(run.Taken);
 
             // A known fault must not hide a new one, so the script has to pass without the steps that trigger it.
-            while (expected.Find(each => each.TriggersIn(script with { Steps = run.Taken }, run.Violations).Length > 0) is { } known)
+            while (expected.Find(each => TriggersOf(each, script with { Steps = run.Taken }, run).Length > 0) is { } known)
             {
                 Console.WriteLine($"  repeating it without the trigger of: {known.Script.Name}");
-                script = script.Without(known.TriggersIn(script, run.Violations));
+                script = script.Without(TriggersOf(known, script, run));
                 run = Quietly(script);
             }
 
@@ -78,7 +78,7 @@ internal sealed class Runner(Options options)
                 {
                     failures += run.Violations.Count > 0 ? Shrink(script, run) : 0;
                 }
-                else if (stored.TriggersIn(script, run.Violations).Length == 0)
+                else if (TriggersOf(stored, script, run).Length == 0)
                 {
                     Console.WriteLine("  FAILED: its `fails` and `when` lines do not match. If it is fixed, move it to regressions.txt.");
                     failures++;
@@ -89,6 +89,9 @@ internal sealed class Runner(Options options)
         Console.WriteLine($"{runs} scripts: {runs - failures} as expected, {failures} failed");
         return failures;
     }
+
+    private static Step[] TriggersOf(StoredScript known, Script script, ScriptRun run) =>
+        known.TriggersIn(script, run.Violations, run.TakenWhenFinalized);
 
     private int Shrink(Script script, ScriptRun run)
     {

@@ -19,11 +19,13 @@ public sealed class SimulationTests(ITestOutputHelper output)
         (InjectedBug.ForgottenPositions, 3, 1), (InjectedBug.ForgottenDelays, 1, 1),
     ];
 
-    /// <summary>The bugs in what only an operator's steps reach, each with a script that reveals it.</summary>
+    /// <summary>The bugs that random faults do not reach, each with a script that reveals it.</summary>
     private static readonly Dictionary<InjectedBug, string> ScriptedBugs = new()
     {
         [InjectedBug.EarlyPurges] = "topic a; write a; mistake a; wait 2",
         [InjectedBug.UnfinishedErasures] = "topic a key.index=true; write a shape=many; erase a; check; erase a key=k2",
+        [InjectedBug.ForgottenAlarms] = "topic a; write a; cut-power *",
+        [InjectedBug.MisplacedAlarms] = "topic a; write a; cut-power *",
     };
 
     [Fact]
@@ -83,6 +85,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [Theory]
     [InlineData(nameof(InjectedBug.EarlyPurges), "early-purges")]
     [InlineData(nameof(InjectedBug.UnfinishedErasures), "unfinished-erasures")]
+    [InlineData(nameof(InjectedBug.ForgottenAlarms), "forgotten-alarms")]
+    [InlineData(nameof(InjectedBug.MisplacedAlarms), "misplaced-alarms")]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task A_script_passes_without_its_injected_bug_and_fails_with_it(string bug, string option)
     {

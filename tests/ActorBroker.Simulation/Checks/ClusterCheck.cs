@@ -26,34 +26,69 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
 
     public required ServedBatchChecker Served { get; init; }
 
-    /// <param name="workloads">Null lets them continue. Replicas then keep changing, so they are not compared.</param>
-    public async Task RunAsync(WorkloadSteps? workloads)
+    public required WorkloadSteps Workloads { get; init; }
+
+    /// <param name="isLast">False lets the workloads continue. Replicas then keep changing, so they are not compared.</param>
+    public async Task RunAsync(bool isLast)
     {
         Faults.HealAll();
         await Upgrades.CheckAsync();
         await Undo.UndoAsync();
         var deadline = run.World.Now + RecoveryMax;
-        await Task.WhenAll(workloads?.StopAndCheckAsync() ?? Task.CompletedTask, CheckModelAsync());
+        await Task.WhenAll(isLast ? Workloads.StopAndCheckAsync() : Task.CompletedTask, CheckModelAsync());
         run.Symptoms.AddRange(StoredCopies.Violations(run));
         verdict.Violations.AddRange(MetadataAgreement.Violations(run.Cluster.Nodes));
         CheckServedBatches();
 
         // The alarm has to be there before a scrub, and has to outlast a restart.
-        if (await verdict.JudgeAsync(run.Budget.IsExceeded))
+        var isExcused = await verdict.JudgeAsync(run.Budget.IsExceeded);
+        if (verdict.EndsRun) return;
+        if (!isExcused)
         {
-            await (verdict.EndsRun || run.Budget.LeavesNoEvidence ? Task.CompletedTask : CheckAfterRestartAsync());
-            verdict.EndsRun = true;
+            // The model's checks have just written and elected, so the replicas get their time again.
+            isExcused = await CheckReplicasAsync(run.Topics.Count > 0 ? run.World.Now + RecoveryMax : deadline, isIdle: isLast);
+        }
+        else if (!run.Budget.LeavesNoEvidence)
+        {
+            await CheckAfterRestartAsync();
         }
 
-        if (verdict.EndsRun) return;
+        if (isExcused && !verdict.EndsRun) await CheckRemediesAsync(stopsWorkloads: !isLast);
+        verdict.EndsRun = isExcused;
+        run.Budget.OnRecovered();
+    }
 
-        // The model's checks have just written and elected, so the replicas get their time again.
-        deadline = run.Topics.Count > 0 ? run.World.Now + RecoveryMax : deadline;
-        var replicas = new ReplicaCheck(run).RunAsync(deadline, isIdle: workloads is not null);
+    /// <returns>Whether an alarm has excused a symptom.</returns>
+    private async Task<bool> CheckReplicasAsync(TimeSpan deadline, bool isIdle)
+    {
+        var replicas = new ReplicaCheck(run).RunAsync(deadline, isIdle);
         await LeaderChanges.WatchAsync(run, Task.WhenAll(replicas, run.PauseAsync(3)));
         CheckServedBatches();    // the scrub has read and repaired more
-        verdict.EndsRun = await verdict.JudgeAsync(run.Budget.IsExceeded);
-        run.Budget.OnRecovered();
+        return await verdict.JudgeAsync(run.Budget.IsExceeded);
+    }
+
+    /// <summary>An alarm is worth only as much as its remedy, after which writes must succeed, and the replicas must be equal.</summary>
+    private async Task CheckRemediesAsync(bool stopsWorkloads)
+    {
+        if (stopsWorkloads)
+        {
+            await Workloads.StopAndCheckAsync();
+            await verdict.JudgeAsync(mayShow: true);
+        }
+
+        var remedies = new Remedies(run);
+        await remedies.ApplyDuringAsync(async () =>
+        {
+            var deadline = run.World.Now + RecoveryMax;
+            await Task.WhenAll(run.Topics.Select(topic => RequireWriteAsync(topic, deadline)));
+
+            // With settings or schemas among the losses, the model no longer knows which records must be refused.
+            run.Symptoms.RemoveAll(symptom => symptom.Kind == SymptomKind.Wrong);
+            await new ReplicaCheck(run).RunAsync(run.World.Now + RecoveryMax, isIdle: true);
+        });
+        await remedies.RequireEffectAsync();
+        CheckServedBatches();
+        await verdict.JudgeRemediesAsync();
     }
 
     private void CheckServedBatches()
@@ -85,20 +120,27 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
         await run.RequireAsync(topic.Name, "the end of a transaction", deadline - run.World.Now, () => writers.EndTransactionsAsync(topic));
         await Topics.PromoteAsync(topic);
         await writers.ResendAsync(topic);
+        if (!await RequireWriteAsync(topic, deadline)) return;
+        await run.PauseAsync(3);    // for delays, uploads, retention and compaction
+        if (topic.HasAcceptedLoss) await run.TryAsync(ScriptContext.StepTimeout, () => OperatorSteps.AbortHangingAsync(topic));
+        await Erasures.CheckAsync(topic);
+        await readers.CheckAsync(topic);
+    }
+
+    /// <returns>Whether one has succeeded. Otherwise it is reported.</returns>
+    private async Task<bool> RequireWriteAsync(TopicModel topic, TimeSpan deadline)
+    {
         while (await writers.WriteAsync(topic) is { } failure)
         {
             if (run.World.Now > deadline)
             {
                 run.Report(SymptomKind.Stop, topic.Name, $"a write fails {RecoveryMax.TotalSeconds} s after the last fault: {failure}");
-                return;
+                return false;
             }
 
             await run.PauseAsync(1);
         }
 
-        await run.PauseAsync(3);    // for delays, uploads, retention and compaction
-        if (topic.HasAcceptedLoss) await run.TryAsync(ScriptContext.StepTimeout, () => OperatorSteps.AbortHangingAsync(topic));
-        await Erasures.CheckAsync(topic);
-        await readers.CheckAsync(topic);
+        return true;
     }
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Cluster;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Simulation.Scripts;
@@ -8,7 +9,6 @@ using ActorBroker.Simulation.Workload;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Checks;
 
@@ -26,7 +26,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
             : Task.WhenAll(Nodes.Where(_ => run.Budget.HasDamage).Select(node => ScrubAsync(node, deadline))));
         for (; ; await run.PauseAsync(1))
         {
-            Symptom[] found = [.. Unrepaired(OfNodes())];
+            Symptom[] found = [.. OfNodes()];
             found = found.Length == 0 && isIdle ? [.. OfFiles(await LogStartsAsync())] : found;
             if (found.Length == 0 || run.World.Now > deadline)
             {
@@ -36,8 +36,17 @@ internal sealed class ReplicaCheck(ScriptContext run)
         }
     }
 
-    private static IEnumerable<Symptom> Unrepaired(IEnumerable<string> texts) =>
-        texts.Select(text => new Symptom(SymptomKind.Unrepaired, "", text));
+    /// <param name="checks">Those of <c>doctor</c> that report this state.</param>
+    private static Symptom Unrepaired(string topic, string text, params string[] checks) =>
+        new(SymptomKind.Unrepaired, topic, text) { Checks = checks };
+
+    private static string CheckOf(SetAside alarm) => alarm.Kind switch
+    {
+        SetAsideKind.Rollback => TrashNames.Rollback,
+        SetAsideKind.Unflushed => TrashNames.PossibleLoss,
+        SetAsideKind.Unchecked => TrashNames.UncheckedRecords,
+        _ => TrashNames.SetAside,
+    };
 
     private async Task ScrubAsync(Node node, TimeSpan deadline)
     {
@@ -47,7 +56,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
             if (isClean) return;
         }
 
-        run.Report(SymptomKind.Unrepaired, "", $"no scrub of node {node.Id} is clean");
+        run.Symptoms.Add(Unrepaired("", $"no scrub of node {node.Id} is clean", [.. Excuses.OfReplicas, "damage", "object-lost"]));
     }
 
     /// <summary>A scrub does not compare compacted topics, those with erased keys, or what has left the disks.</summary>
@@ -62,14 +71,18 @@ internal sealed class ReplicaCheck(ScriptContext run)
         }
     }
 
-    private IEnumerable<string> OfNodes() =>
+    private IEnumerable<Symptom> OfNodes() =>
     [
-        .. Nodes.Where(node => node.Refusal is not null).Select(node => $"node {node.Id} was refused: {node.Refusal}"),
-        .. Nodes.Where(node => node.Metadata.Substitute is not null).Select(node => $"node {node.Id} has no controller"),
-        .. LeaderInvariant.Violations(Nodes),
+        .. Nodes.Where(node => node.Refusal is not null)
+            .Select(node => Unrepaired("", $"node {node.Id} was refused: {node.Refusal}", Excuses.OfNodes)),
+        .. Nodes.Where(node => node.Metadata.Substitute is not null)
+            .Select(node => Unrepaired("", $"node {node.Id} has no controller", [.. Excuses.OfNodes, TrashNames.Rollback])),
+        .. LeaderInvariant.ViolationsByTopic(Nodes).Select(each => Unrepaired(each.Topic, each.Text, Excuses.OfReplicas)),
         .. run.Cluster.Partitions
             .Where(each => each.Value.Replicas.Length < Math.Min(each.Value.TargetReplicaCount, run.Cluster.Image.PlaceableNodes))
-            .Select(each => $"{each.Key} has {each.Value.Replicas.Length} of {each.Value.TargetReplicaCount} replicas"),
+            .Select(each => Unrepaired(
+                each.Key.Topic, $"{each.Key} has {each.Value.Replicas.Length} of {each.Value.TargetReplicaCount} replicas",
+                Excuses.OfReplicas)),
     ];
 
     private IEnumerable<Symptom> OfFiles(Dictionary<TopicPartition, long> starts)
@@ -81,15 +94,18 @@ internal sealed class ReplicaCheck(ScriptContext run)
             from node in Nodes
             let assigned = partitions.Where(each => each.Value.Replicas.Contains(node.Id)).Select(each => FolderOf(each.Key))
             from folder in node.Folders.Except(assigned)
-            select $"node {node.Id} keeps {folder}, which is not assigned to it";
-        return partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))).Concat(Unrepaired(
+            select Unrepaired("", $"node {node.Id} keeps {folder}, which is not assigned to it", TrashNames.Rollback);
+        var damage = run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [];
+        var objects = run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [];
+        return
         [
+            .. partitions.SelectMany(each => Compare(each.Key, each.Value, starts.GetValueOrDefault(each.Key))),
             .. left,
             .. Nodes.SelectMany(node => node.Alarms.Where(alarm => !IsDue(node, alarm))
-                .Select(alarm => $"node {node.Id} has raised an alarm: {alarm.Reason}")),
-            .. run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [],
-            .. run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [],
-        ]));
+                .Select(alarm => Unrepaired(alarm.Topic, $"node {node.Id} has raised an alarm: {alarm.Reason}", CheckOf(alarm)))),
+            .. damage.Select(text => Unrepaired("", text, "damage")),
+            .. objects.Select(text => Unrepaired("", text, "object-store", "upload-lag", "object-lost", TrashNames.Rollback)),
+        ];
     }
 
     private string FolderOf(TopicPartition name) => PartitionFolder.NameOf(run.Cluster.Image.StoredNameOf(name));
@@ -97,18 +113,27 @@ internal sealed class ReplicaCheck(ScriptContext run)
     /// <summary>Whether the faults call for an alarm, although the clients have noticed nothing.</summary>
     private bool IsDue(Node node, SetAside alarm)
     {
-        var beganWithoutNotes = !ClusterFeature.ReplicaFacts.IsIn(run.Cluster.FirstRelease.Version);
-        return Says(LossLedger.Reason) || IsOfLostMarker(alarm)
+        return (Says(LossLedger.Reason) && WasGivenUp(alarm)) || IsOfLostMarker(alarm)
             || (Says("nor of its deletion") && run.Budget.UnrecordedDeletions.Contains(alarm.Topic))
             || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
-            || (Says(RecordDisposal.UntrackedTail) && (beganWithoutNotes || run.Budget.ChangedNotes.Contains(node)))
+            || (Says(RecordDisposal.UntrackedTail) && (run.Unnoted.Explain(node, alarm) || run.Budget.ChangedNotes.Contains(node)))
             || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
 
         bool Says(string cause) => alarm.Reason.EndsWith(cause, StringComparison.Ordinal);
     }
 
-    private bool IsOfLostMarker(SetAside alarm) => run.TopicsOf(alarm.Topic) is [{ HasAcceptedLoss: true }]
-        && alarm.Reason.EndsWith(LossLedger.MarkersDiffer, StringComparison.Ordinal);
+    private bool IsOfLostMarker(SetAside alarm) =>
+        alarm.Reason.EndsWith(LossLedger.MarkersDiffer, StringComparison.Ordinal) && alarm.Offsets is { } offsets
+        && LossesOf(new(alarm.Topic, offsets.Partition)).Any();
+
+    private bool WasGivenUp(SetAside alarm) =>
+        alarm.Offsets is var (partition, from, end) && WasGivenUp(new(alarm.Topic, partition), from, end);
+
+    private bool WasGivenUp(TopicPartition name, long from, long end) =>
+        LossesOf(name).Any(lost => lost.From.Value <= from && end <= lost.End.Value);
+
+    private IEnumerable<DamagedRange> LossesOf(TopicPartition name) => Nodes.SelectMany(node => node.AcceptedLosses)
+        .Where(loss => loss.Partition == name || loss.Partition == run.Cluster.Image.StoredNameOf(name)).Select(loss => loss.Range);
 
     private IEnumerable<Symptom> Compare(TopicPartition name, PartitionImage partition, long start)
     {
@@ -120,11 +145,11 @@ internal sealed class ReplicaCheck(ScriptContext run)
         var isEqual = run.TopicsOf(name.Topic) is [{ WasCompacted: true } topic]
             ? LogBytes.HaveSameState(LogBytes.FromCommonStart(logs, Math.Max(start, topic.LastLossFrom)))
             : IsCompacted(name.Topic) ? LogBytes.HaveSameState(logs)
-            : LogBytes.AreSame(logs, start, run.TopicsOf(name.Topic) is [{ HasAcceptedLoss: true }]);
+            : LogBytes.AreSame(logs, start, offset => WasGivenUp(name, offset, offset + 1));
         if (!isEqual && !Nodes.SelectMany(node => node.Alarms).Any(alarm => alarm.Topic == name.Topic && IsOfLostMarker(alarm)))
         {
-            yield return new(
-                SymptomKind.Divergence, name.Topic, $"the replicas of {name} have {string.Join(", ", logs.Select(it => it.Length))} bytes");
+            var sizes = string.Join(", ", logs.Select(log => log.Length));
+            yield return new(SymptomKind.Divergence, name.Topic, $"the replicas of {name} have {sizes} bytes") { Checks = ["damage"] };
         }
 
         if (logs.Any(LogBytes.HasRaftBatch))

@@ -9,6 +9,16 @@ internal sealed class SteadyFaultCheck(ScriptContext run, Verdict verdict, Write
 {
     private static readonly TimeSpan Adaptation = TimeSpan.FromSeconds(15), Observation = TimeSpan.FromSeconds(25);
 
+    /// <summary>The longest time without a successful write that counts as available.</summary>
+    private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(5);
+
+    /// <param name="successes">The times at which writes have succeeded, in order.</param>
+    public static TimeSpan LongestGap(IEnumerable<TimeSpan> successes, TimeSpan from, TimeSpan end)
+    {
+        TimeSpan[] times = [from, .. successes.Where(time => from < time && time < end), end];
+        return times.Zip(times.Skip(1), (before, after) => after - before).Max();
+    }
+
     public async Task RunAsync()
     {
         var writing = Task.WhenAll(run.Topics.Select(ProbeAsync));
@@ -20,19 +30,23 @@ internal sealed class SteadyFaultCheck(ScriptContext run, Verdict verdict, Write
 
     private async Task ProbeAsync(TopicModel topic)
     {
-        var (from, isWritten, failure) = (run.World.Now + Adaptation, false, "");
+        var (from, successes, lastFailure) = (run.World.Now + Adaptation, new List<TimeSpan>(), "the writes are slow");
         for (; run.World.Now < from + Observation; await run.PauseAsync(0.3))
         {
-            failure = await writers.WriteAsync(topic, way);
-            isWritten |= failure is null && run.World.Now > from;
+            if (await writers.WriteAsync(topic, way) is { } failure) lastFailure = failure;
+            else successes.Add(run.World.Now);
         }
 
         // A promoted topic has only as many replicas as its source.
         var hasLostOnlyReplica = run.Cluster.Nodes.Length > 1 && run.Cluster.Image.Partition(topic.Partition)?.Replicas is [var only]
             && run.Budget.Faulty.Any(node => node.Id == only);
-        if (!isWritten && !hasLostOnlyReplica)
+
+        // Beyond the budget, only an outage that lasts needs an alarm.
+        var gap = LongestGap(successes, from, from + Observation);
+        var isUnavailable = run.Budget.MustBeAvailable ? gap > GapMax : !successes.Exists(time => time > from);
+        if (isUnavailable && !hasLostOnlyReplica)
         {
-            run.Report(SymptomKind.Stop, topic.Name, $"no write succeeds in {Observation.TotalSeconds} s: {failure}");
+            run.Report(SymptomKind.Stop, topic.Name, $"no write succeeds for {gap.TotalSeconds:0.0} s: {lastFailure}");
         }
     }
 }

@@ -35,5 +35,11 @@ internal sealed record Symptom(SymptomKind Kind, string Subject, string Text)
     /// <summary>Whether the faults were more than the cluster promises to hide.</summary>
     public bool IsBeyondBudget { get; init; }
 
+    /// <summary>One for each record that is missing, repeated or wrong. Empty if the symptom concerns no particular records.</summary>
+    public IReadOnlyList<Origin> Origins { get; init; } = [];
+
+    /// <summary>The checks of <c>doctor</c> that report this state of a replica or a node.</summary>
+    public IReadOnlyList<string> Checks { get; init; } = [];
+
     public override string ToString() => $"{Kind}{(Subject.Length > 0 ? " in " : "")}{Subject}: {Text}";
 }

@@ -1,5 +1,3 @@
-using ActorBroker.Administration;
-using ActorBroker.Administration.Doctor;
 using ActorBroker.Simulation.Scripts;
 
 namespace ActorBroker.Simulation.Checks;
@@ -8,17 +6,6 @@ namespace ActorBroker.Simulation.Checks;
 /// </summary>
 internal sealed class Verdict(ScriptContext run)
 {
-    /// <summary>The checks of <c>doctor</c> that tell of lost or wrong data. Add a new alarm to one of these lists.</summary>
-    private static readonly string[] LossAlarms = ["damage", "records-lost", "object-lost", "set-aside", "rollback", "possible-loss"];
-
-    private static readonly string[] StopAlarms =
-    [
-        .. LossAlarms, "no-metadata-leader", "node-away", "node-silent", "offline", "too-few-in-sync", "storage-error", "disk-full",
-        "slow-disk", "hung-disk", "kafka-link-broken", "hanging-transaction", "connector-failing",
-    ];
-
-    private static readonly string[] Alarms = [.. StopAlarms, "under-replicated", "object-store", "upload-lag"];
-
     public List<Symptom> Violations { get; } = [];
 
     public int Excused { get; private set; }
@@ -29,20 +16,27 @@ internal sealed class Verdict(ScriptContext run)
     /// <summary>Takes the symptoms that have been reported.</summary>
     /// <param name="mayShow">Whether the faults allow symptoms at all.</param>
     /// <returns>Whether an alarm has excused one.</returns>
-    public async Task<bool> JudgeAsync(bool mayShow, string when = "")
+    public Task<bool> JudgeAsync(bool mayShow, string when = "") => JudgeAsync(mayShow, when, (symptom, report) =>
+        (run.Budget.LeavesNoEvidence && symptom.Kind is not (SymptomKind.Destruction or SymptomKind.Flapping or SymptomKind.Divergence))
+        || new Excuses(report?.Findings, run.Topics.ConvertAll(topic => topic.Name)).Cover(symptom));
+
+    /// <summary>Takes the symptoms that the remedies have left. Only an alarm whose remedy is not simulated still counts.</summary>
+    public Task JudgeRemediesAsync() => JudgeAsync(mayShow: true, " after the remedies", (symptom, report) =>
+        symptom.Kind is SymptomKind.Stop or SymptomKind.Unrepaired && report?.Findings.Any(Remedies.IsManual) != false);
+
+    private async Task<bool> JudgeAsync(bool mayShow, string when, Func<Symptom, DoctorReport?, bool> isExcused)
     {
         Symptom[] symptoms = [.. run.Symptoms];
         if (symptoms.Length == 0) return false;
-        var (findings, before) = (await DiagnoseAsync(), Excused);
+        var (report, before) = (await DoctorReport.ReadAsync(run), Excused);
         run.Symptoms.RemoveRange(0, symptoms.Length);
-        var said = findings is null ? "cannot connect" : $"reports [{string.Join(' ', findings.Select(each => each.Check).Distinct())}]";
+        var said = report is null ? "cannot connect" : $"reports [{report}]";
         foreach (var symptom in symptoms)
         {
-            var isExcusable = mayShow && symptom.Kind is not (SymptomKind.Destruction or SymptomKind.Flapping);
-            if (isExcusable && (run.Budget.LeavesNoEvidence || findings is null || findings.Any(finding => Explains(finding, symptom))))
+            if (mayShow && isExcused(symptom, report))
             {
                 Excused++;
-                run.World.AddTrace("fault", "excused", $"{symptom}; doctor {said}");
+                run.World.AddTrace("fault", "excused", $"{symptom}{when}; doctor {said}");
             }
             else
             {
@@ -52,29 +46,5 @@ internal sealed class Verdict(ScriptContext run)
         }
 
         return Excused > before;
-    }
-
-    /// <summary>Wrong data needs an alarm that names its topic. A stop may also come from a node or an internal topic.</summary>
-    private bool Explains(Finding finding, Symptom symptom) => symptom.Kind switch
-    {
-        _ when finding.Subject != symptom.Subject && symptom.Subject.Length > 0 && run.TopicsOf(finding.Subject).Count > 0 => false,
-        SymptomKind.Unrepaired => true,
-        SymptomKind.Stop => StopAlarms.Contains(finding.Check),
-        _ => LossAlarms.Contains(finding.Check)
-            && (symptom.Subject.Length == 0 || finding.Subject == symptom.Subject
-                || finding.Subject is "" or "__schemas" or "__transaction_state"),
-    };
-
-    /// <returns>The alarms; null if the command fails, which an operator cannot overlook either.</returns>
-    private async Task<Finding[]?> DiagnoseAsync()
-    {
-        Finding[]? findings = null;
-        await run.TryAsync(TimeSpan.FromMinutes(3), async () =>
-        {
-            var sample = await ClusterSample.ReadAsync(run.Cluster.Admin, default);
-            var all = await Diagnosis.FindAsync(run.Cluster.Admin, () => Task.FromResult(run.Cluster.Client), sample, default);
-            findings = [.. all.Where(each => each.Severity != Severity.Advice && Alarms.Contains(each.Check))];
-        });
-        return findings;
     }
 }

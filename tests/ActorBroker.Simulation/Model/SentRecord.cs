@@ -30,6 +30,8 @@ internal sealed class SentRecord(RecordContent content, Shape shape, long sentTi
 
     public bool MayBeDelayed { get; init; }
 
+    public bool IsTransactional { get; init; }
+
     /// <summary>It was sent without idempotence, and may have been retried.</summary>
     public bool MayRepeat { get; init; }
 

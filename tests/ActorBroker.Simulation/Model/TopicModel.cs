@@ -112,13 +112,14 @@ internal sealed class TopicModel
     /// <param name="covers">The records that this way returns.</param>
     public List<Symptom> Compare(string way, IReadOnlyList<ReadRecord> read, Func<SentRecord, bool>? covers = null)
     {
-        List<(SymptomKind Kind, string Text)> found = [];
+        List<(SymptomKind Kind, string Text, Origin Origin)> found = [];
         foreach (var copies in read.GroupBy(record => record.Content.Id))
         {
             var (record, sent) = (copies.Last(), _sent.GetValueOrDefault(copies.Key));
             if (sent is null or { Outcome: Outcome.Refused or Outcome.Aborted })
             {
-                found.Add((SymptomKind.Wrong, $"has {record.Content} at offset {record.Offset} ({sent?.Outcome.ToString() ?? "unsent"})"));
+                var text = $"has {record.Content} at offset {record.Offset} ({sent?.Outcome.ToString() ?? "unsent"})";
+                found.Add((SymptomKind.Wrong, text, OriginOf(sent, record.Offset)));
                 continue;
             }
 
@@ -130,21 +131,26 @@ internal sealed class TopicModel
             var mayRepeat = sent.MayRepeat || (HasAcceptedLoss && sent.MayBeDelayed);
             if (!mayRepeat && (copies.Count() > 1 || record.Offset != sent.Offset))
             {
-                found.Add((SymptomKind.Duplicate, $"has {sent}, found at {string.Join(" and ", copies.Select(each => each.Offset))}"));
+                var text = $"has {sent}, found at {string.Join(" and ", copies.Select(each => each.Offset))}";
+                found.Add((SymptomKind.Duplicate, text, OriginOf(sent, sent.Offset)));
             }
             else if (record.Offset == sent.Offset && record.Timestamp != sent.Timestamp)
             {
-                found.Add((SymptomKind.Wrong, $"has {sent} with timestamp {record.Timestamp} instead of {sent.Timestamp}"));
+                var text = $"has {sent} with timestamp {record.Timestamp} instead of {sent.Timestamp}";
+                found.Add((SymptomKind.Wrong, text, OriginOf(sent, sent.Offset)));
             }
         }
 
-        if (MissingFrom(read).Where(covers ?? (_ => true)).ToArray() is [var first, ..] missing)
-        {
-            found.Add((SymptomKind.Loss, $"lacks {missing.Length} of {Acknowledged.Count()} records, first {first}"));
-        }
-
-        found.AddRange(Undeleted(read).Select(record => (SymptomKind.Wrong, $"has {record.Content} without its tombstone")));
-        return [.. found.DistinctBy(each => each.Kind).Select(each => new Symptom(each.Kind, Name, $"{way} {each.Text}"))];
+        var missing = MissingFrom(read).Where(covers ?? (_ => true)).ToList();
+        var lack = $"lacks {missing.Count} of {Acknowledged.Count()} records, first {missing.FirstOrDefault()}";
+        found.AddRange(missing.Select(record => (SymptomKind.Loss, lack, OriginOf(record, record.Offset))));
+        found.AddRange(Undeleted(read)
+            .Select(record => (SymptomKind.Wrong, $"has {record.Content} without its tombstone", new Origin(record.Offset, null))));
+        return
+        [
+            .. found.GroupBy(each => each.Kind).Select(
+                alike => new Symptom(alike.Key, Name, $"{way} {alike.First().Text}") { Origins = [.. alike.Select(each => each.Origin)] }),
+        ];
     }
 
     /// <summary>The committed records whose absence neither a deletion nor compaction explains.</summary>
@@ -182,6 +188,15 @@ internal sealed class TopicModel
         Shape.Limit or Shape.Oversized => null,
         _ => false,
     };
+
+    /// <summary>A record's fate can depend on other offsets: its transaction's marker and its key's next record come after it, and the
+    /// batch that held it during a delay comes before it.</summary>
+    private Origin OriginOf(SentRecord? record, long? offset)
+    {
+        var isTransactional = record?.IsTransactional == true;
+        if (offset is not (>= 0 and var at) || record?.MayBeDelayed == true) return new(0, null, isTransactional);
+        return new(at, isTransactional || WasCompacted ? null : at + 1, isTransactional);
+    }
 
     /// <summary>A run lasts far less than an hour.</summary>
     private bool MayExpire(SentRecord record) => _settings.Exists(each => each.GetValueOrDefault("cleanup.policy") != "compact"

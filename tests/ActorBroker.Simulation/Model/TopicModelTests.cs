@@ -26,4 +26,17 @@ public sealed class TopicModelTests
 
         Assert.Equal(symptoms ?? "", string.Join(' ', found.Select(symptom => symptom.Kind)));
     }
+
+    [Fact]
+    public void A_loss_names_the_offsets_that_could_explain_each_missing_record()
+    {
+        var topic = new TopicModel("t", []);
+        topic.Add(new(new([1], [1], []), Shape.Small, 0) { Offset = 3, Outcome = Outcome.Committed });
+        topic.Add(new(new([1], [2], []), Shape.Small, 0) { Offset = 4, Outcome = Outcome.Committed, IsTransactional = true });
+        topic.Add(new(new([1], [3], []), Shape.Small, 0) { Offset = 9, Outcome = Outcome.Committed, MayBeDelayed = true });
+
+        var loss = Assert.Single(topic.Compare("a fetch", []));
+
+        Assert.Equal([new(3, 4), new(4, null, IsTransactional: true), new(0, null)], loss.Origins);
+    }
 }

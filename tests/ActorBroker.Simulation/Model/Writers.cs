@@ -134,9 +134,11 @@ internal sealed class Writers(ScriptContext run)
     {
         var time = (VirtualWorld.Epoch + run.World.Now - (shape == Shape.Old ? OldAge : TimeSpan.Zero)).ToUnixTimeMilliseconds();
         var mayBeDelayed = shape == Shape.Delayed || topic.MayDelay;
+        var isTransactional = way is WayIn.Transaction or WayIn.Aborted or WayIn.Open;
         return new(_shapes.Next(shape, topic.BatchBytesMax), shape, time)
         {
-            Outcome = way is WayIn.Transaction or WayIn.Aborted or WayIn.Open ? Outcome.Aborted : Outcome.Unknown,
+            Outcome = isTransactional ? Outcome.Aborted : Outcome.Unknown,
+            IsTransactional = isTransactional,
             Timestamp = mayBeDelayed || way == WayIn.Http || topic.MayHave("message.timestamp.type", "LogAppendTime") ? null : time,
             MayBeDelayed = mayBeDelayed,
             MayRepeat = way is WayIn.Plain or WayIn.Gateway && !run.Budget.IsCalm,

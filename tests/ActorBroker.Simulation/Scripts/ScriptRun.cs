@@ -24,6 +24,9 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
 
     public List<Step> Taken { get; } = [];
 
+    /// <summary>The steps that were taken while all nodes knew the cluster to be of this release.</summary>
+    public List<Step> TakenWhenFinalized { get; } = [];
+
     public IReadOnlyList<string> Skipped => _run?.Skipped ?? [];
 
     public Coverage Coverage => _world.Coverage;
@@ -82,6 +85,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
             Faults = faults,
             Topics = topics,
             State = state,
+            Workloads = workloads,
             Served = served,
             Undo = new UndoSteps(run, writers, state),
             Erasures = new ErasureSteps(run),
@@ -104,14 +108,16 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         verbs.Add("wait SECONDS", step => run.PauseAsync(step.Number(0)));
         verbs.Add("commit TOPIC", step => state.CommitAsync(run.TopicsOf(step)));
         verbs.Add("probe [via=WAY]", step => new SteadyFaultCheck(run, _verdict, writers, step.Choice<WayIn>("via")).RunAsync());
-        verbs.Add("check", _ => check.RunAsync(workloads: null));
+        verbs.Add("check", _ => check.RunAsync(isLast: false));
 
         foreach (var (step, act) in script.Steps.Select(step => (step, verbs.Find(step))).ToList().TakeWhile(_ => !_verdict.EndsRun))
         {
             _world.AddTrace("fault", $"{step}");
             Taken.Add(step);
+            if (run.Cluster.IsFinalized) TakenWhenFinalized.Add(step);
             var (began, topicsBefore) = (_world.Now, run.Cluster.Image.Topics);
             await act(step);
+            run.Unnoted.Observe();
             foreach (var topic in run.Cluster.Image.Topics.Keys.Except(topicsBefore.Keys)) run.Budget.OnTopicCreated(topic);
             run.Budget.CreditCaughtUpReplicas(run.Cluster.Image);
             if (_world.Now > began && step.Verb != "stop") run.Budget.OnTimePassed();
@@ -121,7 +127,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         if (!_verdict.EndsRun && EndsWithCheck)
         {
             await applications.StopAndCheckAsync();
-            await check.RunAsync(workloads);
+            await check.RunAsync(isLast: true);
         }
     }
 

@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Simulation.Workload;
@@ -20,6 +21,7 @@ internal sealed class DiskBugInjector(MemoryDisk disk, string dataFolder, Inject
     /// <summary>Discards data after the node's process has ended.</summary>
     public void Forget()
     {
+        if (bug is InjectedBug.ForgottenAlarms or InjectedBug.MisplacedAlarms) ChangeAlarms();
         if (bug == InjectedBug.ForgottenEpochs && disk.ReadAll(HardStates.PathIn(_storage)) is { } states
             && HardStatesFile.Read(states).Events is [.., var last])
         {
@@ -33,6 +35,20 @@ internal sealed class DiskBugInjector(MemoryDisk disk, string dataFolder, Inject
             if (disk.ListFiles(path).LastOrDefault(file => file.EndsWith(".log", StringComparison.Ordinal)) is { } file)
             {
                 Cut(Path.Combine(path, file), LastBatchIn(disk.ReadAll(Path.Combine(path, file))));
+            }
+        }
+    }
+
+    private void ChangeAlarms()
+    {
+        var store = new SetAsideFolder(disk, dataFolder, TimeProvider.System);
+        store.Load();
+        foreach (var alarm in store.Entries)
+        {
+            disk.DeleteFolder(store.PathOf(alarm));
+            if (bug == InjectedBug.MisplacedAlarms && alarm.Offsets is { } offsets)
+            {
+                store.Add(alarm.Kind, alarm.Topic, alarm.Reason, offsets with { From = offsets.From + 1 });
             }
         }
     }

@@ -51,4 +51,10 @@ internal enum InjectedBug
 
     /// <summary>A node reports an erasure as finished while it still has the records.</summary>
     UnfinishedErasures,
+
+    /// <summary>A node comes back without its alarms.</summary>
+    ForgottenAlarms,
+
+    /// <summary>A node comes back with alarms that name later offsets than the lost ones.</summary>
+    MisplacedAlarms,
 }

@@ -8,10 +8,12 @@ internal static class LogBytes
     /// <summary>Whether the replicas are byte-identical from the highest start offset on. Records are deleted by segment, and segment
     /// boundaries differ between replicas.</summary>
     /// <param name="logStart">The records before it are deleted, and a repair does not restore them.</param>
-    /// <param name="hasAcceptedLoss">Each replica has written the lost markers that it remembers again, at its own time.</param>
-    public static bool AreSame(IReadOnlyCollection<byte[]> replicas, long logStart = 0, bool hasAcceptedLoss = false)
+    /// <param name="wasGivenUp">Tells the offsets of accepted losses. Each replica has written the markers there again, at its own time.
+    /// </param>
+    public static bool AreSame(IReadOnlyCollection<byte[]> replicas, long logStart = 0, Func<long, bool>? wasGivenUp = null)
     {
-        var logs = Array.ConvertAll(FromCommonStart(replicas, logStart), log => hasAcceptedLoss ? WithRememberedMarkers(log) : log);
+        var logs = Array.ConvertAll(
+            FromCommonStart(replicas, logStart), log => wasGivenUp is null ? log : WithRememberedMarkers(log, wasGivenUp));
         return logs.All(log => log.AsSpan().SequenceEqual(logs[0]));
     }
 
@@ -97,27 +99,38 @@ internal static class LogBytes
         return false;
     }
 
-    /// <summary>A copy whose transaction markers are reduced to what a replica always remembers when it writes them again: the offset,
-    /// the producer and the outcome.</summary>
-    private static byte[] WithRememberedMarkers(byte[] log)
+    /// <summary>A copy whose lost transaction markers are reduced to what a replica always remembers when it writes them again: the
+    /// offset, the producer, the outcome, and the transaction number of each producer's latest marker.</summary>
+    private static byte[] WithRememberedMarkers(byte[] log, Func<long, bool> wasGivenUp)
     {
+        Dictionary<long, Offset> latest = [];
+        foreach (var batch in new BatchSequence(log, int.MaxValue))
+        {
+            if (IsMarker(batch)) latest[batch.ProducerId] = batch.BaseOffset;
+        }
+
         List<byte> copy = [];
         var batches = new BatchSequence(log, int.MaxValue);
         while (batches.MoveNext())
         {
             var batch = batches.Current;
-            copy.AddRange(batch is { IsControl: true, IsTransactional: true }
-                ? System.Text.Encoding.UTF8.GetBytes($"{batch.BaseOffset} {batch.ProducerId} {OutcomeOf(batch)}")
+            copy.AddRange(IsMarker(batch) && wasGivenUp(batch.BaseOffset.Value)
+                ? System.Text.Encoding.UTF8.GetBytes(RememberedOf(batch, isLatest: latest[batch.ProducerId] == batch.BaseOffset))
                 : log.AsSpan(batches.BytesRead - batch.SizeInBytes, batch.SizeInBytes));
         }
 
         return [.. copy, .. log.AsSpan(batches.BytesRead)];
     }
 
-    private static ControlType? OutcomeOf(BatchView marker)
+    private static bool IsMarker(BatchView batch) => batch is { IsControl: true, IsTransactional: true };
+
+    private static string RememberedOf(BatchView marker, bool isLatest)
     {
         using var records = new RecordReader(marker);
-        return records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type) ? type : null;
+        var outcome = records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type)
+            ? $"{type} {(isLatest ? ControlRecord.ReadNumber(records.Current) : -1)}"
+            : "";
+        return $"{marker.BaseOffset} {marker.ProducerId} {outcome}";
     }
 
     private static bool BeginsAtOrBefore(ReadOnlySpan<byte> batches, long offset) =>

@@ -194,8 +194,10 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         await (await ReadyAsync()).Metadata.Controller.Ask<MetadataScrubbed>(new ScrubMetadata(), Timeout.InfiniteTimeSpan);
 
     /// <summary>What it has set aside for an operator.</summary>
-    public IEnumerable<SetAside> Alarms =>
-        Machine?.System.GetExtension<NodeStorage>()?.Disposal.SetAside.Entries.Where(entry => entry.Kind != SetAsideKind.Tail) ?? [];
+    public IEnumerable<SetAside> Alarms => Machine?.System.GetExtension<NodeStorage>()?.Disposal.SetAside.Alarms ?? [];
+
+    /// <summary>The ranges that its processes have given up.</summary>
+    public List<DamageEvent> AcceptedLosses { get; } = [];
 
     /// <returns>How many there were.</returns>
     public int PurgeAlarms()
@@ -263,6 +265,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     private void OnDamage(DamageEvent change)
     {
+        if (change.Kind == DamageEventKind.LossAccepted) AcceptedLosses.Add(change);
         if (change.Kind == DamageEventKind.Repaired && change.Range.From < change.Range.End)
         {
             world.Coverage.Reach(RareState.RangeRepair);
