@@ -76,6 +76,8 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
             await verdict.JudgeAsync(mayShow: true);
         }
 
+        // A doctor that cannot connect prints no remedy.
+        if (await DoctorReport.ReadAsync(run) is not { } before) return;
         var remedies = new Remedies(run);
         await remedies.ApplyDuringAsync(async () =>
         {
@@ -88,7 +90,7 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
         });
         await remedies.RequireEffectAsync();
         CheckServedBatches();
-        await verdict.JudgeRemediesAsync();
+        await verdict.JudgeRemediesAsync(before);
     }
 
     private void CheckServedBatches()

@@ -1,6 +1,5 @@
 using ActorBroker.Administration.Alarms;
 using ActorBroker.Administration.Doctor;
-using ActorBroker.Messages;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Simulation.Checks;

@@ -20,9 +20,12 @@ internal sealed class Verdict(ScriptContext run)
         (run.Budget.LeavesNoEvidence && symptom.Kind is not (SymptomKind.Destruction or SymptomKind.Flapping or SymptomKind.Divergence))
         || new Excuses(report?.Findings, run.Topics.ConvertAll(topic => topic.Name)).Cover(symptom));
 
-    /// <summary>Takes the symptoms that the remedies have left. Only an alarm whose remedy is not simulated still counts.</summary>
-    public Task JudgeRemediesAsync() => JudgeAsync(mayShow: true, " after the remedies", (symptom, report) =>
-        symptom.Kind is SymptomKind.Stop or SymptomKind.Unrepaired && report?.Findings.Any(Remedies.IsManual) != false);
+    /// <summary>Takes the symptoms that the remedies have left. Only a finding whose remedy is not simulated still counts, and only if
+    /// the remedies have not caused it.</summary>
+    /// <param name="before">What <c>doctor</c> reported before them.</param>
+    public Task JudgeRemediesAsync(DoctorReport before) => JudgeAsync(mayShow: true, " after the remedies", (symptom, report) =>
+        symptom.Kind is SymptomKind.Stop or SymptomKind.Unrepaired
+        && before.Findings.Any(Remedies.IsManual) && report?.Findings.Any(Remedies.IsManual) == true);
 
     private async Task<bool> JudgeAsync(bool mayShow, string when, Func<Symptom, DoctorReport?, bool> isExcused)
     {
