@@ -82,9 +82,13 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
         await remedies.ApplyDuringAsync(async () =>
         {
             var deadline = run.World.Now + RecoveryMax;
-            await Task.WhenAll(run.Topics.Select(topic => RequireWriteAsync(topic, deadline)));
+            await Task.WhenAll(run.Topics.Select(async topic =>
+            {
+                // Unless a caller waits for an erasure, each replica applies it at its own time.
+                if (await RequireWriteAsync(topic, deadline)) await Erasures.CheckAsync(topic);
+            }));
 
-            // With settings or schemas among the losses, the model no longer knows which records must be refused.
+            // With settings, schemas or erasures among the losses, the model no longer knows what must be refused or gone.
             run.Symptoms.RemoveAll(symptom => symptom.Kind == SymptomKind.Wrong);
             await new ReplicaCheck(run).RunAsync(run.World.Now + RecoveryMax, isIdle: true);
         });
