@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Workload;
@@ -29,19 +28,15 @@ internal sealed class MountSteps(ScriptContext run, FaultSteps faults)
         });
     }
 
-    /// <summary>The number from which <see cref="Node.FolderId"/> is derived.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_folders")]
-    private static extern ref int DirectoryNumberOf(Node node);
-
     private Directory Swap(Node node, Directory next)
     {
         faults.Kill(node);
         faults.Heal(node);
         run.Budget.LoseData(node, isRollback: false);
         run.Budget.HasLostMetadata = true;
-        var current = new Directory(DirectoryNumberOf(node), node.Disk.Contents());
+        var current = new Directory(node.DirectoryNumber, node.Disk.Contents());
         node.Replace();
-        DirectoryNumberOf(node) = next.Number;
+        node.DirectoryNumber = next.Number;
         FileSteps.Write(node, next.Files);
         return current;
     }

@@ -28,7 +28,6 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     private static readonly TimeSpan StartAgain = TimeSpan.FromSeconds(1);
     private IActorRef _broker = ActorRefs.Nobody;
     private int _startCount;
-    private int _folders;
     private int _ids;
     private bool _hadPowerCut;
     private ClusterImage? _earlierImage;
@@ -40,7 +39,10 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     /// <summary>Tells apart the machines that have one node ID.</summary>
     public byte Generation { get; init; }
 
-    public Guid FolderId => new(Id.Value, (short)_folders, Generation, new byte[8]);
+    /// <summary>Tells the data directories of this node apart.</summary>
+    public int DirectoryNumber { get; set; }
+
+    public Guid FolderId => new(Id.Value, (short)DirectoryNumber, Generation, new byte[8]);
 
     public string Rack { get; init; } = $"rack-{id}";
 
@@ -233,7 +235,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     {
         Kill();
         (IsKeptDown, IsEmptyReplacement, Refusal) = (true, true, null);
-        _folders++;
+        DirectoryNumber++;
         Disk.DeleteFolder(IdentityFolder);
         Disk.DeleteFolder(DataFolder);
         Disk.FlushFolder("/");
