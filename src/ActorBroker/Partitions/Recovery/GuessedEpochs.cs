@@ -12,19 +12,32 @@ internal static class GuessedEpochs
     public static bool Contradict(HardState state, PartitionLog log) => log.LastEpoch.Value > state.Epoch
         || (state.Controls.Entries.Any(entry => IsOutOfOrder(entry, log)) && IsDamaged(log));
 
-    /// <summary>Lowers the commit index to the start of a damaged range at the end of the log. If the leader has another epoch there, the
-    /// replica then fetches the range again, instead of stopping over a conflict with committed data.</summary>
+    /// <summary>Lowers the commit index to the start of the damage at the end of the log. If the leader has another epoch there, the
+    /// replica then fetches those records again, instead of stopping over a conflict with committed data.</summary>
     public static HardState WithoutCommitOfDamagedTail(HardState state, PartitionLog log)
     {
-        var (last, end) = (log.Offsets.End + -1, log.Offsets.End);
-        log.Damage.Verify(last, end);
-        if (log.Offsets.Start == end || log.Damage.Find(last, end) is not { } tail)
+        var intactEnd = IntactEndOf(log);
+        if (intactEnd == log.Offsets.End)
         {
             return state;
         }
 
-        var from = Math.Max(Offset.Max(tail.From, log.Offsets.Start).Value, state.Controls.StartOffset);
+        var from = Math.Max(intactEnd.Value, state.Controls.StartOffset);
         return state with { CommitHint = Math.Min(state.CommitHint, state.Controls.RecordIndexAt(from)) };
+    }
+
+    /// <summary>The offset after the last intact batch. A damaged range ends with its segment, so several may follow that batch.</summary>
+    private static Offset IntactEndOf(PartitionLog log)
+    {
+        var end = log.Offsets.End;
+        while (end > log.Offsets.Start)
+        {
+            log.Damage.Verify(end + -1, end);
+            if (log.Damage.Find(end + -1, end) is not { } damaged) break;
+            end = Offset.Max(damaged.From, log.Offsets.Start);
+        }
+
+        return end;
     }
 
     /// <summary>A log that was closed cleanly has not been read yet. If it has only one batch, an older epoch file shows only as damage of
