@@ -7,10 +7,11 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 namespace ActorBroker.Administration.Alarms;
 
 /// <summary>Offsets of one partition.</summary>
+/// <param name="From">−1 if it is unknown.</param>
 /// <param name="End">Exclusive; null if all later offsets may be affected.</param>
 internal readonly record struct OffsetRange(string Topic, int Partition, long From, long? End)
 {
-    public string Offsets => End is { } end ? $"{From}..{end - 1}" : $"{From}..";
+    public string Offsets => From < 0 ? "unknown" : End is { } end ? $"{From}..{end - 1}" : $"{From}..";
 }
 
 /// <summary>What one node has stored about an event, usually for one partition.</summary>
@@ -83,6 +84,12 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
             .GroupBy(entry => (entry.Data.Kind, entry.Data.Kind == TrashNames.UncheckedRecords ? entry.Data.Text : ""))
             .SelectMany(alike => SplitIntoEvents(alike.Key.Kind, alike)).OrderBy(alarm => alarm.Entries[0].Data.AtMs),
     ];
+
+    /// <summary>The first lost offset of each partition in which new records take the offsets of lost ones.</summary>
+    public static Dictionary<TopicPartition, long> ReusedOffsetsOf(IEnumerable<Alarm> alarms) => alarms
+        .Where(alarm => alarm.Kind is TrashNames.PossibleLoss or TrashNames.LostTail).SelectMany(alarm => alarm.Ranges)
+        .Where(range => range.From >= 0).GroupBy(range => new TopicPartition(range.Topic, range.Partition))
+        .ToDictionary(partition => partition.Key, partition => partition.Min(range => range.From));
 
     private static bool IsInternal(string topic) => topic.StartsWith(InternalNames.Prefix, StringComparison.Ordinal);
 

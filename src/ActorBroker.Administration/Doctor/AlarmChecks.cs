@@ -1,22 +1,40 @@
 using ActorBroker.Administration.Alarms;
+using ActorBroker.Client;
 
 namespace ActorBroker.Administration.Doctor;
 
 /// <summary>Reports each lasting alarm as one finding. Pure.</summary>
 internal static class AlarmChecks
 {
-    public static IEnumerable<Finding> Of(ClusterSample sample) => Alarm.AllOf(sample.Metrics).Select(Of);
+    private const int GroupsNamedMax = 5;
 
-    public static Finding Of(Alarm alarm)
+    public static IEnumerable<Finding> Of(ClusterSample sample) =>
+        Alarm.AllOf(sample.Metrics).Select(alarm => Of(alarm, sample.CommittedOffsets));
+
+    public static Finding Of(Alarm alarm, IReadOnlyList<PositionFigures> committed)
     {
-        var (remedy, command) = RemedyOf(alarm);
+        var (remedy, command) = RemedyOf(alarm, RewindAdvice(alarm, committed));
         return new(CheckCatalog.Reported(alarm.Kind), alarm.Topics is [var only] ? only : "", alarm.Text, remedy, command)
         {
             Ranges = alarm.Ranges,
         };
     }
 
-    private static (string Remedy, string[] Command) RemedyOf(Alarm alarm)
+    /// <summary>Whether a group has read the lost records or their successors is unknown. Reading records twice is the lesser harm.
+    /// </summary>
+    private static string RewindAdvice(Alarm alarm, IReadOnlyList<PositionFigures> committed)
+    {
+        var lostFrom = Alarm.ReusedOffsetsOf([alarm]);
+        var groups = committed.Where(each => each.Offset > lostFrom.GetValueOrDefault(each.Partition, long.MaxValue))
+            .Select(each => each.GroupId).Distinct().Order(StringComparer.Ordinal).ToArray();
+        if (groups.Length == 0) return "";
+
+        var more = groups.Length > GroupsNamedMax ? $" and {groups.Length - GroupsNamedMax} more" : "";
+        return $"these groups have committed past the loss, and may skip new records: {string.Join(", ", groups.Take(GroupsNamedMax))}"
+            + $"{more}. Stop each that you have not rewound, and run `groups reset-offsets GROUP --before-loss --execute`. Also, ";
+    }
+
+    private static (string Remedy, string[] Command) RemedyOf(Alarm alarm, string rewind)
     {
         if (alarm.Kind == TrashNames.Rollback)
         {
@@ -26,13 +44,12 @@ internal static class AlarmChecks
                 ["trash", "purge", "--kind", alarm.Kind]);
         }
 
-        var rewind = $"rewind the groups that had read past the offsets that `alarms list {alarm.Id}` shows";
+        var again = $"produce the records again, from the offsets that `alarms list {alarm.Id}` shows";
         var first = alarm.Kind switch
         {
             TrashNames.PossibleLoss =>
-                $"if `trash list` has a tail entry with these records, restore it before it expires; otherwise produce them again. "
-                + $"Also {rewind}",
-            TrashNames.LostTail => $"produce the records again, and {rewind}",
+                $"{rewind}if `trash list` has a tail entry of the partition, restore it before it expires; otherwise {again}",
+            TrashNames.LostTail => rewind + again,
             TrashNames.SetAside => "`trash list` has the data, which `trash restore ID --as NEW` reads and only `trash purge` destroys",
             TrashNames.UnknownObjects => "the objects stay in the store until `trash purge` destroys them",
             _ => "do that",

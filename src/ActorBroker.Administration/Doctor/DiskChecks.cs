@@ -32,9 +32,10 @@ internal static class DiskChecks
         return new(disk.IsFull ? "disk-full" : "disk-nearly-full", $"{node}", text, remedy, command);
     }
 
-    /// <summary>Offers a drain only if another node can take over. The last one would be left unable to take new partitions.</summary>
+    /// <summary>Offers a drain only once, and only if another node can take over. The last one would be left unable to take new
+    /// partitions.</summary>
     public static (string Remedy, string[] Command) FixOrDrain(ClusterSample sample, NodeId node, string fix) =>
-        sample.State.UsableNodes.Any(other => other != node)
+        sample.State.UsableNodes.Any(other => other != node) && !sample.State.Draining.Contains(node)
             ? ($"{fix}; or drain the node to replace the disk", ["cluster", "drain", $"{node}", "--wait"])
             : ($"{fix}; then check again", ["doctor"]);
 

@@ -51,9 +51,11 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
 
         // The sample may have read an end before the commit.
         var ends = await admin.OffsetsAsync([.. suspects.Select(committed => committed.Partition).Distinct()], OffsetSpec.Latest, ct: ct);
+        var lostFrom = Alarm.ReusedOffsetsOf(Alarm.AllOf(sample.Metrics));
         return suspects.Where(committed => committed.Offset > ends[committed.Partition].Offset.Value)
-            .GroupBy(committed => (committed.GroupId, committed.Partition.Topic), (_, offsets) => offsets.MaxBy(RewindOf)!)
-            .Select(committed => OfOffsetPastTheEnd(committed, ends[committed.Partition].Offset.Value, RewindOf(committed)));
+            .OrderBy(committed => !lostFrom.ContainsKey(committed.Partition))
+            .DistinctBy(committed => (committed.GroupId, committed.Partition.Topic))
+            .Select(each => OfOffsetPastTheEnd(each, ends[each.Partition].Offset.Value, lostFrom.ContainsKey(each.Partition)));
     }
 
     public async Task<IEnumerable<Finding>> OfMembersAsync()
@@ -132,33 +134,33 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
     }
 
     /// <summary>A reset keeps each offset within its log, so a shift by 0 changes only those that are outside.</summary>
-    private static string[] Rewind(string group, string topic, long records) =>
-        ["groups", "reset-offsets", group, "--topic", topic, "--by", $"{-records}", "--execute"];
+    private static string[] ResetIntoLog(string group, string topic) =>
+        ["groups", "reset-offsets", group, "--topic", topic, "--by", "0", "--execute"];
 
     private static Finding OfMissedRecords(string group, string topic, long count, bool isStopped)
     {
-        const string Prevention = "keep records longer, or read sooner";
+        var prevention = $"if a shortened retention removed them, `trash restore {topic} --as NEW` has them. Keep records longer, or read "
+            + "sooner";
         var text = $"{topic} has deleted up to {MessageFormat.Count(count, "record")} that group {group} had not read";
         return isStopped
-            ? new("records-missed", group, text, $"{Prevention}. Have the group continue at the oldest record that is left",
-                Rewind(group, topic, 0))
-            : new("records-missed", group, text, $"{Prevention}; its retention is shown by", "topics", "describe", topic);
+            ? new("records-missed", group, text, $"{prevention}. Have the group continue at the oldest record that is left",
+                ResetIntoLog(group, topic))
+            : new("records-missed", group, text, $"{prevention}; its retention is shown by", "topics", "describe", topic);
     }
 
-    private static Finding OfOffsetPastTheEnd(PositionFigures committed, long end, long rewind) => new(
-        "offset-past-end", committed.GroupId,
-        $"group {committed.GroupId} has committed offset {committed.Offset} in {committed.Partition}, which ends at {end}: it will skip "
-            + "the records that are written up to there",
-        rewind > 0
-            ? "stop its consumers, and go back to the first lost offset; its other partitions of the topic go back as far"
-            : "stop its consumers, and go back to the end; if records were written since a loss, go back further with --by -N",
-        Rewind(committed.GroupId, committed.Partition.Topic, rewind));
-
-    /// <summary>How far a committed offset is past the first offset that an alarm reports as lost; 0 without such an alarm.</summary>
-    private long RewindOf(PositionFigures committed) => Alarm.AllOf(sample.Metrics)
-        .Where(alarm => alarm.Kind is TrashNames.PossibleLoss or TrashNames.LostTail).SelectMany(alarm => alarm.Ranges)
-        .Where(range => new TopicPartition(range.Topic, range.Partition) == committed.Partition)
-        .Select(range => committed.Offset - range.From).Append(0).Max();
+    /// <param name="isLossKnown">An alarm has the first lost offset.</param>
+    private static Finding OfOffsetPastTheEnd(PositionFigures committed, long end, bool isLossKnown)
+    {
+        var (group, topic) = (committed.GroupId, committed.Partition.Topic);
+        var text = $"group {group} has committed offset {committed.Offset} in {committed.Partition}, which ends at {end}: it will skip "
+            + "the records that are written up to there";
+        return isLossKnown
+            ? new("offset-past-end", group, text, "stop its consumers, and go back to the first lost offset of each partition",
+                "groups", "reset-offsets", group, "--before-loss", "--execute")
+            : new("offset-past-end", group, text,
+                "stop its consumers, and go back to the end; if records were written since a loss, go back further with --by -N",
+                ResetIntoLog(group, topic));
+    }
 
     private static Finding? OfStoppedGroup(GroupSummary group, string topic, PartitionProgress[] partitions)
     {

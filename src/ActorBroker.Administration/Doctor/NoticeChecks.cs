@@ -17,7 +17,7 @@ internal static class NoticeChecks
     private static string RemedyOf(string kind) => kind switch
     {
         CertificateNotices.Expiring or CertificateNotices.Expired =>
-            "renew the file in broker.security.certificate, which the running node reloads, and check again",
+            "renew the files in broker.security.certificate and certificate-key, which the running node reloads, and check again",
         HungDiskNames.Notice => "check the volume or its mount; the node recovers by itself once the disk responds",
         HungDiskNames.ErrorNotice => "its log has the cause; the node recovers by itself once the disk works",
         TrashNames.SettingsDiffer => "give all nodes the same value in their files, restart them, and check again",

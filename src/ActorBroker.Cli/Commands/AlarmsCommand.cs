@@ -26,8 +26,7 @@ internal static class AlarmsCommand
         };
         return new Command("list", "Show the open alarms, the oldest first.") { name }.WithAction(io, async context =>
         {
-            var alarms = Alarm.AllOf((await ReadAsync(context)).Metrics);
-            var shown = context.Get(name) is { } wanted ? Select(alarms, wanted) : alarms;
+            var shown = Select(await ReadAsync(context), context.Get(name));
             if (shown.Length == 0 && !context.IsJson) context.Report("no alarm is open", []);
             else context.List(context.Get(name) is null ? Overview(shown) : Details(shown), shown, ToJson);
         });
@@ -41,7 +40,7 @@ internal static class AlarmsCommand
         return new Command("accept", Description) { name, topic }.WithAction(io, async context =>
         {
             var sample = await ReadAsync(context);
-            var alarms = Select(Alarm.AllOf(sample.Metrics), context.Get(name));
+            var alarms = Select(sample, context.Get(name));
             if (context.Get(topic) is { } only) alarms = Narrow(alarms, only);
             foreach (var alarm in alarms) await context.Admin.AcceptAsync(alarm, sample, context.Cancellation);
 
@@ -53,7 +52,8 @@ internal static class AlarmsCommand
         });
     }
 
-    private static async Task<ClusterSample> ReadAsync(CommandContext context)
+    /// <summary>Warns of the nodes whose alarms are unknown.</summary>
+    public static async Task<ClusterSample> ReadAsync(CommandContext context)
     {
         var sample = await ClusterSample.ReadAsync(context.Admin, context.Cancellation);
         if (sample.Metrics.Count == 0)
@@ -70,10 +70,17 @@ internal static class AlarmsCommand
     }
 
     /// <summary>A kind without an open alarm selects nothing, so that a script can be repeated.</summary>
-    private static Alarm[] Select(Alarm[] alarms, string name)
+    /// <param name="name">Null for all.</param>
+    private static Alarm[] Select(ClusterSample sample, string? name)
     {
-        var found = Array.FindAll(alarms, alarm => alarm.Id == name || alarm.Kind == name);
-        if (found.Length > 0 || Kinds.Contains(name)) return found;
+        var found = Array.FindAll(Alarm.AllOf(sample.Metrics), alarm => name is null || alarm.Id == name || alarm.Kind == name);
+        if (found.Length == 0 && sample.Absent.ToArray() is [_, ..] absent)
+        {
+            throw new CliException(
+                $"the nodes that respond have no {(name is null ? "" : "such ")}alarm: start {MessageFormat.Nodes(absent)} to see the rest");
+        }
+
+        if (found.Length > 0 || name is null || Kinds.Contains(name)) return found;
 
         throw new CliException(Kinds.Any(kind => name.StartsWith($"{kind}-", StringComparison.Ordinal))
             ? $"there is no alarm {name}: it has ended, or has got further findings and a new ID. See `{CommandLine.Name} alarms list`"
@@ -126,7 +133,7 @@ internal static class AlarmsCommand
             ["node"] = entry.Node.Value,
             ["topic"] = entry.Data.Topic.Length > 0 ? entry.Data.Topic : null,
             ["partition"] = entry.Range?.Partition,
-            ["firstOffset"] = entry.Range?.From,
+            ["firstOffset"] = entry.Range is { From: >= 0 and var first } ? first : null,
             ["lastOffset"] = entry.Range?.End - 1,
             ["finding"] = entry.Data.Text,
         }),

@@ -20,7 +20,7 @@ public sealed class AlarmTests
         var alarms = AllOf(OfRestore(1), OfRestore(2), [.. OfRestore(3), Loss("t1", 0, atMs: Hour)]);
 
         Assert.Equal([63, 1], alarms.Select(alarm => alarm.Entries.Count));
-        var (first, second) = (AlarmChecks.Of(alarms[0]), AlarmChecks.Of(alarms[1]));
+        var (first, second) = (AlarmChecks.Of(alarms[0], []), AlarmChecks.Of(alarms[1], []));
         Assert.Equal("t1-1 may lack records. The same event has 20 further findings, in t1, t2, t3, t4, t5 and 2 more", first.Text);
         Assert.Equal(("", 21, "t1"), (first.Subject, first.Ranges.Count, second.Subject));
         Assert.NotEqual(alarms[0].Id, alarms[1].Id);

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Remedies;
@@ -57,11 +59,56 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
         await _cluster.WriteAsync("d");
         var user = new DoctorUser("--bootstrap", _cluster.Node.Bootstrap);
 
-        await user.FollowAsync("offset-past-end", "billing", "groups reset-offsets billing --topic orders --by -3");
+        await user.FollowAsync("offset-past-end", "billing", "groups reset-offsets billing --before-loss");
         await user.FollowAsync("possible-loss", null, "alarms accept");
 
         Assert.Equal(["d"], (await _cluster.SucceedAsync("consume orders --group billing")).Lines);
         await user.ExpectQuietAsync();
+    }
+
+    [Fact]
+    public async Task The_alarm_names_a_group_that_the_log_has_overtaken_and_the_rewind_is_exact_in_each_partition()
+    {
+        await LosePowerAsync();
+        await _cluster.SucceedAsync("topics create intact --partitions 1");
+        await _cluster.ProduceAsync("intact", ["read"]);
+        await _cluster.Admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset>
+        {
+            [new("orders", 0)] = new(4),
+            [new("carts", 0)] = new(3),
+            [new("intact", 0)] = new(1),
+        });
+        await _cluster.WriteAsync("d", "e");
+        await _cluster.ProduceAsync("carts", ["b", "c", "d"]);
+
+        var remedy = (await _cluster.RunAsync("doctor --json")).Json.Single(each => each.GetProperty("check").ValueEquals("possible-loss"))
+            .GetProperty("remedy").GetString()!;
+        Assert.Contains("may skip new records: billing.", remedy, StringComparison.Ordinal);
+        await _cluster.SucceedAsync(remedy.Split('`')[1].Replace("GROUP", "billing", StringComparison.Ordinal));
+        await _cluster.FollowRemedyAsync("possible-loss", "alarms accept");
+
+        Assert.Equal(["d", "e"], (await _cluster.SucceedAsync("consume orders --group billing")).Lines);
+        Assert.Equal(["b", "c", "d"], (await _cluster.SucceedAsync("consume carts --group billing")).Lines);
+        Assert.Empty((await _cluster.SucceedAsync("consume intact --group billing")).Lines);
+        var tooLate = await _cluster.RefusalAsync("groups reset-offsets billing --before-loss");
+        Assert.Contains("no open alarm", tooLate, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_absence_of_alarms_is_not_claimed_while_a_node_is_down()
+    {
+        await _cluster.StartAsync(2);
+        await _cluster.StartAsync(3);
+        await _cluster.CreateOrdersAsync("--replication-factor 3");
+        await _cluster.SucceedAsync("cluster ok-to-stop 3 --wait");
+        await _cluster.StopAsync(3);
+
+        foreach (var command in (string[])["alarms list", "alarms accept possible-loss", "alarms accept possible-loss-3f2a9c"])
+        {
+            var run = await _cluster.RunAsync($"{command} --timeout 6");
+            Assert.Equal((1, ""), (run.ExitCode, run.Output));
+            Assert.Contains("start node 3 to see the rest", run.Error, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

@@ -43,7 +43,7 @@ internal static class NodeDefinitions
             """)
         { Alerts = ["BrokerClusterMissing"], IsReportedByDoctor = false },
         new("node-draining", Advice, "cluster-operations.md#drain-a-running-node",
-            "A node is handing its replicas to other nodes. It is not yet safe to remove.",
+            "A node is handing its replicas to other nodes. It keeps those that no other node can take.",
             """
             Wait with `actorbroker cluster drain NODE --wait`. If no other node can take the replicas, start one, or end the drain with
             `--undo`.
@@ -101,11 +101,15 @@ internal static class NodeDefinitions
             """),
         new("certificate-expiring", Warning, "security.md#renew-or-add-a-certificate",
             "A node's TLS certificate expires within three weeks. After that, clients and nodes cannot connect to it. No record is lost.",
-            "Replace the file that `broker.security.certificate` names. The running node reloads it.")
+            """
+            Replace the files that `broker.security.certificate` and `broker.security.certificate-key` name. The running node reloads them.
+            """)
         { Alerts = ["BrokerCertificateExpiring"] },
         new("certificate-expired", Problem, "security.md#renew-or-add-a-certificate",
             "A node's TLS certificate has expired, so new connections to it fail. No record is lost.",
-            "Replace the file that `broker.security.certificate` names. The running node reloads it."),
+            """
+            Replace the files that `broker.security.certificate` and `broker.security.certificate-key` name. The running node reloads them.
+            """),
         new("memory-wait", Warning, "sizing.md#memory",
             "Requests have waited for buffer memory for five minutes, so clients are slowed down. No record is lost.",
             """

@@ -10,8 +10,9 @@ internal static class StorageDefinitions
         new("disk-full", Problem, "replication.md#full-disks",
             "A node refuses producers, because its disk is almost full. Its records are safe and can be read.",
             """
-            Enlarge the volume, or free space on it: the node continues by itself. Otherwise run the command that `actorbroker doctor`
-            prints, which purges the trash, or deletes old records for good with a `retention.bytes` limit that stays.
+            Enlarge the volume, or free space on it: the node continues by itself. Otherwise read the command that `actorbroker doctor`
+            prints. It purges the trash, or deletes old records for good with a `retention.bytes` limit that stays. If other files fill the
+            disk, it drains the node, so that you can replace the disk.
             """)
         { Alerts = ["BrokerDiskFull"] },
         new("disk-nearly-full", Warning, "replication.md#full-disks",
@@ -20,8 +21,9 @@ internal static class StorageDefinitions
             later refuses producers.
             """,
             """
-            Enlarge the volume, or add a node. Otherwise run the command that `actorbroker doctor` prints, which purges the trash, or
-            deletes old records for good with a `retention.bytes` limit that stays.
+            Enlarge the volume, or add a node. Otherwise read the command that `actorbroker doctor` prints. It purges the trash, or deletes
+            old records for good with a `retention.bytes` limit that stays. If other files fill the disk, it drains the node, so that you
+            can replace the disk.
             """)
         { Alerts = ["BrokerDiskNearlyFull"] },
         new("slow-disk", Warning, "replication.md#slow-disks",
@@ -71,10 +73,10 @@ internal static class StorageDefinitions
             take their offsets, so a group that had read them would skip the new ones.
             """,
             """
-            `actorbroker alarms list ID` shows the offsets. If `actorbroker trash list` has a tail entry of the partition, save it with
-            `actorbroker trash restore ID --as NEW` before it expires; otherwise produce the records again. Rewind the groups that had read
-            past those offsets; `actorbroker doctor` prints the command while a group is past the end. Then run `actorbroker alarms accept
-            ID`.
+            First stop each group that `actorbroker doctor` names, and run `actorbroker groups reset-offsets GROUP --before-loss --execute`.
+            If `actorbroker trash list` has a tail entry of the partition, save it with `actorbroker trash restore ID --as NEW` before it
+            expires. Otherwise produce the records again, from the offsets that `actorbroker alarms list ID` shows. Then run `actorbroker
+            alarms accept ID`.
             """),
         new("set-aside", Problem, "data-is-missing.md#data-that-is-set-aside",
             """

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ActorBroker.Administration.Alarms;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Input;
@@ -23,15 +24,17 @@ internal static class GroupsResetCommand
         var to = OptionFactory.Text("--to", "Reset to beginning, end or an offset.", "WHERE");
         var time = OptionFactory.Text("--timestamp", $"Reset to the first record at or after this time. {Times.TimestampHelp}", "TIME");
         var by = OptionFactory.Number("--by", "Shift by this many offsets; negative to rewind.", "N", -long.MaxValue, long.MaxValue);
+        var loss = OptionFactory.Flag("--before-loss", "Rewind each partition to the first offset that an open alarm reports as lost.");
         var execute = OptionFactory.Flag("--execute", "Apply the reset. The default is a dry run.");
         var share = OptionFactory.Flag("--share", "Create the group as a share group, if it does not exist.");
-        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, execute, share }.WithAction(
-            io, async context =>
+        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, loss, execute, share }
+            .WithAction(io, async context =>
         {
             var (group, shift) = (context.Get(name), (long?)context.Get(by));
-            if ((context.Get(to) is null ? 0 : 1) + (context.Get(time) is null ? 0 : 1) + (shift is null ? 0 : 1) != 1)
+            bool[] targets = [context.Get(to) is not null, context.Get(time) is not null, shift is not null, context.Get(loss)];
+            if (targets.Count(isGiven => isGiven) != 1)
             {
-                throw new UsageException("--to, --timestamp and --by are mutually exclusive: give one of them");
+                throw new UsageException("--before-loss, --to, --timestamp and --by are mutually exclusive: give one of them");
             }
 
             var start = ConsumeStart.Parse(context.Get(to), null, context.Get(time), context.Io.Clock.GetUtcNow(), to.Name);
@@ -44,8 +47,8 @@ internal static class GroupsResetCommand
                 ? named
                 : [.. committed.Keys.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
             if (wanted.Length == 0) throw new CliException($"group '{group}' has committed no offsets: name a topic with --topic");
-            var steps = new List<Step>();
-            foreach (var topic in wanted) steps.AddRange(await PlanAsync(context, topic, start, shift, committed));
+            var steps = context.Get(loss) ? await PlanBeforeLossAsync(context, group, wanted, committed) : [];
+            foreach (var topic in context.Get(loss) ? [] : wanted) steps.AddRange(await PlanAsync(context, topic, start, shift, committed));
             GroupMember[] members = [.. described?.Members ?? []];
             if (context.Get(execute) && steps.Count > 0)
             {
@@ -106,6 +109,25 @@ internal static class GroupsResetCommand
         return names.Length == 0
             ? ""
             : $". Static members count until their session times out, also when they are stopped: {string.Join(", ", names)}";
+    }
+
+    /// <summary>Changes only the partitions in which the group has passed a loss.</summary>
+    private static async Task<List<Step>> PlanBeforeLossAsync(
+        CommandContext context, string group, string[] topics, IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
+    {
+        var lostFrom = Alarm.ReusedOffsetsOf(Alarm.AllOf((await AlarmsCommand.ReadAsync(context)).Metrics));
+        if (lostFrom.Count == 0)
+        {
+            throw new CliException($"no open alarm has the offset of a loss, so rewind '{group}' with --by or --timestamp");
+        }
+
+        return
+        [
+            .. from each in committed
+               where topics.Contains(each.Key.Topic) && each.Value.Offset.Value > lostFrom.GetValueOrDefault(each.Key, long.MaxValue)
+               orderby each.Key.Topic, each.Key.Partition
+               select new Step(each.Key, each.Value.Offset.Value, lostFrom[each.Key]),
+        ];
     }
 
     /// <summary>Partitions that do not respond are left unchanged.</summary>

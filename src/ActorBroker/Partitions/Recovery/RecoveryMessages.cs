@@ -18,7 +18,8 @@ internal static class RecoveryMessages
                 + $"To continue with this log, run `actorbroker topics elect {topic} --accept-loss`"),
             RecoveryVerdict.AwaitOperator => (LogLevel.ErrorLevel,
                 "its records are gone from this node, and no other replica is known to hold every committed record. It stays offline. "
-                + $"To continue with what is left, run `actorbroker topics elect {topic} --accept-loss`"),
+                + "If its volume is only not mounted, restart the node with it. "
+                + $"To continue with what is left instead, run `actorbroker topics elect {topic} --accept-loss`"),
             RecoveryVerdict.Rebuild when found.Log >= LogEvidence.Worthless =>
                 (LogLevel.ErrorLevel, $"{cause}. It is rebuilt once a majority of the replicas is in sync"),
             RecoveryVerdict.Rebuild => (

@@ -110,7 +110,7 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
         if (CountMarkers(new Offset(loss.From), new Offset(loss.End)) > loss.Markers)
         {
             // The transaction that a marker ends began at an unknown offset before it.
-            Context.Storage.Disposal.RaisePossibleLoss(Context.Name, from: 0,
+            Context.Storage.Disposal.RaisePossibleLoss(Context.Name, from: -1,
                 $"offsets {loss.From} to {loss.End - 1} of {Context.Name} were given up, but node {Context.Node} still has transaction "
                 + $"markers there, so {MarkersDiffer}");
         }

@@ -32,6 +32,7 @@ internal enum SetAsideKind
 internal sealed record RecordsUnchecked(string Topic, string Finding);
 
 /// <summary>The offsets of one partition that an entry concerns.</summary>
+/// <param name="From">−1 if it is unknown.</param>
 /// <param name="End">Exclusive; −1 if all later offsets may be affected.</param>
 internal readonly record struct AffectedOffsets(int Partition, long From, long End = -1);
 
