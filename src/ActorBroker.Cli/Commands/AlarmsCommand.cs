@@ -76,8 +76,8 @@ internal static class AlarmsCommand
         var found = Array.FindAll(Alarm.AllOf(sample.Metrics), alarm => name is null || alarm.Id == name || alarm.Kind == name);
         if (found.Length == 0 && sample.Absent.ToArray() is [_, ..] absent)
         {
-            throw new CliException(
-                $"the nodes that respond have no {(name is null ? "" : "such ")}alarm: start {MessageFormat.Nodes(absent)} to see the rest");
+            var what = name is null ? "no alarm" : "no such alarm";
+            throw new CliException($"the nodes that respond have {what}: start {MessageFormat.Nodes(absent)} to see the rest");
         }
 
         if (found.Length > 0 || name is null || Kinds.Contains(name)) return found;
