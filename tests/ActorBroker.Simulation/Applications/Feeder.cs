@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Scripts;
@@ -86,6 +87,9 @@ internal sealed class Feeder(ScriptContext run, ApplicationModel model, WayToPro
     {
         public override string PersistenceId => id;
 
+        /// <summary>Akka draws a random writer ID, which is stored with the event and would make two runs of one seed differ.</summary>
+        protected override void PreStart() => WriterIdOf(this) = $"writer-of-{id}";
+
         protected override void OnCommand(object message) => Persist(message, _ =>
         {
             stored.SetResult();
@@ -97,5 +101,8 @@ internal sealed class Feeder(ScriptContext run, ApplicationModel model, WayToPro
         }
 
         protected override void PostStop() => stored.TrySetException(new BrokerTimeoutException($"{id} has stopped without its event."));
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_writerGuid")]
+        private static extern ref string WriterIdOf(Eventsourced actor);
     }
 }
