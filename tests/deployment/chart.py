@@ -15,7 +15,7 @@ SECURED = {
         ["allow", "shop", "reader", "--topic", "orders*", "--group", "it's $(HOME)"]]},
     "external": {"enabled": True, "domain": "outside.test"},
     "bucket": {"url": "s3://logs/kafka", "endpoint": "http://10.0.0.1:9000", "region": "us-east-1", "secret": "bucket"},
-    "prometheus": {"serviceMonitor": True, "rules": True, "basicAuthSecret": "prometheus"},
+    "prometheus": {"serviceMonitor": True, "rules": True, "basicAuthSecret": "prometheus", "runbookUrl": "https://wiki.example/runbook"},
 }
 
 

@@ -54,4 +54,5 @@ class TemplateTests(unittest.TestCase):
         selector = objects["ServiceMonitor/kafka"]["spec"]["selector"]["matchLabels"]
         self.assertEqual(["Service/kafka-nodes"],
                          [name for name, each in objects.items() if selector.items() <= each["metadata"]["labels"].items()])
-        self.assertIn("BrokerNodeDown", [rule["alert"] for rule in objects["PrometheusRule/kafka"]["spec"]["groups"][0]["rules"]])
+        alerts = {rule["alert"]: rule["annotations"] for rule in objects["PrometheusRule/kafka"]["spec"]["groups"][0]["rules"]}
+        self.assertEqual("https://wiki.example/runbook#node-away", alerts["BrokerNodeDown"]["runbook_url"])
