@@ -22,7 +22,7 @@ internal static class DamageChecks
                 var more = ranges > 1 ? $" (and {MessageFormat.Count(ranges - 1, "other range")})" : "";
                 yield return new(
                     "damage", topic.Name, $"{topic.Name}-{replica.Partition} is damaged on node {node}, {replica.Damage}{more}",
-                    "start any replica that is down, and retry the repair; if no good copy exists, add --accept-loss",
+                    "start any replica that is down, and retry the repair once it is in sync; if no good copy exists, add --accept-loss",
                     "topics", "repair", topic.Name, "--partition", $"{replica.Partition}")
                 {
                     Ranges = [new(topic.Name, replica.Partition, from, end < 0 ? null : end)],

@@ -135,6 +135,7 @@ public sealed class DiskRemedyTests : RemedyFixture, IDisposable
 
         var damage = await User.ExpectAsync("damage", "orders", "topics repair orders --partition 0");
         await Cluster.StartAsync(3);
+        await Eventually.GetAsync(() => Cluster.Admin.FindTopicAsync("orders"), topic => topic!.Partitions[0].InSync.Length == 3);
         await damage.RunAsync();
         await User.ExpectAsync("damage-repaired", "2", "cluster scrub --wait");
         await User.FollowAsync("damage-repaired", "1", "cluster scrub --wait");

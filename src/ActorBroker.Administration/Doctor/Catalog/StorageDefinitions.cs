@@ -49,8 +49,9 @@ internal static class StorageDefinitions
             taken those offsets.
             """,
             """
-            For damaged records, start any replica that is down, and run `actorbroker topics repair TOPIC`. Add `--accept-loss` only if no
-            replica and no backup has them. For a lost end, which `actorbroker alarms list` shows, follow the remedy of possible-loss.
+            For damaged records, start any replica that is down, and run `actorbroker topics repair TOPIC` once it is in sync. Add
+            `--accept-loss` only if no replica and no backup has them. For a lost end, which `actorbroker alarms list` shows, follow the
+            remedy of possible-loss.
             """)
         { Alerts = ["BrokerDamageNotRepaired"] },
         new("damage-repaired", Warning, "repair.md#scrubbing",

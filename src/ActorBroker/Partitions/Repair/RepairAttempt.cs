@@ -48,6 +48,9 @@ internal sealed class RepairAttempt(IReplicaView actor, Replica replica, RangeRe
     /// <summary>The other replicas that never received the range.</summary>
     public IEnumerable<int> NodesBehind => _refusals.Where(each => each.Value.IsBehind).Select(each => each.Key);
 
+    /// <summary>Some replica let its request time out.</summary>
+    public bool HasTimedOut { get; private set; }
+
     public string Sources => _sources.Count == 0 ? "its records were already deleted" : $"from {string.Join(" and ", _sources)}";
 
     public IReadOnlyList<(Offset From, Offset End)> LostRanges => _lost;
@@ -78,6 +81,7 @@ internal sealed class RepairAttempt(IReplicaView actor, Replica replica, RangeRe
     {
         if (TimeLeft <= TimeSpan.Zero)
         {
+            HasTimedOut = true;
             Refuse(_requested!.Value.Source, new Refusal("does not answer", Resumes: null));
         }
 

@@ -227,6 +227,11 @@ internal sealed class ReplicaRepair(IReplicaView actor, Replica replica)
         {
             _tracker.OnRepaired(entry, attempt.Sources);
         }
+        else if (attempt.HasTimedOut && entry.Failures == 0 && _tracker.IsAwaited(entry))
+        {
+            // An operator has just started the replica with the good copy, and it drops requests until its log is open.
+            entry.Failures = 1;
+        }
         else if (!attempt.IsObsolete)
         {
             (entry.Failures, entry.FailedAt) = (entry.Failures + 1, Clock.GetTimestamp());
