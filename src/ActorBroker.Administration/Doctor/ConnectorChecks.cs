@@ -42,6 +42,8 @@ internal static class ConnectorChecks
             { State: ConnectorState.Failing } => Report(
                 "failing", $"is failing: {status.Error?.TrimEnd('.')}", "fix the cause; it is retried automatically"),
             { Lag.Alarm: { } alarm } => Report("alarm", $"reports: {alarm.TrimEnd('.')}", "fix the cause"),
+            { State: ConnectorState.Stalled, Lag.Waiting: { } waiting } => Report(
+                "stalled", $"has written nothing for a minute: {waiting}", "let that finish, or end it"),
             { State: ConnectorState.Stalled } => Report(
                 "stalled", "has pending input, but has written nothing for a minute", "check its source and its target"),
             _ => null,

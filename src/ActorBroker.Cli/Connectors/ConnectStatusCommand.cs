@@ -36,6 +36,7 @@ internal static class ConnectStatusCommand
                 all.Add(ToJson(connector, status));
                 errors.AddRange(
                     new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(error => $"{connector.Name}: {error}"));
+                if (status?.Lag?.Waiting is { } waiting) errors.Add($"{connector.Name}: {waiting}");
             }
 
             context.List(table, all, json => json);
@@ -64,5 +65,6 @@ internal static class ConnectStatusCommand
         ["failures"] = status?.Failures,
         ["error"] = status?.Error,
         ["alarm"] = status?.Lag?.Alarm,
+        ["waiting"] = status?.Lag?.Waiting,
     };
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorBroker.Client.Connectors;
 
 /// <summary>A connector's configuration and target state.</summary>
@@ -46,7 +48,13 @@ public enum ConnectorState
 /// <summary>How far a connector is behind what it reads.</summary>
 /// <param name="Unit">In the plural: <c>bytes</c>, <c>records</c>.</param>
 /// <param name="Alarm">A condition that needs the operator's attention, or null.</param>
-public sealed record ConnectorLag(long Amount, string Unit, string? Alarm = null);
+public sealed record ConnectorLag(long Amount, string Unit, string? Alarm = null)
+{
+    /// <summary>What the connector or one of its snapshots waits for, such as a lock in its database, or null. Unlike an alarm, a wait
+    /// ends by itself. Workers report it once the cluster's upgrade to 1.5.0 is finalized.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Waiting { get; init; }
+}
 
 /// <summary>A connector's status, reported by its worker on every change and every ten seconds.</summary>
 /// <param name="Revision">The revision of the description that this status refers to.</param>

@@ -27,7 +27,10 @@ internal static class TaskStatuses
             State = isWaiting ? ConnectorState.Starting : worst.State,
             Worker = string.Join(", ", tasks.Select(task => task.Worker).Distinct().Order(StringComparer.Ordinal)),
             Time = tasks.Min(task => task.Time),
-            Lag = lags.Length < worst.Tasks ? null : new(lags.Sum(lag => lag.Amount), lags[0].Unit, lags.Max(lag => lag.Alarm)),
+            Lag = lags.Length < worst.Tasks ? null : new(lags.Sum(lag => lag.Amount), lags[0].Unit, lags.Max(lag => lag.Alarm))
+            {
+                Waiting = lags.Max(lag => lag.Waiting),
+            },
             Records = tasks.Sum(task => task.Records),
             DeadLetters = tasks.Sum(task => task.DeadLetters),
             Failures = tasks.Sum(task => task.Failures),

@@ -15,7 +15,7 @@ internal class CaptureSettings
         SnapshotsFirst = settings.Choice("snapshot", snapshotsByDefault ? ["initial", "never"] : ["never", "initial"]) == "initial";
         string[] reactions = SnapshotsFirst ? ["snapshot", "go-on"] : ["go-on", "snapshot"];
         RepeatsSnapshots = settings.Choice("on-schema-change", reactions) == "snapshot";
-        DroppedPartitions = settings.Choice("dropped-partitions", "alarm", "snapshot", "keep");
+        DroppedPartitions = settings.Choice("dropped-partitions", "auto", "alarm", "snapshot", "keep");
         Partitions = settings.Count("partitions", 1, 1, 1000);
         SnapshotRequests = settings.Section("snapshot-request");
         ChunkRows = settings.Count("chunk-rows", 100_000, 1, 10_000_000);

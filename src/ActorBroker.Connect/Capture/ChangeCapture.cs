@@ -20,11 +20,17 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public TableAdmission Admission => field ??= new(this);
 
+    public LostPartitions Partitions => field ??= new(this);
+
+    public SnapshotWaits Waits => field ??= new(Progress);
+
     public TimeProvider Clock => Context.Clock;
 
     protected virtual bool IgnoresColumnCase => false;
 
     protected virtual bool HasTableIds => true;
+
+    protected virtual bool HasPartitions => false;
 
     public void Add(in Change change)
     {
@@ -53,16 +59,19 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     /// <summary>Records that the topic has rows that no later record would replace or delete. The next snapshot truncates them.</summary>
     public void Invalidate(SourceTable table)
     {
-        var at = Progress[table] with { IsStale = true, After = null };
-        Progress[table] = RepeatsSnapshots(table) ? at with { IsDone = false, IsRepeated = at.IsRepeated || at.IsDone } : at;
+        Progress[table] = (RepeatsSnapshots(table) ? Progress[table].Repeated() : Progress[table]) with { IsStale = true, After = null };
         if (!RepeatsSnapshots(table)) Alarms.RaiseStaleKeys(table);
     }
+
+    /// <summary>Schedules a truncate event and a snapshot, whatever <c>on-schema-change</c> says.</summary>
+    public void ReadAgain(SourceTable table) => Progress[table] = Progress[table].Repeated() with { IsStale = true };
 
     /// <summary>Removes a table's rows from its sinks before they are read again.</summary>
     public void Truncate(SourceTable table, in ChangeOrigin origin)
     {
         Add(new(table, origin, "t"));
         Alarms.Clear(table);
+        if (HasPartitions) Partitions.OnTruncateEvent(table);
 
         // The truncate event also removes the rows of other tables that are routed to the same topic, so they are read again. Tables
         // without a key are left out, because their snapshot would begin with another truncate event.

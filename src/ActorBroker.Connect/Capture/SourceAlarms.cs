@@ -11,6 +11,9 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     /// <summary>Marks a dropped table whose loss has been raised, so that the user can accept it.</summary>
     private const string Gone = "gone ";
 
+    /// <summary>Marks the name of a table that was the staging table of a swap, or is what the swap has displaced.</summary>
+    private const string Scratch = "scratch ";
+
     private const string Keys = $"{KnownLosses.Prefix}keys ", Partition = $"{KnownLosses.Prefix}partition ";
     private const string Dropped = $"{KnownLosses.Prefix}dropped ", Route = $"{KnownLosses.Prefix}route ";
     private const int ListedMax = 10;
@@ -78,6 +81,10 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
 
     public void ClearDroppedPartition(SourceTable table) => progress[Partition + table] = null;
 
+    /// <summary>A job that swaps tables removes the staging table's name and the displaced table, so neither is a loss.</summary>
+    /// <param name="isScratch">False when a new table takes the name.</param>
+    public void SetScratch(string table, bool isScratch) => progress[Scratch + table] = isScratch ? "true" : null;
+
     /// <summary>Call it after a truncate event that a snapshot follows, or if the table's next record is sure to be one.</summary>
     public void Clear(SourceTable table)
     {
@@ -101,6 +108,7 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         }
 
         if (!records.MovesRowsBetweenTopics) progress.Retain(Route, []);
+        dropped = [.. dropped.Where(name => progress[Scratch + name] is null)];
         progress.Retain(Dropped, dropped);
         progress.Retain(Gone, dropped);
         foreach (var name in dropped.Where(name => progress[Gone + name] is null))

@@ -25,6 +25,9 @@ internal sealed record SnapshotPosition(
     public static SnapshotPosition Parse(string? text) =>
         text is null ? new() : JsonSerializer.Deserialize<SnapshotPosition>(text, JsonText.Options)!;
 
+    /// <summary>The position from which the whole table is read again.</summary>
+    public SnapshotPosition Repeated() => this with { IsDone = false, IsRepeated = IsRepeated || IsDone, After = null };
+
     public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }
 
@@ -35,6 +38,7 @@ internal sealed record IncrementalPosition(string[]? After = null, string Order 
 /// <summary>The source offsets of a run, and the batch that will store those that have changed.</summary>
 internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
 {
+    private const string Snapshot = SnapshotPosition.Prefix;
     private readonly Dictionary<string, string> _offsets = stored.ToDictionary();
     private readonly Dictionary<string, SnapshotPosition> _snapshots = [];
     private readonly HashSet<string> _losses = [.. stored.Keys.Where(KnownLosses.IsLoss)];
@@ -50,6 +54,7 @@ internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
         set
         {
             if (this[name] != value) Batch.Positions[name] = value;
+            if (name.StartsWith(Snapshot, StringComparison.Ordinal)) _snapshots.Remove(name[Snapshot.Length..]);
             if (value is null) _offsets.Remove(name);
             else _offsets[name] = value;
             if (value is null) _losses.Remove(name);
@@ -57,11 +62,16 @@ internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
         }
     }
 
+    /// <summary>Returns the same object until the position is set again, which tells a snapshot whether its chunk still applies.</summary>
     public SnapshotPosition this[SourceTable table]
     {
         get => _snapshots.GetValueOrDefault(table.ToString())
-            ?? (_snapshots[table.ToString()] = SnapshotPosition.Parse(this[SnapshotPosition.Prefix + table]));
-        set => this[SnapshotPosition.Prefix + table] = (_snapshots[table.ToString()] = value).ToString();
+            ?? (_snapshots[table.ToString()] = SnapshotPosition.Parse(this[Snapshot + table]));
+        set
+        {
+            this[Snapshot + table] = value.ToString();
+            _snapshots[table.ToString()] = value;
+        }
     }
 
     /// <summary>The offset names that begin with a prefix, without the prefix.</summary>
@@ -72,7 +82,6 @@ internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
     public void Retain(string prefix, IEnumerable<string> names)
     {
         foreach (var name in NamesAfter(prefix).Except(names)) this[prefix + name] = null;
-        _snapshots.Clear();
     }
 
     public virtual SourceBatch TakeBatch()

@@ -87,6 +87,8 @@ internal sealed record MySqlCapture : ChangeCapture
 
     protected override bool HasTableIds => false;
 
+    protected override bool HasPartitions => true;
+
     public static TableDefinition? Parse(string? offset) =>
         offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
 
@@ -123,9 +125,6 @@ internal sealed record MySqlCapture : ChangeCapture
         (Progress[TableDefinition.Prefix + table], Progress[PublishedColumns.Prefix + table]) = (null, null);
         Progress[table] = new(Shape: Progress[table].Shape);
     }
-
-    /// <summary>Schedules a truncate event and a snapshot, whatever <c>on-schema-change</c> says.</summary>
-    public void ReadAgain(SourceTable table) => Progress[table] = Progress[table] with { IsStale = true, IsDone = false, After = null };
 
     /// <summary>Reports that the binlog lacks changes, which may include alterations of tables.</summary>
     /// <param name="isAffected">Null for all tables.</param>

@@ -128,8 +128,6 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             capture.Invalidate(table);
         }
 
-        if (!edit.Effects.HasFlag(TableEffects.LostPartition)) return;
-        if (_settings.DroppedPartitions == "snapshot") capture.ReadAgain(table);
-        else if (_settings.DroppedPartitions == "alarm") capture.Alarms.RaiseDroppedPartition(table);
+        if (edit.Effects.HasFlag(TableEffects.LostPartition)) capture.Partitions.OnDropped(table);
     }
 }

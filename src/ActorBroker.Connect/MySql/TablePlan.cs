@@ -192,9 +192,8 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     /// <summary>An alarm ends when the settings now say what to do about its cause.</summary>
     private void ApplyChangedSettings(SourceTable table)
     {
-        if (_settings.DroppedPartitions == "keep") capture.Alarms.ClearDroppedPartition(table);
-        if ((_settings.DroppedPartitions == "snapshot" && capture.Alarms.HasDroppedPartition(table))
-            || (_settings.UnreadableChanges == "snapshot" && (HasLoss(StatementDecoder.Unreadable) || HasLoss(StatementDecoder.OtherTable)))
+        capture.Partitions.ApplySetting(table);
+        if ((_settings.UnreadableChanges == "snapshot" && (HasLoss(StatementDecoder.Unreadable) || HasLoss(StatementDecoder.OtherTable)))
             || (capture.RepeatsSnapshots(table) && _progress[table].IsStale))
         {
             capture.ReadAgain(table);

@@ -18,6 +18,8 @@ internal sealed record CaptureContext : ChangeCapture
 
     public required Publication Publication { get; init; }
 
+    protected override bool HasPartitions => true;
+
     /// <summary>The origin of snapshot rows at a WAL position.</summary>
     public ChangeOrigin SnapshotAt(ChangePosition position) =>
         new(position.Commit, position.Index, null, Clock.GetUtcNow().ToUnixTimeMilliseconds());

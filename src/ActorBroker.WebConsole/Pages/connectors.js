@@ -32,6 +32,7 @@ function connectorCard(view, connector) {
       connector.kind === 'link' && h('a', { href: href('links') }, 'Progress by topic'),
       status?.error && notice('error', shorten(status.error, 1000)),
       status?.lag?.alarm && status.lag.alarm !== status.error && notice('warning', shorten(status.lag.alarm, 1000)),
+      status?.lag?.waiting && muted(shorten(status.lag.waiting, 1000)),
       connector.mayControl && goal !== 'delete' && h('div.chips', goal === 'pause'
         ? controlButton('Resume', 'The connector resumes from its offsets.')
         : [controlButton('Pause', 'The connector stops and keeps its offsets.'), controlButton('Restart', 'The connector restarts from its offsets.')])));

@@ -21,6 +21,7 @@ internal static class HeldFormat
         "TopicHidden", "TopicUndeleted", "TopicDeletion",
         "StoredTopic.Deletion", "StoredTopic.HasIdInFolders", "StoredTopic.LeaderEpochMin",
         "NodeStarted.FormerFolder", "NodeStarted.HasReturned", "ReplicaWithLostLog.FolderWithLog", "NodeRejected.ReplacedIncarnation",
+        "ConnectorLag.waiting",
     ];
 
     public static bool Includes(Type type, int version) => Includes(type.Name, version);
