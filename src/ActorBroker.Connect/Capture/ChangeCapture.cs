@@ -37,7 +37,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
         if (change.Operation != "t") DetectKeyChange(change.Table, change.Origin);
         var headers = History.Adopt(change.Table);
         var replacesRow = change.Operation is "u" or "r" && Moves.CanMove(change.Table)
-            && (change.Operation == "u" || Progress[change.Table] is { IsRepeated: true } or { Incremental: not null });
+            && (change.Operation == "u" || Progress[change.Table].IsRepeated);
         if (replacesRow) Moves.Add(Progress.Batch, change, headers);
         else Records.Add(Progress.Batch, change, headers);
     }

@@ -16,7 +16,7 @@ internal sealed record SnapshotPosition(
     /// <summary>The shape of a table that is known only from its topic, and so by its escaped name.</summary>
     public const string UnknownShape = "unknown";
 
-    /// <summary>Null unless a requested snapshot is in progress.</summary>
+    /// <summary>How releases before 1.5.0 store a requested snapshot of PostgreSQL that is in progress.</summary>
     public IncrementalPosition? Incremental { get; init; }
 
     /// <summary>The topic has rows that a snapshot would not overwrite, so the next one begins with a truncate event.</summary>

@@ -2,7 +2,7 @@ namespace ActorBroker.Connect.Capture;
 
 /// <summary>Traces of alterations that can leave a table's definition as it was: <c>ALTER ... USING</c>, or one that is undone before the
 /// next check.</summary>
-/// <param name="Columns">The transaction that last altered each column, by number.</param>
+/// <param name="Columns">The transaction that last altered each column, by number, also of those that are not published.</param>
 /// <param name="KeyNumbers">The key's columns.</param>
 /// <param name="KeyId">The OID of the key's constraint or index. While a key is being replaced, its values need not be unique.</param>
 /// <param name="EntryId">The OID of the table's entry in the publication. While it is being replaced, changes are not published.</param>

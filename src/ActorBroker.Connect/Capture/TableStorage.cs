@@ -3,20 +3,22 @@ using System.Text.Json.Serialization;
 namespace ActorBroker.Connect.Capture;
 
 /// <summary>The files that hold a table's rows. They reveal changes that the WAL has no row events for.</summary>
+/// <remarks>Only the files are stored. The other properties are known if this run has read them.</remarks>
 /// <param name="Files">The <c>relfilenode</c> of the table, or of each of its partitions, by OID.</param>
 internal sealed record TableStorage(Dictionary<uint, uint> Files)
 {
-    /// <summary>The OIDs of the tables or partitions without a row count in the statistics. VACUUM FULL and TRUNCATE both replace a file,
-    /// but only VACUUM FULL counts the rows, so this tells them apart.</summary>
+    /// <summary>By OID. Equal bounds identify a partition that was exchanged for another.</summary>
     [JsonIgnore]
-    public IReadOnlyList<uint> Uncounted { get; init; } = [];
+    public Dictionary<uint, (string Bounds, bool IsEmpty)> Partitions { get; init; } = [];
 
-    public bool WasRewritten(TableStorage before) => Files.Keys.Any(id => IsReplaced(id, before));
+    /// <summary>The ID before which all transactions had ended.</summary>
+    [JsonIgnore]
+    public string? OldestTransaction { get; init; }
 
-    /// <summary>Whether a partition was dropped, detached or truncated alone. A TRUNCATE of the whole table does not count: it replaces
-    /// every file, and is in the WAL.</summary>
-    public bool LostPartition(TableStorage before) => before.Files.Keys.Any(id => !Files.ContainsKey(id))
-        || (Uncounted.Any(id => IsReplaced(id, before)) && before.Files.Keys.Any(id => !IsReplaced(id, before)));
+    /// <summary>A timestamp of the connector's clock.</summary>
+    [JsonIgnore]
+    public long ReadAt { get; init; }
 
-    private bool IsReplaced(uint id, TableStorage before) => before.Files.TryGetValue(id, out var file) && file != Files[id];
+    public bool WasRewritten(TableStorage before) =>
+        Files.Any(each => before.Files.TryGetValue(each.Key, out var file) && file != each.Value);
 }

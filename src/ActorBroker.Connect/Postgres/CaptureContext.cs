@@ -18,12 +18,18 @@ internal sealed record CaptureContext : ChangeCapture
 
     public required Publication Publication { get; init; }
 
+    public LayoutChanges Layouts => field ??= new(this);
+
     protected override bool HasPartitions => true;
 
     /// <summary>The origin of snapshot rows at a WAL position.</summary>
     public ChangeOrigin SnapshotAt(ChangePosition position) =>
         new(position.Commit, position.Index, null, Clock.GetUtcNow().ToUnixTimeMilliseconds());
 
-    public async Task<TableLayout> LayoutAsync(Database database, SourceTable table, CancellationToken ct) =>
-        await LayoutReader.ReadAsync(database, table, Settings, ct) with { TopicPartitions = await Records.PartitionsAsync(table, ct) };
+    public async Task<TableLayout> LayoutAsync(SourceTable table, CancellationToken ct) =>
+        await WithTopicAsync(table, await LayoutReader.ReadAsync(Database, table, Settings, Clock, ct), ct);
+
+    /// <summary>Asks the broker, so no table may be locked meanwhile.</summary>
+    public async Task<TableLayout> WithTopicAsync(SourceTable table, TableLayout layout, CancellationToken ct) =>
+        layout with { TopicPartitions = await Records.PartitionsAsync(table, ct) };
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Postgres;
 /// <summary>Decides which tables are captured and which of them need a snapshot.</summary>
 /// <remarks>A table's shape is the list of its column names and types. The offsets hold it once the table's rows have been
 /// published.</remarks>
-internal sealed class CapturePlan(CaptureContext capture)
+internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
 {
     private readonly SourceCheck _check =
         new(capture.Database, capture.Settings, capture.Publication, capture.Admission, capture.KnownTables);
@@ -16,39 +16,37 @@ internal sealed class CapturePlan(CaptureContext capture)
 
     public SourceTable[] Tables { get; private set; } = [];
 
-    /// <summary>The tables that wait for a blocking snapshot.</summary>
     public IEnumerable<SourceTable> AwaitingSnapshot => Tables.Where(table => !_progress[table].IsDone);
+
+    public Publisher Publisher { get; } = new(capture);
+
+    /// <summary>Whether there is a sign of an alteration, so that the next check should not wait for its heartbeat.</summary>
+    public bool WantsCheck { get; private set; } = true;
+
+    public void RequestCheck() => WantsCheck = true;
 
     public async Task CheckAsync(CancellationToken ct) => capture.Records.Tables = Tables = await _check.RunAsync(_progress, ct);
 
     /// <summary>Schedules a snapshot of each table whose changes may have been missed. The caller must store the resulting offsets before
-    /// it adds the tables to the publication.</summary>
-    public async Task ScheduleAsync(CancellationToken ct)
+    /// the <see cref="Publisher"/> begins.</summary>
+    public async Task ScheduleAsync(SourceTable[] unpublished, CancellationToken ct)
     {
         if (_progress.Next is null) await FindUncapturedTablesAsync(ct);
+        MarkSwappedTables();
         RetireMissingTables();
-        var unpublished = (await capture.Publication.UnpublishedAsync(Tables, ct)).Select(table => table.Id).ToHashSet();
-        foreach (var table in Tables.Where(table => _progress[table].Id != table.Id || unpublished.Contains(table.Id)))
+        foreach (var table in Tables.Where(table => _progress[table].Id != table.Id).UnionBy(unpublished, table => table.Id))
         {
-            // A table that appears or is replaced later may have had changes before it was noticed, so it is always read.
-            var before = _progress[table];
-            var hasGap = before.Shape.Length > 0 && _progress.Next is not null;
-            if (hasGap && table.IsOutbox) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
-            _progress[PublishedColumns.Prefix + table] = null;
-            if (!_settings.SnapshotsFirst && (_progress.Next is null || (before.Id == 0 && !table.IsMatched)))
-            {
-                var layout = await capture.LayoutAsync(capture.Database, table, ct);
-                _progress[table] = new(IsDone: true, Id: table.Id, Shape: table.Shape, Layout: layout);
-                if (hasGap && !table.IsOutbox) capture.Invalidate(table);
-                continue;
-            }
-
-            _progress[table] = new(Id: table.Id, Shape: before.Shape);
-            var origin = capture.SnapshotAt(_progress.Next ?? default);
-            if (_settings.TruncatesFirst || before.Shape.Length > 0) capture.Truncate(table, origin);
+            await BeginCaptureAsync(table, ct);
         }
 
-        Array.ForEach(Tables, capture.History.Begin);
+        foreach (var table in Tables)
+        {
+            capture.History.Begin(table);
+            capture.Partitions.ApplySetting(table);
+            AdoptRequestOfEarlierRelease(table);
+        }
+
+        Publisher.Request(Tables, unpublished);
         await CheckPublicationAsync(ct);
         await AcceptRequestsAsync(ct);
     }
@@ -56,39 +54,88 @@ internal sealed class CapturePlan(CaptureContext capture)
     /// <summary>The publication may have left changes out for a while, even if its options are right again.</summary>
     public async Task CheckPublicationAsync(CancellationToken ct)
     {
-        const string Name = "publication";
-        if (await capture.Publication.VersionAsync(ct) is not { } version) return;
-        if (_progress[Name] is { } before && before != version)
+        const string Name = "publication", OwnerName = "publication owner";
+        if (await capture.Publication.VersionAsync(ct) is not var (version, owner)) return;
+        var hasNewOwner = (_progress[OwnerName] ?? owner) != owner;
+        if (_progress[Name] is { } before && before != version && !hasNewOwner)
         {
             capture.Alarms.RaiseForAll(Tables, Name, "the publication was altered, which can leave changes out");
         }
 
-        _progress[Name] = version;
+        (_progress[Name], _progress[OwnerName]) = (version, owner);
     }
 
-    /// <summary>Repeats the startup checks. The server reports new columns only with the next change, and many other alterations not at
-    /// all.</summary>
-    /// <param name="mayReschedule">False while the stream catches up with a snapshot.</param>
-    /// <returns>Whether the replication stream must end so that the tables and snapshots can be scheduled again.</returns>
-    public async Task<bool> RecheckAsync(bool mayReschedule, CancellationToken ct)
+    /// <summary>Repeats the startup checks, and schedules the tables again if they have changed. The server reports new columns only with
+    /// the next change, and many other alterations not at all.</summary>
+    /// <returns>The tables with their present columns, or null if a migration has locked one of them.</returns>
+    public async Task<SourceTable[]?> RecheckAsync(CancellationToken ct)
     {
-        var now = await _check.RunAsync(_progress, ct);
-        var kept = Array.FindAll(now, table => _progress[table].Id == table.Id);
-        if (await capture.Publication.UnpublishedAsync(kept, ct) is [var gone, ..]) throw capture.Publication.MissingTableError(gone);
-        await CheckPublicationAsync(ct);
-        if (!mayReschedule) return false;
-        var hasRequests = false;
-        foreach (var table in kept.Where(table => !table.IsOutbox && _progress[table].IsDone))
+        WantsCheck = false;
+        var database = capture.Database;
+        if (await database.TryAsync(() => _check.RunAsync(_progress, ct), ct) is not { } now
+            || await database.TryAsync(() => capture.Publication.UnpublishedAsync(now, ct), ct) is not { } unpublished)
         {
-            hasRequests |= await new LayoutChangeDetector(capture).RunAsync(table, ct);
+            return null;
         }
 
-        return hasRequests || AwaitingSnapshot.Any() || !now.Select(Identity).SequenceEqual(Tables.Select(Identity));
+        if (unpublished.All(Publisher.IsPending) && now.Select(Identity).SequenceEqual(Tables.Select(Identity)))
+        {
+            await CheckPublicationAsync(ct);
+            return now;
+        }
+
+        capture.Records.Tables = Tables = now;
+        await ScheduleAsync(unpublished, ct);
+        return now;
 
         static (uint, string, string) Identity(SourceTable table) => (table.Id, table.Sql, table.KeySql);
     }
 
+    public ValueTask DisposeAsync() => Publisher.DisposeAsync();
+
     private static string InTopicName(SourceTable table) => RouteTemplate.Escape($"{table}");
+
+    private async Task BeginCaptureAsync(SourceTable table, CancellationToken ct)
+    {
+        // A table that appears or is replaced later may have had changes before it was noticed, so it is always read.
+        var (before, isFirstStart) = (_progress[table], _progress.Next is null);
+        var hasGap = before.Shape.Length > 0 && !isFirstStart;
+        if (hasGap && table.IsOutbox) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
+        _progress[PublishedColumns.Prefix + table] = null;
+        if (!_settings.SnapshotsFirst && (isFirstStart || (before.Id == 0 && !table.IsMatched)))
+        {
+            _progress[table] = new(IsDone: true, Id: table.Id, Shape: table.Shape, Layout: await capture.LayoutAsync(table, ct));
+            if (hasGap && !table.IsOutbox) capture.Invalidate(table);
+            return;
+        }
+
+        // The stream may still have changes from before the gap, so the snapshot writes the truncate event once it has passed them.
+        var truncates = _settings.TruncatesFirst || before.Shape.Length > 0;
+        _progress[table] = new(Id: table.Id, Shape: before.Shape) { IsStale = truncates && !isFirstStart };
+        if (truncates && isFirstStart) capture.Truncate(table, capture.SnapshotAt(default));
+        else if (truncates) capture.Alarms.Clear(table);
+    }
+
+    /// <summary>Finds the other two names of a swap: the one that the new table had, and the one that the old table has now.</summary>
+    private void MarkSwappedTables()
+    {
+        var arrived = Array.FindAll(Tables, table => _progress[table].Id != table.Id);
+        Array.ForEach(arrived, table => capture.Alarms.SetScratch($"{table}", false));
+        foreach (var table in arrived.Where(table => _progress[table].Shape.Length > 0))
+        {
+            var staging = _progress.NamesAfter(SnapshotPosition.Prefix)
+                .Where(name => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Id == table.Id);
+            var displaced = arrived.Where(other => other.Id == _progress[table].Id).Select(other => $"{other}");
+            foreach (var name in staging.Concat(displaced)) capture.Alarms.SetScratch(name, true);
+        }
+    }
+
+    private void AdoptRequestOfEarlierRelease(SourceTable table)
+    {
+        if (_progress[table] is not { Incremental: { } request } at) return;
+        var after = !at.IsDone ? at.After : request.Order == string.Join(' ', table.Key) ? request.After : null;
+        _progress[table] = at.Repeated() with { After = after, Incremental = null };
+    }
 
     /// <summary>Finds the tables that have a topic but are no longer captured. After an offset reset, only the topic shows that a table was
     /// dropped while its topic and sinks keep the rows.</summary>
@@ -122,6 +169,7 @@ internal sealed class CapturePlan(CaptureContext capture)
 
         _progress.Retain(SnapshotPosition.Prefix, captured.Concat(retired));
         _progress.Retain(PublishedColumns.Prefix, captured);
+        _progress.Retain(PartitionChanges.TruncatedPrefix, captured);
         capture.Alarms.Retain(Tables, [.. retired.Where(IsSelected).Except(capture.Admission.LeftOut)]);
     }
 
@@ -151,10 +199,8 @@ internal sealed class CapturePlan(CaptureContext capture)
 
             foreach (var table in tables)
             {
-                var at = _progress[table] with { IsStale = _progress[table].IsStale || capture.Alarms.HasLoss(table) };
-                _progress[table] = table.HasKey && at is { IsDone: true, IsStale: false }
-                    ? at with { Incremental = new() }
-                    : at with { IsDone = false, After = null };
+                var at = _progress[table];
+                _progress[table] = at.Repeated() with { IsStale = at.IsStale || capture.Alarms.HasLoss(table) };
             }
         }
     }

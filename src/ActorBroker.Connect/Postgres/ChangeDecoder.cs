@@ -7,21 +7,19 @@ namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Turns the messages of one pgoutput stream into records and offsets. Changes before the stored offset are skipped.</summary>
 /// <remarks>A table's shape is the list of its column names and types.</remarks>
-internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables, IncrementalSnapshot incremental)
+internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, IncrementalSnapshots snapshots)
 {
     private readonly WalProgress _progress = capture.Progress;
-    private readonly Dictionary<uint, SourceTable> _tables = tables.ToDictionary(table => table.Id);
     private readonly Dictionary<uint, RelationTable> _relations = [];
     private readonly ToastLookup _toast = new(capture.Database);
     private readonly CommitVisibility _visibility = new(capture.Database);
     private readonly byte[] _buffer = new byte[8 * ByteSizes.KiB];
+    private Dictionary<uint, SourceTable> _tables = plan.Tables.ToDictionary(table => table.Id);
     private ChangeOrigin _origin;
 
     public bool IsInTransaction { get; private set; }
 
     public ReplayCheck Replay { get; } = new(capture.Progress, capture.Slot);
-
-    public bool WantsSnapshot { get; private set; }
 
     /// <summary>See <see cref="AdvanceTo"/>.</summary>
     public ulong Reached { get; private set; }
@@ -36,6 +34,12 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
         if (Replay.IsPending) return;
         Reached = Math.Max(Reached, lsn);
         if (_progress.Next!.Value.Commit < lsn) _progress.Next = new(lsn, 0);
+    }
+
+    public void OnRescheduled()
+    {
+        _tables = plan.Tables.ToDictionary(table => table.Id);
+        _relations.Clear();
     }
 
     public async ValueTask TakeAsync(PgOutputReplicationMessage message, CancellationToken ct)
@@ -122,10 +126,12 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
         if (isNew && _origin.Index == 0) capture.Records.AddBoundary(_progress.Batch, _origin, isEnd: false);
         if (isNew && await DescribeAsync(relation, after ?? before, ct) is { Table: var table, Shape: var shape } described)
         {
-            WantsSnapshot |= capture.RecordShape(table, shape);
+            snapshots.NoteWriter(table, Transaction);
+            if (capture.Layouts.RecordShape(table, shape)) plan.RequestCheck();
             if (table.IsOutbox || described.Identifies(before, after))
             {
-                WantsSnapshot |= operation != "t" && capture.DetectKeyChange(table, _origin) && capture.RepeatsSnapshots(table);
+                if (operation == "t") capture.Layouts.Partitions.OnTruncate(table);
+                else if (capture.DetectKeyChange(table, _origin)) plan.RequestCheck();
                 var change = new Change(table, _origin, operation, before, after, hasFullBeforeImage && !MayBeKeyOnly(table, before!));
                 await (operation == "u" && !table.IsOutbox ? UpdateAsync(change, shape, ct) : AddAsync(change, shape, ct));
             }
@@ -168,8 +174,8 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
                 + "truncates the table and reads it again");
         }
 
-        if (_progress[table] is not { IsStale: true, IsDone: false }) capture.Invalidate(table);
-        WantsSnapshot = true;
+        capture.Invalidate(table);
+        plan.RequestCheck();
     }
 
     private async ValueTask UpdateAsync(Change change, string shape, CancellationToken ct)
@@ -186,7 +192,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
             await AddAsync(change with { Operation = "d", After = null }, shape, ct);
             await AddAsync(change with { Operation = "c", Before = null }, shape, ct);
         }
-        else if (!after.Contains(Change.Unchanged) || !await IsPendingInSnapshotAsync(change.Table, after, ct))
+        else
         {
             await AddAsync(change, shape, ct);
         }
@@ -194,28 +200,18 @@ internal sealed class ChangeDecoder(CaptureContext capture, SourceTable[] tables
 
     private async ValueTask AddAsync(Change change, string shape, CancellationToken ct)
     {
-        incremental.Apply(change, shape);
-
-        // Query the TOAST values if no earlier record supplies them: a row that changed its key or entered a row filter has no earlier
-        // record, and compaction removes earlier records. A filter or route may need the values too, or give the row a new topic.
-        if (change.After?.Contains(Change.Unchanged) == true
-            && (change.Operation == "c" || capture.Settings.Compacts || capture.Moves.CanMove(change.Table)))
+        snapshots.Apply(change, shape);
+        if (change.After?.Contains(Change.Unchanged) == true && NeedsAllValues(change))
         {
             await _visibility.WaitAsync(Transaction, ct);
             await _toast.CompleteAsync(change, ct);
         }
 
-        capture.Add(change);
+        if (!snapshots.TryTake(change)) capture.Add(change);
     }
 
-    /// <summary>Whether the pending snapshot will emit this row, including this change. If so, the change is skipped, because consumers
-    /// have no earlier record of the row from which to take its unchanged TOAST values.</summary>
-    private async Task<bool> IsPendingInSnapshotAsync(SourceTable table, string?[] row, CancellationToken ct)
-    {
-        if (_progress[table] is not { IsDone: false, IsRepeated: false } at) return false;
-        var known = _tables[table.Id];
-        if (at.After is null || at.Shape != known.Shape) return true;
-        return table.KeySql == known.KeySql && known.KeyOf(row) is { } key && key.Length == at.After.Length
-            && await capture.Database.QueryAsync($"SELECT {known.KeyLiteral(key)} > {known.KeyLiteral(at.After)}", ct) is [["t"]];
-    }
+    /// <summary>Whether no earlier record supplies the TOAST values. A row has none if it changed its key, entered a row filter or awaits
+    /// its first snapshot, and compaction removes them. A filter or route may need the values too, or give the row a new topic.</summary>
+    private bool NeedsAllValues(in Change change) => change.Operation == "c" || capture.Settings.Compacts
+        || capture.Moves.CanMove(change.Table) || _progress[change.Table] is { IsDone: false, IsRepeated: false };
 }

@@ -6,96 +6,102 @@ using NpgsqlTypes;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>One replication connection: batches its changes, confirms those that are stored, and sends the heartbeats.</summary>
-/// <param name="until">The stream ends before the first commit at or after this WAL position. If null, the stream ends when
-/// <paramref name="plan"/> is out of date.</param>
-internal sealed class ChangeStream(CaptureContext capture, CapturePlan plan, ulong? until)
+/// <summary>The replication connection of a run: batches its changes, confirms those that are stored, and gives the heartbeats and the
+/// snapshots their turns.</summary>
+/// <remarks>It stays open when tables come and go. A new connection would decode the WAL again from the oldest open transaction.</remarks>
+internal sealed class ChangeStream(CaptureContext capture, CapturePlan plan, IncrementalSnapshots snapshots)
 {
     private const long ReleaseWalBytes = 8 * ByteSizes.MiB;
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
-    private readonly IncrementalSnapshot _incremental = new(capture, until is null ? plan.Tables : []);
+
+    /// <summary>The least time between two checks that an alteration has asked for.</summary>
+    private static readonly TimeSpan CheckPause = TimeSpan.FromMilliseconds(500);
+    private readonly ChangeDecoder _decoder = new(capture, plan, snapshots);
+    private readonly LayoutReview _review = new(capture);
+    private readonly TimeProvider _clock = capture.Clock;
+    private long _heartbeatAt;
+    private (ulong Place, long At) _released = (capture.Progress.Next!.Value.Commit, 0);
+
+    private bool IsLogBusy => _clock.GetElapsedTime(_released.At) < BusyTime;
+
+    private bool IsHeartbeatDue => !_review.IsPending && _clock.GetElapsedTime(_heartbeatAt) is var since
+        && (since >= capture.Settings.Heartbeat || (plan.WantsCheck && since >= CheckPause));
 
     public async IAsyncEnumerable<SourceBatch> ReadAsync([EnumeratorCancellation] CancellationToken ct)
     {
-        var (settings, slot, progress, clock) = (capture.Settings, capture.Slot, capture.Progress, capture.Clock);
-        var decoder = new ChangeDecoder(capture, plan.Tables, _incremental);
-        await slot.AwaitIdleAsync(ct);
+        var (settings, progress) = (capture.Settings, capture.Progress);
+        await capture.Slot.AwaitIdleAsync(ct);
         await using var replication = new LogicalReplicationConnection(settings.Address);
         await replication.Open(ct);
         var options = new PgOutputReplicationOptions(settings.Publication, PgOutputProtocolVersion.V1, messages: true);
         var messages = replication.StartReplication(new PgOutputReplicationSlot(settings.Slot), options, ct);
-        await using var feed = new Feed<PgOutputReplicationMessage>(messages, clock, ct);
-        await slot.HeartbeatAsync(ct);
-        var (heartbeatAt, released) = (clock.GetTimestamp(), (Place: progress.Next!.Value.Commit, At: 0L));
-        for (var isOver = false; !isOver;)
+        await using var feed = new Feed<PgOutputReplicationMessage>(messages, _clock, ct);
+        await capture.Slot.HeartbeatAsync(ct);
+        _heartbeatAt = _clock.GetTimestamp();
+        while (true)
         {
-            var isLogBusy = clock.GetElapsedTime(released.At) < BusyTime;
-            isOver = await FillAsync(feed, decoder, replication, isLogBusy, heartbeatAt, ct);
-            if (!decoder.IsInTransaction) _incremental.Emit(decoder.Reached);
-            if (progress.HasMoved) yield return progress.TakeBatch();
+            if (!snapshots.HoldsStream) await FillAsync(feed, replication, ct);
+            await snapshots.EmitAsync(_decoder.Reached, _decoder.IsInTransaction, ct);
+            if (!_decoder.IsInTransaction && _review.IsDue(_decoder.Reached)) await _review.ApplyAsync(ct);
+            if (progress.HasMoved || progress.Batch.Records.Count > 0) yield return progress.TakeBatch();
 
             // Confirms only whole transactions that are stored. A busy server reports its position only in response to a status update.
-            if (decoder.Reached > (ulong)replication.LastFlushedLsn || isLogBusy)
+            if (_decoder.Reached > (ulong)replication.LastFlushedLsn || IsLogBusy)
             {
-                replication.SetReplicationStatus(new NpgsqlLogSequenceNumber(decoder.Reached));
+                replication.SetReplicationStatus(new NpgsqlLogSequenceNumber(_decoder.Reached));
                 await replication.SendStatusUpdate(ct);
             }
 
-            if (decoder.IsInTransaction) continue;
-            if (decoder.Reached > released.Place + ReleaseWalBytes)
-            {
-                released = (decoder.Reached, clock.GetTimestamp());
-                await slot.ReleaseWalAsync(ct);
-            }
-
-            if (clock.GetElapsedTime(heartbeatAt) >= settings.Heartbeat)
-            {
-                await slot.HeartbeatAsync(ct);
-                isOver |= await plan.RecheckAsync(mayReschedule: until is null, ct);
-                heartbeatAt = clock.GetTimestamp();
-            }
-
-            if (!isOver) await _incremental.ReadAsync(ct);
+            await plan.Publisher.AdvanceAsync();
+            if (_decoder.IsInTransaction) continue;
+            await ReleaseWalAsync(ct);
+            if (IsHeartbeatDue) await HeartbeatAsync(ct);
+            await snapshots.ReadAsync(ct);
         }
     }
 
-    /// <returns>Whether the stream is over.</returns>
-    private async Task<bool> FillAsync(
-        Feed<PgOutputReplicationMessage> feed,
-        ChangeDecoder decoder,
-        ReplicationConnection replication,
-        bool isLogBusy,
-        long heartbeatAt,
-        CancellationToken ct)
+    private async Task ReleaseWalAsync(CancellationToken ct)
     {
-        var (batch, clock) = (capture.Progress.Batch, capture.Clock);
-        for (var startedAt = clock.GetTimestamp(); !batch.IsFull;)
+        if (_decoder.Reached <= _released.Place + ReleaseWalBytes) return;
+        _released = (_decoder.Reached, _clock.GetTimestamp());
+        await capture.Slot.ReleaseWalAsync(ct);
+    }
+
+    private async Task HeartbeatAsync(CancellationToken ct)
+    {
+        var before = plan.Tables;
+        var now = await plan.RecheckAsync(ct);
+        if (plan.Tables != before)
         {
-            if (!await feed.WaitAsync((batch.Records.Count > 0 || isLogBusy ? Linger : IdlePause) - clock.GetElapsedTime(startedAt)))
+            _decoder.OnRescheduled();
+            snapshots.OnRescheduled();
+        }
+
+        await _review.ReadAsync(now ?? [], ct);
+        _heartbeatAt = _clock.GetTimestamp();
+    }
+
+    private async Task FillAsync(Feed<PgOutputReplicationMessage> feed, ReplicationConnection replication, CancellationToken ct)
+    {
+        var (batch, isBusy) = (capture.Progress.Batch, IsLogBusy || snapshots.IsReading);
+        for (var startedAt = _clock.GetTimestamp(); !batch.IsFull && !snapshots.HoldsStream;)
+        {
+            if (!await feed.WaitAsync((batch.Records.Count > 0 || isBusy ? Linger : IdlePause) - _clock.GetElapsedTime(startedAt)))
             {
                 // The position of the last keepalive. It cannot exceed the commit position of a transaction that is about to arrive.
-                if (!decoder.IsInTransaction) decoder.AdvanceTo(Math.Min((ulong)replication.LastReceivedLsn, until ?? ulong.MaxValue));
-                break;
+                if (!_decoder.IsInTransaction) _decoder.AdvanceTo((ulong)replication.LastReceivedLsn);
+                return;
             }
 
             var message = feed.Take();
-            if (message is BeginMessage begin)
-            {
-                await decoder.Replay.CheckAsync(begin, ct);
-                if ((ulong)begin.TransactionFinalLsn >= until) return true;
-            }
+            if (message is BeginMessage begin) await _decoder.Replay.CheckAsync(begin, ct);
+            await _decoder.TakeAsync(message, ct);
+            if (_decoder.IsInTransaction) continue;
 
-            await decoder.TakeAsync(message, ct);
-            if (decoder.IsInTransaction) continue;
-            if (until is null && decoder.WantsSnapshot) return true;
-
-            // Incremental snapshots and heartbeats run only between transactions. Under load a full batch rarely ends there, so end the
-            // batch early when a snapshot chunk or a heartbeat is due.
-            if (_incremental.IsDue(decoder.Reached) || clock.GetElapsedTime(heartbeatAt) >= capture.Settings.Heartbeat) break;
+            // Snapshots and heartbeats run only between transactions. Under load a full batch rarely ends there, so end the batch early.
+            if (snapshots.IsDue(_decoder.Reached) || _review.IsDue(_decoder.Reached) || IsHeartbeatDue) return;
         }
-
-        return false;
     }
 }

@@ -8,6 +8,7 @@ namespace ActorBroker.Connect.Postgres;
 internal sealed class Database(string address) : IAsyncDisposable
 {
     private NpgsqlConnection? _connection;
+    private bool _retriesLocks;
 
     /// <summary>Reads a setting that is an Npgsql connection string.</summary>
     public static string AddressOf(ConnectorContext context, string setting)
@@ -86,12 +87,61 @@ internal sealed class Database(string address) : IAsyncDisposable
     /// <inheritdoc cref="CommandAsync"/>
     public async Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments)
     {
-        await using var command = await CommandAsync(sql, ct, arguments);
-        await using var reader = await command.ExecuteReaderAsync(ct);
-        List<string?[]> rows = [];
-        while (await reader.ReadAsync(ct)) rows.Add(ValuesOf(reader));
-        return rows;
+        while (true)
+        {
+            try
+            {
+                await using var command = await CommandAsync(sql, ct, arguments);
+                await using var reader = await command.ExecuteReaderAsync(ct);
+                List<string?[]> rows = [];
+                while (await reader.ReadAsync(ct)) rows.Add(ValuesOf(reader));
+                return rows;
+            }
+            catch (PostgresException locked) when (_retriesLocks && locked.SqlState == PostgresErrorCodes.LockNotAvailable)
+            {
+                // The statement has released its other locks, so a migration that needs them has gone ahead.
+            }
+        }
     }
+
+    /// <summary>Ends every wait for a lock long before the server looks for a deadlock, whose victim could be the application. A statement
+    /// is then repeated, except in <see cref="TryAsync"/>, where all transactions belong.</summary>
+    public Task GiveWayAsync(CancellationToken ct)
+    {
+        _retriesLocks = true;
+
+        // The planner overestimates the catalog queries, and would compile each of them.
+        return QueryAsync("SET lock_timeout = 50; SET jit = off", ct);
+    }
+
+    /// <summary>Does work that can be left for later.</summary>
+    /// <param name="undo">The statement that ends the failed transaction, if the work has one.</param>
+    /// <returns>The default value if a table is locked, or no longer has the name or the columns that the work uses.</returns>
+    public async Task<T?> TryAsync<T>(Func<Task<T>> work, CancellationToken ct, string? undo = null)
+    {
+        (var retries, _retriesLocks) = (_retriesLocks, false);
+        try
+        {
+            return await work();
+        }
+        catch (PostgresException altered) when (altered.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.UndefinedTable
+            or PostgresErrorCodes.UndefinedColumn or PostgresErrorCodes.InvalidSchemaName)
+        {
+            if (undo is not null) await QueryAsync(undo, ct);
+            return default;
+        }
+        finally
+        {
+            _retriesLocks = retries;
+        }
+    }
+
+    /// <inheritdoc cref="TryAsync{T}"/>
+    public Task<bool> TryDoAsync(Func<Task> work, CancellationToken ct) => TryAsync(async () =>
+    {
+        await work();
+        return true;
+    }, ct);
 
     public static string?[] ValuesOf(DbDataReader reader)
     {

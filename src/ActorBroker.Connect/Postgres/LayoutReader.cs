@@ -8,8 +8,11 @@ internal static class LayoutReader
     /// <summary>PostgreSQL's FirstNormalObjectId.</summary>
     private const uint FirstUserId = 16384;
 
-    public static async Task<TableLayout> ReadAsync(Database database, SourceTable table, SourceSettings settings, CancellationToken ct)
+    /// <summary>The layout lacks the topic's partitions, which the database does not know.</summary>
+    public static async Task<TableLayout> ReadAsync(
+        Database database, SourceTable table, SourceSettings settings, TimeProvider clock, CancellationToken ct)
     {
+        var (edits, withDefault, isTorn) = await EditsAsync(database, table, settings.Publication, clock.GetTimestamp(), ct);
         var labels = await database.QueryAsync("""
             SELECT DISTINCT format('%s:%s', e.oid, enumlabel) FROM pg_type t JOIN pg_enum e ON enumtypid IN (t.oid, typelem, typbasetype)
             WHERE t.oid = ANY ($1) ORDER BY 1
@@ -23,48 +26,65 @@ internal static class LayoutReader
             string.Join(' ', table.Columns.Where(column => column.Type.HasComposite).Select(column => column.Type.Data)),
             settings.Format is null ? "" : string.Join(' ', key.Select(column => $"{column.Name}:{column.Type.Data}")))
         {
-            Edits = await EditsAsync(database, table, settings.Publication, ct),
+            Edits = edits,
+            IsTorn = isTorn,
+            NullColumnsSince = NullColumnsSince,
         };
+
+        int[]? NullColumnsSince(string before)
+        {
+            var added = AddedColumns.ToLayout(before, table.Columns)?.Select(column => column.Number).ToArray();
+            return added is null || added.Intersect(withDefault).Any() ? null : added;
+        }
 
         static uint Widened(uint type) => type is BuiltInTypes.Int2 or BuiltInTypes.Int4 ? BuiltInTypes.Int8 : type;
     }
 
-    /// <summary>Whether a new partition has rows from before it joined the table.</summary>
-    public static async Task<bool> GainedRowsAsync(Database database, TableStorage now, TableStorage before, CancellationToken ct)
-    {
-        if (now.Files.Keys.Except(before.Files.Keys).ToList() is not [_, ..] added) return false;
-        var partitions = await database.QueryAsync("""
-            SELECT inhrelid::regclass, has_table_privilege(inhrelid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE'),
-                   (SELECT min(age(xmin)) FROM pg_inherits WHERE inhrelid IN (SELECT relid FROM pg_partition_ancestors(c.oid)))
-            FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid WHERE inhrelid = ANY ($1::oid[]) AND pg_relation_size(inhrelid) > 0
-            """, ct, Database.ArrayOf(added));
-        foreach (var each in partitions)
-        {
-            var older = $"SELECT FROM {each[0]} WHERE age(xmin) >= {each[2]} LIMIT 1";
-            if (each[1] != "t" || await database.QueryAsync(older, ct) is [_]) return true;
-        }
-
-        return false;
-    }
-
-    private static async Task<TableEdits> EditsAsync(Database database, SourceTable table, string publication, CancellationToken ct)
+    /// <summary>Reads the columns and the files in one statement, because a rewrite shows only in their combination.</summary>
+    /// <returns>Also the columns that have a default for the rows from before they were added.</returns>
+    private static async Task<(TableEdits Edits, int[] WithDefault, bool IsTorn)> EditsAsync(
+        Database database, SourceTable table, string publication, long now, CancellationToken ct)
     {
         var rows = await database.QueryAsync($"""
-            SELECT attnum, a.xmin, coalesce((SELECT oid FROM pg_constraint WHERE conrelid = c.oid AND contype IN ('p', 'u')
-                                             AND conindid = i.indexrelid), i.indexrelid, 0),
-                   (SELECT r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $3)
-            FROM pg_class c JOIN pg_attribute a ON attrelid = c.oid LEFT JOIN {TableSql.KeyIndexSql}
-            WHERE c.oid = $1 AND attnum = ANY ($2::int2[]) ORDER BY attnum
-            """, ct, $"{table.Id}", Database.ArrayOf(table.Columns.Select(column => (uint)column.Number)), publication);
+            WITH RECURSIVE {TableSql.TreeSql},
+            entry AS (SELECT r.oid, to_jsonb(r) ->> 'prattrs' IS NOT NULL AS has_list
+                      FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = $1 AND pubname = $3)
+            SELECT 'table', coalesce((SELECT oid FROM pg_constraint WHERE conrelid = c.oid AND contype IN ('p', 'u')
+                                      AND conindid = i.indexrelid), i.indexrelid, 0)::text,
+                   (SELECT oid FROM entry)::text, pg_snapshot_xmin(pg_current_snapshot())::xid::text, NULL::bool
+            FROM pg_class c LEFT JOIN {TableSql.KeyIndexSql} WHERE c.oid = $1
+            UNION ALL
+            SELECT 'column', attnum::text, xmin::text, (attgenerated <> '' OR EXISTS (SELECT FROM entry WHERE has_list))::text,
+                   EXISTS (SELECT FROM tree JOIN pg_attribute p ON p.attrelid = id WHERE p.attname = a.attname AND p.atthasmissing)
+            FROM pg_attribute a WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
+            UNION ALL
+            SELECT 'file', oid::text, relfilenode::text,
+                   (SELECT inhparent FROM pg_inherits WHERE inhrelid = id AND $2)
+                       || md5(regexp_replace(relpartbound::text, ':location -?[0-9]+', '', 'g')),
+                   CASE WHEN $2 AND relpages = 0 THEN pg_relation_size(oid) = 0 AND pg_relation_filenode(oid) = relfilenode END
+            FROM tree JOIN pg_class ON oid = id WHERE relkind = 'r'
+            """, ct, $"{table.Id}", $"{table.IsPartitioned}", publication);
+        var parts = rows.OrderBy(row => Database.IdOf(row[1])).ToLookup(row => row[0], row => row[1..]);
+        var (own, files) = (parts["table"].FirstOrDefault(), parts["file"]);
+        var published = table.Columns.Select(column => $"{column.Number}").ToHashSet();
+        var isKnown = parts["column"].ToLookup(row => published.Contains(row[0]!) || row[2] == "true");
         var key = Array.FindAll(table.Columns, column => column.IsKey);
-        return new(
-            rows.ToDictionary(row => Database.NumberOf(row[0]), row => Database.IdOf(row[1])),
+        var storage = new TableStorage(files.ToDictionary(row => Database.IdOf(row[0]), row => Database.IdOf(row[1])))
+        {
+            Partitions = files.ToDictionary(row => Database.IdOf(row[0]), row => (row[2] ?? "", row[3] == "t")),
+            OldestTransaction = own?[2],
+            ReadAt = now,
+        };
+        var edits = new TableEdits(
+            isKnown[true].ToDictionary(row => Database.NumberOf(row[0]), row => Database.IdOf(row[1])),
             Array.ConvertAll(key, column => column.Number),
-            Database.IdOf(rows.FirstOrDefault()?[2] ?? "0"),
-            Database.IdOf(rows.FirstOrDefault()?[3] ?? "0"),
+            Database.IdOf(own?[0] ?? "0"),
+            Database.IdOf(own?[1] ?? "0"),
             await TypesAsync(database, table.Columns, ct),
             await TypesAsync(database, key, ct),
-            await StorageAsync(database, table, ct));
+            storage);
+        var withDefault = parts["column"].Where(row => row[3] == "t").Select(row => Database.NumberOf(row[0]));
+        return (edits, [.. withDefault], own is null || isKnown[false].Any());
     }
 
     private static async Task<string[]> TypesAsync(Database database, SourceColumn[] columns, CancellationToken ct)
@@ -80,18 +100,5 @@ internal static class LayoutReader
             FROM used JOIN pg_type t ON t.oid = id JOIN pg_attribute a ON attrelid = typrelid AND attnum > 0 GROUP BY id ORDER BY 1
             """, ct, Database.ArrayOf(columns.Select(column => column.TypeId)));
         return [.. rows.Select(row => row[0]!)];
-    }
-
-    private static async Task<TableStorage> StorageAsync(Database database, SourceTable table, CancellationToken ct)
-    {
-        // Unlike pg_partition_tree, this takes no locks and follows the transaction's snapshot.
-        var rows = await database.QueryAsync("""
-            WITH RECURSIVE tree (id) AS (SELECT $1::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = id WHERE $2::bool)
-            SELECT oid, relfilenode, reltuples < 0 FROM tree JOIN pg_class ON oid = id WHERE relkind = 'r' ORDER BY oid
-            """, ct, $"{table.Id}", $"{table.IsPartitioned}");
-        return new(rows.ToDictionary(row => Database.IdOf(row[0]), row => Database.IdOf(row[1])))
-        {
-            Uncounted = [.. rows.Where(row => row[2] == "t").Select(row => Database.IdOf(row[0]))],
-        };
     }
 }

@@ -7,9 +7,8 @@ using ActorBroker.Connect.Verification;
 namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Captures the rows of tables, and then their changes, by logical replication.</summary>
-/// <remarks>A snapshot is always written at its WAL position in the order of changes, so a row never reverts to an older state. An
-/// interrupted snapshot therefore resumes with a new snapshot, after the changes up to its position. The same applies to an added or
-/// altered table.</remarks>
+/// <remarks>A snapshot's rows are always written at their WAL position in the order of changes, so a row never reverts to an older
+/// state. Only the first snapshot comes before all changes.</remarks>
 internal sealed class PostgresSource : SourceConnector, IVerifiable
 {
     private readonly ConnectorContext _context;
@@ -38,28 +37,32 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted: progress.Next is not null);
         var capture = await OpenAsync(progress, ownership, ct);
         using var records = capture.Records;
-        var plan = new CapturePlan(capture);
+        await using var plan = new CapturePlan(capture);
         await CheckHistoryAsync(progress, ct);
         await ownership.UpgradeAsync(_database, _settings, ct);
         await _slot.CheckAsync(ownership, isFirstStart: progress.Next is null, ct);
         await plan.CheckAsync(ct);
         await foreach (var batch in SetUpAsync(capture, plan, ownership, ct)) yield return batch;
-        while (true)
+        if (progress.Next is null)
         {
-            await foreach (var batch in SnapshotAsync(capture, plan, ct)) yield return batch;
-            await foreach (var batch in new ChangeStream(capture, plan, null).ReadAsync(ct)) yield return batch;
-            await plan.CheckAsync(ct);
-            await plan.ScheduleAsync(ct);
-            yield return progress.TakeBatch();
-            await capture.Publication.PublishAsync(plan.Tables, ct);
+            await foreach (var batch in FirstSnapshot.ReadAsync(capture, [.. plan.AwaitingSnapshot], ct)) yield return batch;
         }
+
+        await using var snapshots = new IncrementalSnapshots(capture, plan);
+        await foreach (var batch in new ChangeStream(capture, plan, snapshots).ReadAsync(ct)) yield return batch;
     }
 
     public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
         var ownership = OwnedResources.Stored(_context, positions);
+
+        // The application must not fail for long, even if the connector is paused, or has stopped at that table.
+        await _database.GiveWayAsync(ct);
+        await ownership.OwnPublication(_database, _settings).WithdrawUnidentifiedAsync(_settings.Outbox, ct);
         var lag = await _slot.MeasureAsync(ChangePosition.Read(positions), () => BeforeResetAsync(ownership, ct), ownership, ct);
-        return lag is { Alarm: null } ? lag with { Alarm = SourceAlarms.Read(positions) } : lag;
+        var waiting = SnapshotWaits.Read(positions, await Blockers.OfConnectorAsync(_database, ct));
+        lag ??= waiting is null ? null : new(0, KnownLosses.UnknownLag);
+        return lag is null ? null : lag with { Alarm = lag.Alarm ?? SourceAlarms.Read(positions), Waiting = waiting };
     }
 
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
@@ -68,7 +71,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(ChangePosition.Name), ct);
         var capture = await OpenAsync(new(offsets, _settings.Publication), OwnedResources.Stored(_context, offsets), ct);
         using var records = capture.Records;
-        await _database.QueryAsync("SET statement_timeout = 0", ct);
+        await _database.QueryAsync("SET statement_timeout = 0; SET lock_timeout = 0", ct);
         await foreach (var result in new PostgresVerifier(capture, context, common.Transforms).RunAsync(ct)) yield return result;
     }
 
@@ -96,28 +99,10 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
 
     protected override ValueTask CloseAsync() => _database.DisposeAsync();
 
-    private static async IAsyncEnumerable<SourceBatch> SnapshotAsync(
-        CaptureContext capture, CapturePlan plan, [EnumeratorCancellation] CancellationToken ct)
-    {
-        if (!plan.AwaitingSnapshot.Any()) yield break;
-        await using var snapshot = new Snapshot(capture);
-        var position = await snapshot.BeginAsync(ct);
-        if (capture.Progress.Next is not null)
-        {
-            await foreach (var batch in new ChangeStream(capture, plan, position.Commit).ReadAsync(ct)) yield return batch;
-        }
-
-        capture.Progress.Next ??= position;
-        foreach (var table in plan.AwaitingSnapshot)
-        {
-            await foreach (var batch in snapshot.ReadAsync(table, ct)) yield return batch;
-        }
-    }
-
     private async Task<CaptureContext> OpenAsync(WalProgress progress, OwnedResources ownership, CancellationToken ct)
     {
-        // The planner overestimates the catalog queries, and would compile each of them.
-        var name = (await _database.QueryAsync("SELECT current_database(), set_config('jit', 'off', false)", ct))[0][0]!;
+        await _database.GiveWayAsync(ct);
+        var name = (await _database.QueryAsync("SELECT current_database()", ct))[0][0]!;
         var records = new ChangeRecords(_context, _settings, new PostgresDialect(name, hasTextDomains: ownership.IsOfEarlierRelease));
         var publication = new Publication(_database, _settings.Publication, ownership.Token);
         return new(_context, _settings, records, progress) { Database = _database, Slot = _slot, Publication = publication };
@@ -146,7 +131,9 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         if (verified.HasSlot != stored.HasSlot) await _slot.CheckAsync(verified, isFirstStart, ct);
         if (isFirstStart && verified.HasSlot) await _slot.CheckDroppableAsync(await BeforeResetAsync(stored, ct), ct);
         if (isFirstStart) progress[ServerHistory.Name] = await ServerHistory.FollowAsync(_settings.Address, null, null, ct);
-        await plan.ScheduleAsync(ct);
+        if (isFirstStart) capture.Partitions.OnFirstStart();
+        capture.Waits.Clear();
+        await plan.ScheduleAsync(await capture.Publication.UnpublishedAsync(plan.Tables, ct), ct);
         var ownership = verified with { HasSlot = _settings.ExistingSlot is null, Lineage = _context.OffsetsId };
         if (ownership != stored) yield return ownership.ToBatch();
         progress.Batch.Positions[SourceResources.Name] = ownership.ToString();
@@ -154,7 +141,11 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         // The first batch reports the connector as running. From then on, the slot must capture every change that no snapshot covers.
         var defersStart = isFirstStart && (!_settings.SnapshotsFirst || !ownership.HasSlot || _settings.Outbox is not null);
         if (!defersStart) yield return progress.TakeBatch();
-        await capture.Publication.PublishAsync(plan.Tables, ct);
+        if (isFirstStart || Array.Exists(plan.Tables, table => progress[table].IsDone && plan.Publisher.IsPending(table)))
+        {
+            await plan.Publisher.FinishAsync(ct);
+        }
+
         await plan.CheckPublicationAsync(ct);
         if (isFirstStart && verified.HasSlot) await _slot.DropOwnAsync(ct);
         if (isFirstStart && ownership.HasSlot && !await _slot.TryCreateAsync(ct))

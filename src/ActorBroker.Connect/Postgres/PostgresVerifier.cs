@@ -42,7 +42,7 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
 
     protected override async Task<SourceTable[]> TablesAsync(CancellationToken ct)
     {
-        var plan = new CapturePlan(_capture);
+        await using var plan = new CapturePlan(_capture);
         await plan.CheckAsync(ct);
         return plan.Tables;
     }
@@ -62,8 +62,9 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
         }
     }
 
-    private static bool IsSame(TableLayout now, TableLayout before) => now.ReadsSameAs(before)
-        && (before.Edits is null || before.Edits.Storage.Files.Keys.ToHashSet().SetEquals(now.Edits!.Storage.Files.Keys));
+    /// <summary>A partition's new file may lack rows, which the connector has to judge first.</summary>
+    private static bool IsSame(SourceTable table, TableLayout now, TableLayout before) => now.ReadsSameAs(before)
+        && (before.Edits is null || !table.IsPartitioned || before.Edits.Storage.Files.ToHashSet().SetEquals(now.Edits!.Storage.Files));
 
     protected override async Task<(SourceTable, Func<IReadOnlyDictionary<string, string>, Task<bool>>)> AwaitStableAsync(
         SourceTable table, CancellationToken ct)
@@ -73,29 +74,33 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
             var (now, layout) = await DescribeAsync(table, ct);
             var since = _capture.Clock.GetTimestamp();
             var offsets = await CatchUpAsync(each => IsUpToDate(each) || _capture.Clock.GetElapsedTime(since) > DescribeInterval, ct);
-            if (IsUpToDate(offsets)) return (now, async _ => IsSame((await DescribeAsync(now, ct)).Layout, layout));
+            if (IsUpToDate(offsets)) return (now, IsUnchangedAsync);
             await Context.ReportAsync($"waiting for {Context.Connector.Name} to take a snapshot of {table}", ct);
 
-            bool IsUpToDate(ImmutableDictionary<string, string> each) => IsComplete(table, each)
-                && (!_capture.RepeatsSnapshots(table) || IsSame(layout, PositionOf(table, each).Layout ?? layout));
+            bool IsUpToDate(ImmutableDictionary<string, string> each) => IsComplete(table, each) && PositionOf(table, each) is var at
+                && (!_capture.RepeatsSnapshots(table)
+                    || (IsSame(table, layout, at.Layout ?? layout) && AddedColumns.ToShape(at.Shape, now.Columns) is not null));
+
+            async Task<bool> IsUnchangedAsync(IReadOnlyDictionary<string, string> _) =>
+                (await DescribeAsync(now, ct)).Layout is var later && later.Columns == layout.Columns && IsSame(table, later, layout);
         }
     }
 
     private async Task<(SourceTable Table, TableLayout Layout)> DescribeAsync(SourceTable table, CancellationToken ct)
     {
-        if (await _database.QueryAsync("SELECT WHERE to_regclass($1)::oid = $2", ct, table.Sql, $"{table.Id}") is [])
+        if (!await table.HasNameAsync(_database, ct))
         {
             throw new ConnectorException($"{table} was dropped or renamed during the comparison");
         }
 
         table = await table.DescribeAsync(_database, _capture.Settings.Publication, new(_database, _capture.Settings), ct);
-        return (table, await _capture.LayoutAsync(_database, table, ct));
+        return (table, await _capture.LayoutAsync(table, ct));
     }
 
     protected override async Task<ImmutableDictionary<string, string>> CatchUpAsync(
         Func<ImmutableDictionary<string, string>, bool> isReady, CancellationToken ct)
     {
-        var position = await _capture.Slot.HeartbeatAsync(ct);
+        var position = await _capture.Slot.WatermarkAsync(ct);
         return await Context.AwaitOffsetsAsync(
             Context.Connector, "catch up", offsets => ChangePosition.Read(offsets)?.Commit > position && isReady(offsets), ct);
     }

@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Capture;
+using Npgsql;
 
 namespace ActorBroker.Connect.Postgres;
 
@@ -22,6 +23,8 @@ internal sealed class Publication(Database database, string name, string token)
         OtherConnector,
         User,
     }
+
+    public string Token => token;
 
     private string Sql => Database.Quote(name);
 
@@ -60,8 +63,8 @@ internal sealed class Publication(Database database, string name, string token)
         if (found is [_]) await database.QueryAsync(MarkSql, ct);
     }
 
-    /// <summary>Creates the publication if necessary, and adds the tables to it. Must be called before the slot is created, because a slot
-    /// decodes each change with the publication as it was at that time.</summary>
+    /// <summary>Creates the publication if necessary, and gives it exactly these tables, unless it is the user's. Must be called before the
+    /// slot is created, because a slot decodes each change with the publication as it was at that time.</summary>
     public async Task PublishAsync(SourceTable[] tables, CancellationToken ct)
     {
         // The two statements are one transaction.
@@ -69,10 +72,29 @@ internal sealed class Publication(Database database, string name, string token)
         if (await CreatorAsync(ct) == Creator.None) await database.QueryAsync(create, ct);
         foreach (var table in await UnpublishedAsync(tables, ct))
         {
-            if (await CreatorAsync(ct) != Creator.ThisConnector) throw MissingTableError(table);
-            await database.QueryAsync($"ALTER PUBLICATION {Sql} ADD TABLE ONLY {table.Sql}", ct);
+            if (await CreatorAsync(ct) != Creator.ThisConnector)
+            {
+                throw new ConnectorException($"{table} was dropped, renamed, or taken out of the publication {name}");
+            }
+
+            // The next check deals with a table that was dropped or renamed since the last.
+            await database.TryAsync(() => database.QueryAsync($"ALTER PUBLICATION {Sql} ADD TABLE ONLY {table.Sql}", ct), ct);
         }
+
+        await WithdrawAsync("prrelid <> ALL ($2::oid[])", Database.ArrayOf(tables.Select(table => table.Id)), ct);
     }
+
+    /// <summary>Takes the tables without a replica identity out of the connector's own publication, because the server refuses the
+    /// application's updates and deletes while they are in it. They return with a truncate event and a snapshot.</summary>
+    /// <param name="outbox">It stays, because no snapshot would bring its events back.</param>
+    public Task WithdrawUnidentifiedAsync(string? outbox, CancellationToken ct) => WithdrawAsync("""
+        prrelid IS DISTINCT FROM to_regclass(nullif($2, '')) AND EXISTS (
+            WITH RECURSIVE tree (id) AS (
+                SELECT prrelid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = id WHERE c.relkind = 'p')
+            SELECT FROM tree JOIN pg_class leaf ON leaf.oid = id WHERE leaf.relkind = 'r' AND leaf.relreplident <> 'f' AND NOT EXISTS (
+                SELECT FROM pg_index WHERE indrelid = id AND indimmediate
+                AND (leaf.relreplident = 'd' AND indisprimary OR leaf.relreplident = 'i' AND indisreplident)))
+        """, outbox ?? "", ct);
 
     public async Task<SourceTable[]> UnpublishedAsync(SourceTable[] tables, CancellationToken ct)
     {
@@ -81,12 +103,11 @@ internal sealed class Publication(Database database, string name, string token)
         return Array.FindAll(tables, table => !published.Contains((table.Schema, table.Name)));
     }
 
-    /// <summary>Changes with the publication's options or owner, but not with its tables.</summary>
-    public async Task<string?> VersionAsync(CancellationToken ct) =>
-        (await database.QueryAsync("SELECT xmin FROM pg_publication WHERE pubname = $1", ct, name)).FirstOrDefault()?[0];
-
-    public ConnectorException MissingTableError(SourceTable table) =>
-        new($"{table} was dropped, renamed, or taken out of the publication {name}");
+    /// <returns>The version changes with the publication's options or owner, but not with its tables.</returns>
+    public async Task<(string Version, string Owner)?> VersionAsync(CancellationToken ct) =>
+        await database.QueryAsync("SELECT xmin, pubowner FROM pg_publication WHERE pubname = $1", ct, name) is [[{ } version, { } owner]]
+            ? (version, owner)
+            : null;
 
     public async Task DropIfOwnAsync(CancellationToken ct)
     {
@@ -94,6 +115,27 @@ internal sealed class Publication(Database database, string name, string token)
         if (await CreatorAsync(ct) == Creator.ThisConnector && await database.QueryAsync(MayDrop, ct, name) is [_])
         {
             await database.QueryAsync($"DROP PUBLICATION {Sql}", ct);
+        }
+    }
+
+    /// <param name="condition">About the entry of table <c>c</c>, with the argument <c>$2</c>.</param>
+    private async Task WithdrawAsync(string condition, string argument, CancellationToken ct)
+    {
+        if (await CreatorAsync(ct) != Creator.ThisConnector) return;
+        var tables = await database.QueryAsync($"""
+            SELECT prrelid::regclass FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid JOIN pg_class c ON c.oid = prrelid
+            WHERE pubname = $1 AND pg_has_role(pubowner, 'USAGE') AND {condition}
+            """, ct, name, argument);
+        foreach (var table in tables)
+        {
+            try
+            {
+                await database.TryAsync(() => database.QueryAsync($"ALTER PUBLICATION {Sql} DROP TABLE ONLY {table[0]}", ct), ct);
+            }
+            catch (PostgresException gone) when (gone.SqlState == PostgresErrorCodes.UndefinedObject)
+            {
+                // The connector's run and its measurement have both found the table.
+            }
         }
     }
 }

@@ -51,7 +51,10 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
         try
         {
             var failover = await database.VersionAsync(ct) >= FailoverVersion ? ", failover => true" : "";
-            await database.QueryAsync($"SELECT pg_create_logical_replication_slot($1, 'pgoutput'{failover})", ct, Name);
+
+            // It waits for the running write transactions, and would never end under load if it began again each time.
+            await database.QueryAsync(
+                $"SELECT set_config('lock_timeout', '0', true), pg_create_logical_replication_slot($1, 'pgoutput'{failover})", ct, Name);
             return true;
         }
         catch (PostgresException taken) when (taken.SqlState == PostgresErrorCodes.DuplicateObject)
@@ -115,10 +118,20 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
         return lag with { Alarm = LostMessage };
     }
 
-    /// <summary>Commits a transaction that the slot delivers, without touching a table.</summary>
-    /// <returns>A WAL position after every commit that was visible before.</returns>
-    public async Task<ulong> HeartbeatAsync(CancellationToken ct) =>
-        ChangePosition.Lsn((await database.QueryAsync("SELECT pg_logical_emit_message(true, $1, '')", ct, settings.GeneratedName))[0][0]);
+    /// <summary>Commits a transaction that the slot delivers, without touching a table. The commit writes all earlier ones to the WAL,
+    /// even asynchronous ones, and waits for no standby.</summary>
+    /// <returns>The end of the WAL before that commit. The result of <c>pg_logical_emit_message</c> is of no use, because some Aurora
+    /// clusters return an unrelated position.</returns>
+    public async Task<ulong> HeartbeatAsync(CancellationToken ct) => ChangePosition.Lsn((await database.QueryAsync("""
+        SELECT pg_current_wal_lsn(), set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, $1, '')
+        """, ct, settings.GeneratedName))[0][0]);
+
+    /// <returns>A WAL position after every commit that is visible now, and which the stream is sure to pass.</returns>
+    public async Task<ulong> WatermarkAsync(CancellationToken ct)
+    {
+        await HeartbeatAsync(ct);
+        return await HeartbeatAsync(ct);
+    }
 
     /// <summary>A slot releases WAL only up to a record of the running transactions, which the server writes every 15 s and whenever a
     /// slot is created. Creating a temporary slot is the only way to force that record without further privileges.</summary>
@@ -126,17 +139,15 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
     {
         try
         {
-            await database.QueryAsync($"""
-                SET LOCAL lock_timeout = 50;
+            // A lock timeout is harmless, because the server writes the record before it waits for running transactions.
+            await database.TryAsync(() => database.QueryAsync($"""
                 SELECT pg_drop_replication_slot(slot_name)
                 FROM pg_create_logical_replication_slot('{settings.GeneratedName}__' || to_hex(pg_backend_pid()), 'pgoutput', true)
-                """, ct);
+                """, ct), ct);
         }
-        catch (PostgresException refused)
-            when (refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.ConfigurationLimitExceeded)
+        catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.ConfigurationLimitExceeded)
         {
-            // A lock timeout is harmless, because the server writes the record before it waits for running transactions. If no slot is
-            // free, WAL is released at the server's next periodic record.
+            // No slot is free, so WAL is released at the server's next periodic record.
         }
     }
 

@@ -52,6 +52,8 @@ internal static class TableCheck
              THEN format('the user may not use the schema %I (GRANT USAGE ON SCHEMA %1$I TO %I)', nspname, current_user) END,
         (SELECT format('the user may not read %s (GRANT SELECT ON %1$s TO %I)', t, current_user) FROM pg_attribute
          WHERE attrelid = c.oid AND {Publication.HasColumnSql} AND NOT has_column_privilege(c.oid, attnum, 'SELECT') LIMIT 1),
+        CASE WHEN indrelid IS NULL AND has_any_column_privilege(c.oid, 'SELECT') AND NOT has_column_privilege(c.oid, 'ctid', 'SELECT')
+             THEN format('%s has no key, so it is read by page (GRANT SELECT (ctid) ON %1$s TO %I)', t, current_user) END,
         CASE WHEN row_security_active(c.oid)
              THEN format('the user does not see all rows of %s (ALTER ROLE %I BYPASSRLS)', t, current_user) END
         """;

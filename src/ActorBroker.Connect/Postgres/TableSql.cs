@@ -12,6 +12,11 @@ internal static class TableSql
                  WHERE indrelid = c.oid AND (indisprimary OR indisreplident) ORDER BY indisprimary DESC LIMIT 1) i ON true
         """;
 
+    /// <summary>The recursive query <c>tree</c>: the table <c>$1</c>, and its partitions if <c>$2</c> says that it has any. Unlike
+    /// <c>pg_partition_tree</c>, it takes no locks, and follows the transaction's snapshot.</summary>
+    public const string TreeSql =
+        "tree (id) AS (SELECT $1::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = id WHERE $2::bool)";
+
     extension(SourceTable table)
     {
         public string Sql => $"{Quote(table.Schema)}.{Quote(table.Name)}";
@@ -49,13 +54,15 @@ internal static class TableSql
         }
 
         /// <summary>Keeps the definition as it is until the transaction ends. Unlike LOCK, this works with column privileges.</summary>
-        public Task LockAsync(Database database, CancellationToken ct) =>
-            database.QueryAsync($"SELECT FROM {table.RowsSql} LIMIT 0", ct);
+        /// <returns>False if another table has the name now.</returns>
+        public async Task<bool> LockAsync(Database database, CancellationToken ct)
+        {
+            await database.QueryAsync($"SELECT FROM {table.RowsSql} LIMIT 0", ct);
+            return await table.HasNameAsync(database, ct);
+        }
 
-        /// <summary>Selects the next published rows in key order, or all of them if there is no key.</summary>
-        public string ChunkSql(string[]? after, int rows) => !table.HasKey ? table.SelectSql
-            : $"{table.SelectSql} {(after is null ? "" : $"AND ({table.KeySql}) > {table.KeyLiteral(after)}")} "
-                + $"ORDER BY {table.KeySql} LIMIT {rows}";
+        public async Task<bool> HasNameAsync(Database database, CancellationToken ct) =>
+            await database.QueryAsync("SELECT WHERE to_regclass($1)::oid = $2", ct, table.Sql, $"{table.Id}") is [_];
 
         /// <summary>Formats a key as a SQL literal with the types and collations of the key columns, so that the server orders it like the
         /// table's keys.</summary>

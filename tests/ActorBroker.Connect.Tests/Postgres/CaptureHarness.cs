@@ -56,6 +56,23 @@ internal sealed record CaptureHarness(ConnectHarness Connect, TestDatabase Datab
     public async Task ExpectAsync(string table, params string[] expected) =>
         Assert.Equal(expected, (await ValuesAsync(table, expected.Length)).Select(value => Short(JsonNode.Parse(value.Json))));
 
+    /// <summary>The operations of a table's topic so far, such as <c>rrcu</c>.</summary>
+    public async Task<string> OperationsAsync(string table) =>
+        string.Concat((await ValuesAsync(table, 1)).Select(value => JsonNode.Parse(value.Json)?["op"]));
+
+    /// <summary>Waits until a heartbeat that began after this call has stored what it found, and the status has had time to show it. The
+    /// connector stores its position with each heartbeat.</summary>
+    public async Task AwaitReviewAsync()
+    {
+        const int Heartbeats = 6;
+        var (connector, positions) = ((await Connect.Catalog.ListAsync())[Name], new HashSet<string?>());
+        var since = TimeProvider.System.GetTimestamp();
+        await Eventually.GetAsync(
+            async () => positions.Add((await Connect.Catalog.ReadPositionsAsync(connector)).GetValueOrDefault("changes")),
+            _ => positions.Count > Heartbeats && TimeProvider.System.GetElapsedTime(since) > 3 * Connect.Options.MeasureInterval,
+            ConnectHarness.TimeLimit, "heartbeats");
+    }
+
     public Task<List<(string Json, DataType? Type)>> ValuesAsync(string table, int countMin) => Eventually.GetAsync(
         () => ReadAsync($"{Name}.public.{table}"), values => values.Count >= countMin, ConnectHarness.TimeLimit, table,
         $"{countMin} records");

@@ -1,0 +1,129 @@
+using ActorBroker.Connect.Capture;
+
+namespace ActorBroker.Connect.Postgres;
+
+/// <summary>Reads the tables that await a snapshot between the changes of the stream, a chunk of each in turn. A table that cannot be read
+/// yet loses its turn, and the status says why.</summary>
+internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan plan) : IAsyncDisposable
+{
+    /// <summary>Each turn costs a query, and the stream waits for it.</summary>
+    private const int TurnsAtOnceMax = 8;
+
+    /// <summary>Shorter waits are normal under load.</summary>
+    private static readonly TimeSpan ReportedWait = TimeSpan.FromSeconds(1);
+    private readonly Database _database = capture.Database;
+    private readonly Dictionary<uint, TableState> _states = [];
+    private PendingChunk? _chunk;
+    private KeylessSnapshot? _keyless;
+    private int _turn;
+
+    /// <summary>Whether rows are on their way, so that the stream should not pause for long.</summary>
+    public bool IsReading => _chunk is not null || _keyless is not null;
+
+    public bool HoldsStream => _keyless is { HoldsStream: true };
+
+    public bool IsDue(ulong reached) => _chunk?.IsDue(reached) == true;
+
+    /// <summary>Call it for every change of the stream, even one that cannot be published.</summary>
+    public void NoteWriter(SourceTable table, uint transaction) => _states.GetValueOrDefault(table.Id)?.Writers?.Add(transaction);
+
+    public void Apply(in Change change, string shape) => _chunk?.Apply(change, shape);
+
+    /// <returns>False if the change is to be published now.</returns>
+    public bool TryTake(in Change change) => _keyless?.TryTake(change) == true;
+
+    /// <summary>Call it when the plan has changed, after which the publication may have left changes out.</summary>
+    public void OnRescheduled()
+    {
+        var kept = plan.AwaitingSnapshot.Where(table => !plan.Publisher.IsPending(table)).Select(table => table.Id).ToHashSet();
+        foreach (var id in _states.Keys.Except(kept).ToList()) _states.Remove(id);
+        capture.Waits.Clear();
+    }
+
+    /// <summary>Adds the rows that are ready to the batch.</summary>
+    public async Task EmitAsync(ulong reached, bool isInTransaction, CancellationToken ct)
+    {
+        if (!isInTransaction && IsDue(reached))
+        {
+            (var chunk, _chunk) = (_chunk!, null);
+            await chunk.EmitAsync(ct);
+        }
+
+        if (_keyless is null || !await _keyless.EmitAsync(reached, ct)) return;
+        if (!capture.Progress[_keyless.Table].IsDone) plan.RequestCheck();
+        await EndKeylessAsync();
+    }
+
+    /// <summary>Reads the next chunk, unless one is waiting to be emitted. Must be called between transactions.</summary>
+    public async Task ReadAsync(CancellationToken ct)
+    {
+        if (_chunk is not null) return;
+        var awaiting = plan.AwaitingSnapshot.ToList();
+        foreach (var id in _states.Keys.Except(awaiting.Select(table => table.Id)).ToList()) _states.Remove(id);
+        awaiting.RemoveAll(plan.Publisher.IsPending);
+        if (_keyless is { } busy) awaiting.RemoveAll(table => !table.HasKey || table.Id == busy.Table.Id);
+        for (var turns = Math.Min(awaiting.Count, TurnsAtOnceMax); turns > 0; turns--)
+        {
+            var table = awaiting[_turn = (_turn + 1) % awaiting.Count];
+            if (!await MayReadAsync(table, ct)) continue;
+            if (table.HasKey) await ReadChunkAsync(table, ct);
+            else await (_keyless = new(capture, table)).BeginAsync(ct);
+            return;
+        }
+    }
+
+    public async ValueTask DisposeAsync() => await EndKeylessAsync();
+
+    private async Task EndKeylessAsync()
+    {
+        if (_keyless is not { } ended) return;
+        _keyless = null;
+        await ended.DisposeAsync();
+    }
+
+    /// <summary>A commit reaches the stream before other sessions see it, long before with a synchronous standby. A chunk that is read in
+    /// that interval would hold the old row and undo the change. At the first check it is unknown which transactions were streamed, or
+    /// have written before the table was published, so the snapshot waits for every transaction that is writing to the table.</summary>
+    private async Task<bool> MayReadAsync(SourceTable table, CancellationToken ct)
+    {
+        if (!_states.TryGetValue(table.Id, out var state)) _states[table.Id] = state = new(new(_database, capture.Settings, capture.Clock));
+        var locks = await Blockers.OfTableAsync(_database, table, ct);
+        var writers = locks.FindAll(each => each.Transaction is { } id && state.Writers?.Contains(id) != false);
+        state.Writers = [.. writers.Select(each => each.Transaction!.Value)];
+        var wait = locks.Find(each => each.IsExclusive) is { } exclusive ? $"a lock of {exclusive.Process}"
+            : writers is [var writer, ..] ? $"the open transaction of {writer.Process}, which has written to the table"
+            : null;
+        state.WaitsSince = wait is null ? null : state.WaitsSince ?? capture.Clock.GetTimestamp();
+        capture.Waits.Set(table, state.WaitsSince is { } since && capture.Clock.GetElapsedTime(since) >= ReportedWait ? wait : null);
+        return wait is null;
+    }
+
+    private async Task ReadChunkAsync(SourceTable known, CancellationToken ct)
+    {
+        var (at, settings) = (capture.Progress[known], capture.Settings);
+        await _database.QueryAsync("BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY; SET LOCAL enable_seqscan = off", ct);
+        var chunk = await _database.TryAsync(ReadLockedAsync, ct);
+        await _database.QueryAsync("ROLLBACK", ct);
+        if (chunk is not null) _chunk = new(capture, chunk, at, await capture.Slot.WatermarkAsync(ct));
+        else plan.RequestCheck();
+
+        async Task<Chunk?> ReadLockedAsync()
+        {
+            if (!await known.LockAsync(_database, ct)) return null;
+            var table = await known.DescribeAsync(_database, settings.Publication, new(_database, settings), ct);
+            if (!table.HasKey) return null;
+            var layout = await LayoutReader.ReadAsync(_database, table, settings, capture.Clock, ct);
+            return await _states[known.Id].Reader.ReadAfterAsync(table, layout, LayoutChanges.ResumeKeyOf(at, table, layout), ct);
+        }
+    }
+
+    private sealed class TableState(ChunkReader reader)
+    {
+        public ChunkReader Reader => reader;
+
+        /// <summary>Transactions that may have been streamed but are not visible yet. Null until the table is first checked.</summary>
+        public HashSet<uint>? Writers { get; set; }
+
+        public long? WaitsSince { get; set; }
+    }
+}
