@@ -36,7 +36,7 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         RetireMissingTables();
         foreach (var table in Tables.Where(table => _progress[table].Id != table.Id).UnionBy(unpublished, table => table.Id))
         {
-            await BeginCaptureAsync(table, ct);
+            BeginCapture(table);
         }
 
         foreach (var table in Tables)
@@ -49,6 +49,17 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         Publisher.Request(Tables, unpublished);
         await CheckPublicationAsync(ct);
         await AcceptRequestsAsync(ct);
+    }
+
+    /// <summary>Publishes the tables whose capture begins now. A layout includes its entry in the publication, so the tables that need no
+    /// snapshot get theirs only afterwards.</summary>
+    public async Task FinishPublishingAsync(CancellationToken ct)
+    {
+        await Publisher.FinishAsync(ct);
+        foreach (var table in Tables.Where(table => _progress[table] is { IsDone: true, Layout: null }))
+        {
+            _progress[table] = _progress[table] with { Layout = await capture.LayoutAsync(table, ct) };
+        }
     }
 
     /// <summary>The publication may have left changes out for a while, even if its options are right again.</summary>
@@ -95,16 +106,16 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
 
     private static string InTopicName(SourceTable table) => RouteTemplate.Escape($"{table}");
 
-    private async Task BeginCaptureAsync(SourceTable table, CancellationToken ct)
+    private void BeginCapture(SourceTable table)
     {
         // A table that appears or is replaced later may have had changes before it was noticed, so it is always read.
         var (before, isFirstStart) = (_progress[table], _progress.Next is null);
         var hasGap = before.Shape.Length > 0 && !isFirstStart;
         if (hasGap && table.IsOutbox) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
-        _progress[PublishedColumns.Prefix + table] = null;
+        (_progress[PublishedColumns.Prefix + table], _progress[FilledPartitions.Prefix + table]) = (null, null);
         if (!_settings.SnapshotsFirst && (isFirstStart || (before.Id == 0 && !table.IsMatched)))
         {
-            _progress[table] = new(IsDone: true, Id: table.Id, Shape: table.Shape, Layout: await capture.LayoutAsync(table, ct));
+            _progress[table] = new(IsDone: true, Id: table.Id, Shape: table.Shape);
             if (hasGap && !table.IsOutbox) capture.Invalidate(table);
             return;
         }
@@ -170,6 +181,7 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         _progress.Retain(SnapshotPosition.Prefix, captured.Concat(retired));
         _progress.Retain(PublishedColumns.Prefix, captured);
         _progress.Retain(PartitionChanges.TruncatedPrefix, captured);
+        _progress.Retain(FilledPartitions.Prefix, captured);
         capture.Alarms.Retain(Tables, [.. retired.Where(IsSelected).Except(capture.Admission.LeftOut)]);
     }
 

@@ -17,6 +17,10 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
     private Dictionary<uint, SourceTable> _tables = plan.Tables.ToDictionary(table => table.Id);
     private ChangeOrigin _origin;
 
+    /// <summary>The relation that the server has described last, until the next change. A change of a partition arrives as one of its
+    /// table, but the first in each stream and after each alteration follows the partition's own description.</summary>
+    private uint? _announced;
+
     public bool IsInTransaction { get; private set; }
 
     public ReplayCheck Replay { get; } = new(capture.Progress, capture.Slot);
@@ -61,6 +65,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
                 // The definition is read only with the table's next new change. Changes before the stored offset are sent again with
                 // definitions that are older than the stored one.
                 _relations.Remove(relation.RelationId);
+                _announced = relation.RelationId;
                 break;
             case InsertMessage insert:
                 await ChangeAsync(insert.Relation, "c", null, await ReadAsync(insert.NewRow, ct), hasFullBeforeImage: false, ct);
@@ -141,8 +146,16 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
             }
         }
 
-        _origin = _origin with { Index = _origin.Index + 1 };
+        if (operation != "t") NotePartition(relation.RelationId);
+        (_origin, _announced) = (_origin with { Index = _origin.Index + 1 }, null);
         if (isNew) _progress.Next = _origin.Position;
+    }
+
+    private void NotePartition(uint tableId)
+    {
+        if (_announced is not { } partition || partition == tableId) return;
+        if (_tables.GetValueOrDefault(tableId) is not { IsPartitioned: true, IsOutbox: false } table) return;
+        capture.Layouts.Partitions.Filled.OnChange(table, partition);
     }
 
     /// <returns>Null if the table is not captured.</returns>

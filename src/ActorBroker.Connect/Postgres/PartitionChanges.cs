@@ -11,12 +11,13 @@ internal sealed class PartitionChanges(CaptureContext capture)
 
     /// <summary>A rewrite keeps the order of the rows, or at least does not put the latest first.</summary>
     private const int SampleRows = 10_000;
-    private static readonly TimeSpan ReviewDelayMax = TimeSpan.FromSeconds(5);
     private readonly Database _database = capture.Database;
     private readonly SourceProgress _progress = capture.Progress;
 
     /// <summary>When this run has streamed a TRUNCATE, by table ID.</summary>
     private readonly Dictionary<uint, long> _truncatedAt = [];
+
+    public FilledPartitions Filled { get; } = new(capture);
 
     public void OnTruncate(SourceTable table)
     {
@@ -45,13 +46,14 @@ internal sealed class PartitionChanges(CaptureContext capture)
     /// <summary>Reports the partitions that were dropped, truncated or exchanged since the table's stored layout.</summary>
     public async Task RecordLossesAsync(SourceTable table, TableLayout layout, CancellationToken ct)
     {
-        if (!table.IsPartitioned || table.IsOutbox || _progress[table].Layout is not { Edits.Storage: var before } stored) return;
+        if (!table.IsPartitioned || table.IsOutbox) return;
         var now = layout.Edits!.Storage;
-        var wereEmpty = KnownEmpty(before, now);
+        var filled = Filled.Review(table, now);
+        if (_progress[table].Layout is not { Edits.Storage: var before } stored) return;
         var newBounds = now.Files.Keys.Except(before.Files.Keys).Select(id => now.Partitions[id].Bounds).ToHashSet();
-        var gone = before.Files.Keys.Except(now.Files.Keys).Except(wereEmpty)
+        var gone = filled.Except(now.Files.Keys)
             .ToLookup(id => before.Partitions.TryGetValue(id, out var old) && newBounds.Contains(old.Bounds));
-        var replaced = ReplacedAlone(table, layout, stored).Where(id => !wereEmpty.Contains(id) || !now.Partitions[id].IsEmpty);
+        var replaced = ReplacedAlone(table, layout, stored).Where(filled.Contains);
         var isReloaded = gone[true].Any() || await replaced.ToAsyncEnumerable().AnyAsync(IsTruncatedAsync, ct);
         if (gone[false].Any()) capture.Partitions.OnDropped(table);
         else if (isReloaded) capture.Partitions.OnReloaded(table);
@@ -59,12 +61,6 @@ internal sealed class PartitionChanges(CaptureContext capture)
 
         async ValueTask<bool> IsTruncatedAsync(uint id, CancellationToken token) => !await HasOldRowAsync(id, before, token);
     }
-
-    /// <summary>After a longer time, a partition that was empty may well have been filled.</summary>
-    private HashSet<uint> KnownEmpty(TableStorage before, TableStorage now) =>
-        capture.Clock.GetElapsedTime(before.ReadAt, now.ReadAt) <= capture.Settings.Heartbeat + ReviewDelayMax
-            ? [.. before.Partitions.Where(each => each.Value.IsEmpty).Select(each => each.Key)]
-            : [];
 
     /// <summary>The partitions with a new file, unless a statement about the whole table explains that.</summary>
     private List<uint> ReplacedAlone(SourceTable table, TableLayout layout, TableLayout stored)

@@ -143,7 +143,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         if (!defersStart) yield return progress.TakeBatch();
         if (isFirstStart || Array.Exists(plan.Tables, table => progress[table].IsDone && plan.Publisher.IsPending(table)))
         {
-            await plan.Publisher.FinishAsync(ct);
+            await plan.FinishPublishingAsync(ct);
         }
 
         await plan.CheckPublicationAsync(ct);

@@ -78,6 +78,7 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
             await Context.ReportAsync($"waiting for {Context.Connector.Name} to take a snapshot of {table}", ct);
 
             bool IsUpToDate(ImmutableDictionary<string, string> each) => IsComplete(table, each) && PositionOf(table, each) is var at
+                && !FilledPartitions.AwaitsReview(each, table, layout.Edits!.Storage)
                 && (!_capture.RepeatsSnapshots(table)
                     || (IsSame(table, layout, at.Layout ?? layout) && AddedColumns.ToShape(at.Shape, now.Columns) is not null));
 

@@ -80,16 +80,32 @@ public sealed class PostgresNightlyJobTests(PostgresServer server, SharedHarness
         await User.ExpectEqualAsync(1);
     }
 
+    [SkippableTheory]
+    [InlineData("INSERT INTO t VALUES (21); DROP TABLE unused", true)]
+    [InlineData("INSERT INTO t VALUES (21); DROP TABLE unused", false)]
+    [InlineData("CREATE TABLE brief PARTITION OF t DEFAULT; INSERT INTO t VALUES (31); DROP TABLE brief", true)]
+    public async Task A_partition_that_was_filled_and_dropped_between_two_reviews_is_a_loss(string sql, bool isPaused)
+    {
+        await StartAsync();
+        if (isPaused) await User.RunAsync("pause");
+
+        await Capture.RunAsync(sql);
+
+        if (isPaused) await User.RunAsync("resume");
+        await User.FollowAsync("a partition of");
+        await User.ExpectEqualAsync(3);
+    }
+
     [SkippableFact]
-    public async Task A_partition_that_was_filled_and_dropped_during_a_pause_is_a_loss()
+    public async Task An_unused_partition_that_was_dropped_during_a_pause_is_no_loss()
     {
         await StartAsync();
         await User.RunAsync("pause");
-        await Capture.RunAsync("INSERT INTO t VALUES (21); DROP TABLE unused");
+
+        await Capture.RunAsync("DROP TABLE unused");
 
         await User.RunAsync("resume");
-
-        await User.FollowAsync("a partition of");
+        await Capture.AwaitReviewAsync();
         await User.ExpectEqualAsync(3);
     }
 

@@ -87,8 +87,11 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await database.RunAsync("UPDATE items SET n = 1 WHERE id = 8; UPDATE items SET n = 1 WHERE id = 10");
 
         Assert.Equal(
-            [" u key {id:8} {id:8,n:1,_unchanged:[body]}", " r   {id:10,n:1,body:LARGE}", " r   {id:11,n:0,body:LARGE}"],
-            (await ReadAsync(database, positions, 3, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
+            [
+                " u key {id:8} {id:8,n:1,body:LARGE}", " u key {id:10} {id:10,n:1,body:LARGE}",
+                " r   {id:10,n:1,body:LARGE}", " r   {id:11,n:0,body:LARGE}",
+            ],
+            (await ReadAsync(database, positions, 4, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
     }
 
     [SkippableFact]
@@ -255,16 +258,23 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     public async Task A_hidden_column_is_not_read_under_a_name_that_it_took_during_the_snapshot()
     {
         var database = await server.CreateAsync(
-            $"CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1); {HiddenColumnScenarios.Cards}");
-        await using var source = await SourceAsync(database, "tables=a,cards", "mask=pin");
-        await using var batches = source.ReadAsync(new Dictionary<string, string>(), default)
+            $"CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a SELECT generate_series(1, 9); {HiddenColumnScenarios.Cards}");
+        await using var source = await SourceAsync(database, "tables=a,cards", "mask=pin", "chunk-rows=1");
+        using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
+        await using var batches = source.ReadAsync(new Dictionary<string, string>(), limit.Token)
             .Where(batch => batch.Records.Count > 0).GetAsyncEnumerator();
         await batches.MoveNextAsync();
 
         await database.RunAsync(HiddenColumnScenarios.Swap);
 
-        var failure = await Assert.ThrowsAsync<ConnectorException>(async () => await batches.MoveNextAsync());
-        Assert.Contains("while its snapshot began", failure.Message, StringComparison.Ordinal);
+        var failure = await Assert.ThrowsAsync<Connect.Running.TableProblemException>(async () =>
+        {
+            while (await batches.MoveNextAsync())
+            {
+                Assert.All(batches.Current.Records, record => Assert.EndsWith(".a", record.Topic, StringComparison.Ordinal));
+            }
+        });
+        Assert.Contains("add note to the setting mask", failure.Message, StringComparison.Ordinal);
     }
 
     [SkippableTheory]

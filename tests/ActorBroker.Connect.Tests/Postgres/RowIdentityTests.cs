@@ -57,12 +57,12 @@ public sealed class RowIdentityTests(PostgresServer server, SharedHarness shared
     }
 
     [SkippableTheory]
-    [InlineData("DROP TABLE a")]
-    [InlineData("TRUNCATE a")]
-    public async Task A_lost_partition_raises_an_alarm_until_a_snapshot_removes_its_rows(string sql)
+    [InlineData("DROP TABLE a", "auto")]
+    [InlineData("TRUNCATE a", "alarm")]
+    public async Task A_lost_partition_raises_an_alarm_until_a_snapshot_removes_its_rows(string sql, string setting)
     {
         await using var capture = await CreateAsync(server, shared, Partitioned);
-        var connector = await capture.StartAsync("tables=t", "heartbeat=100ms");
+        var connector = await capture.StartAsync("tables=t", "heartbeat=100ms", $"dropped-partitions={setting}");
         await capture.ValuesAsync("t", 2);
 
         await capture.RunAsync(sql);
