@@ -198,8 +198,9 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         }
 
         if (status.State == ConnectorState.Failing) return (stored, status.Error);
+        var waiting = status.Lag?.Waiting is { } what ? $": {what}" : "";
         context.Report(
-            $"connector {stored.Name} is {ConnectStatusCommand.StateOf(stored, status)} on {status.Worker}",
+            $"connector {stored.Name} is {ConnectStatusCommand.StateOf(stored, status)} on {status.Worker}{waiting}",
             ConnectStatusCommand.ToJson(stored, status));
         await context.Output.FlushAsync(context.Cancellation);
         return (stored, null);

@@ -20,8 +20,8 @@ internal static class ConnectorDefinitions
             the changes.
             """,
             """
-            `actorbroker connect status NAME` shows its lag. Look for a lock, a long transaction or an overload in its source and its
-            target.
+            `actorbroker connect status NAME` shows its lag, and the lock or transaction that it waits for: let that finish, or end it.
+            If it names none, look for an overload in its source and its target.
             """),
         new("connector-unassigned", Warning, "connectors.md#workers",
             """
