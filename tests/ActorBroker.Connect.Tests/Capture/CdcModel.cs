@@ -13,11 +13,16 @@ internal static class CdcModel
     private const int SeedsAtOnce = 8, FailuresMax = 10;
     private static readonly string[] Encodings = ["json", "typed-json", "avro", "protobuf", "json-schema"];
 
+    /// <summary>Keeps the names of tests apart that share a node.</summary>
+    private static int _runs;
+
     /// <summary>After random DML, DDL and faults, a topic and its Iceberg table equal the database.</summary>
     /// <param name="disconnect">Ends the database sessions of a worker that was killed.</param>
-    public static async Task RunAsync(TablesHarness shared, Func<ModelSeed, IModelTable> create, Func<Task> disconnect)
+    /// <param name="isHarmless">Whether to use only events that need no alarm and no snapshot, and to fail at either.</param>
+    public static async Task RunAsync(
+        TablesHarness shared, Func<ModelSeed, IModelTable> create, Func<Task> disconnect, bool isHarmless = false)
     {
-        var harness = shared.Harness;
+        var (harness, run) = (shared.Harness, Interlocked.Increment(ref _runs));
         await AllowAllSchemaChangesAsync(harness);
         await harness.StopWorkerAsync();
         await using var worker = new KillableWorker(
@@ -26,8 +31,12 @@ internal static class CdcModel
 
         await Parallel.ForEachAsync(Seeds(), new ParallelOptions { MaxDegreeOfParallelism = SeedsAtOnce }, async (seed, _) =>
         {
-            if (failures.Count >= FailuresMax || await new ModelRun(shared, create, worker, seed).RunAsync() is not { } failure) return;
-            failures.Enqueue(Save($"seed-{seed}", failure));
+            if (failures.Count >= FailuresMax) return;
+            var name = $"m{run}s{seed}";
+            if (await new ModelRun(shared, create, worker, name, seed, isHarmless).RunAsync() is { } failure)
+            {
+                failures.Enqueue(Save(name, failure));
+            }
         });
 
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));

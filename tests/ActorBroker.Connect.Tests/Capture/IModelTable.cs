@@ -15,6 +15,9 @@ internal interface IModelTable : IAsyncDisposable
     /// <summary>Runs a random statement in the open transaction.</summary>
     Task StepAsync();
 
+    /// <summary>Runs a random statement that gives the connector no reason for an alarm or a snapshot.</summary>
+    Task HarmlessStepAsync();
+
     Task CommitAsync();
 
     /// <summary>Ends the connector's sessions.</summary>
@@ -34,4 +37,5 @@ internal interface IModelTable : IAsyncDisposable
 
 /// <param name="Name">The name of the schema and of the connector.</param>
 /// <param name="Log">Receives the statements that succeeded.</param>
-internal sealed record ModelSeed(string Name, Random Random, List<string> Log);
+/// <param name="IsHarmless">Whether the run has only harmless statements and faults.</param>
+internal sealed record ModelSeed(string Name, Random Random, List<string> Log, bool IsHarmless = false);

@@ -1,6 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
 using ActorBroker.Tables;
 
@@ -10,16 +10,18 @@ namespace ActorBroker.Connect.Tests.Capture;
 /// and faults, and compares the topic and the Iceberg table with the database.</summary>
 /// <remarks>The seed fixes the statements and the faults, but not their timing relative to the connectors' progress. Concurrent runs share
 /// one worker, so killing it affects all of them.</remarks>
-internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable> create, KillableWorker worker, int seed)
+internal sealed class ModelRun(
+    TablesHarness shared, Func<ModelSeed, IModelTable> create, KillableWorker worker, string name, int seed, bool isHarmless)
 {
     private const int Steps = 40;
     private readonly ConnectHarness _harness = shared.Harness;
     private readonly Random _random = new(seed);
     private readonly List<string> _log = [];
-    private readonly string _name = $"m{seed}";
+    private readonly string _name = name;
     private ConnectorDescription _source = null!;
     private ConnectorDescription _table = null!;
     private int _partitions;
+    private HarmlessCheck? _harmless;
 
     private string Topic => $"{_name}.{_name}.t";
 
@@ -27,11 +29,12 @@ internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable
     public async Task<string?> RunAsync()
     {
         using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
-        await using var model = create(new(_name, _random, _log));
+        await using var model = create(new(_name, _random, _log, isHarmless));
         try
         {
             await ChangeAsync(model, limit.Token);
             await CheckAsync(model, limit.Token);
+            if (_harmless is not null) await _harmless.ExpectNoSnapshotAsync(Topic, _partitions);
             return null;
         }
         catch (Exception failure)
@@ -50,16 +53,24 @@ internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable
 
     private async Task ChangeAsync(IModelTable model, CancellationToken ct)
     {
-        var isRowOnlyFormat = _random.Next(4) == 0;
+        var isRowOnlyFormat = _random.Next(4) == 0 && !isHarmless;
         await model.CreateAsync(mayLoseKey: !isRowOnlyFormat);
         await model.CommitAsync();
         await StartAsync(model, isRowOnlyFormat, ct);
+        if (isHarmless)
+        {
+            // A snapshot that an alteration interrupts may begin again.
+            await VerifyAsync(model, ct);
+            _harmless = new(_harness, [_source, _table], await model.CountAsync());
+        }
+
         for (var step = 0; step < Steps; step++)
         {
-            await model.StepAsync();
+            await (isHarmless ? model.HarmlessStepAsync() : model.StepAsync());
             if (_random.Next(3) == 0) continue;
             await model.CommitAsync();
             await DisturbAsync(model, ct);
+            if (_harmless is not null) await _harmless.ExpectNoAlarmAsync();
         }
 
         await model.MakeCapturableAsync();
@@ -89,8 +100,8 @@ internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable
             2 => "restart",
             3 => "restart the table",
             4 => _source.Goal == ConnectorGoal.Run ? "pause" : "restart",
-            5 => "snapshot",
-            6 when _partitions < 3 => "add a partition",
+            5 when !isHarmless => "snapshot",
+            6 when !isHarmless && _partitions < 3 => "add a partition",
             7 => "kill the worker",
             < 18 => "wait",
             _ => null,
@@ -135,11 +146,13 @@ internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable
         }
 
         var results = await VerifyAsync(model, ct);
+        if (_harmless is not null) await _harmless.ExpectNoAlarmAsync();
         if (results.Exists(result => result.Different > 0))
         {
             var problems = results.SelectMany(result => result.Keys, (_, key) => key.Problem);
             Assert.True(problems.All(problem => problem.StartsWith("differs", StringComparison.Ordinal)), Describe(results));
-            if (SourceAlarms.Read(await _harness.Catalog.ReadPositionsAsync(_source, ct: ct)) is null)
+            var losses = KnownLosses.AlarmOf(_name, await _harness.Catalog.ReadPositionsAsync(_source, ct: ct));
+            if (losses?.Contains("became a dead letter", StringComparison.Ordinal) != true)
             {
                 _log.Add($"-- expecting an alarm for {Describe(results)}");
                 await AwaitOffsetAsync(TableRun.AlarmEntry, value => value is not null, _table);
@@ -174,14 +187,14 @@ internal sealed class ModelRun(TablesHarness shared, Func<ModelSeed, IModelTable
     {
         var url = (await _harness.Catalog.ReadPositionsAsync(_table, ct: ct))[TableNames.MetadataEntry];
         using var table = await TableWriter.OpenAsync(new(shared.Store), url, TimeProvider.System, ct);
-        foreach (var name in await model.FilledColumnsAsync())
+        foreach (var filled in await model.FilledColumnsAsync())
         {
-            Assert.True(table.Columns.Any(column => column.Name == name && column.Source == name), $"no column has the name {name}");
+            Assert.True(table.Columns.Any(column => column.Name == filled && column.Source == filled), $"no column has the name {filled}");
         }
     }
 
-    private Task<string?> AwaitOffsetAsync(string name, Func<string?, bool> isWanted, ConnectorDescription? of = null) =>
+    private Task<string?> AwaitOffsetAsync(string offset, Func<string?, bool> isWanted, ConnectorDescription? of = null) =>
         Eventually.GetAsync(
-            async () => (await _harness.Catalog.ReadPositionsAsync(of ?? _source)).GetValueOrDefault(name), isWanted,
-            what: $"the offset {name}");
+            async () => (await _harness.Catalog.ReadPositionsAsync(of ?? _source)).GetValueOrDefault(offset), isWanted,
+            what: $"the offset {offset}");
 }

@@ -8,11 +8,13 @@ namespace ActorBroker.Connect.Tests.MongoDb;
 [Collection(nameof(StoreServers))]
 public sealed class MongoModelTests(StoreServers servers, TablesHarness shared) : IClassFixture<TablesHarness>
 {
-    [SkippableFact]
-    public async Task Topic_and_table_equal_the_collection()
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Topic_and_table_equal_the_collection(bool isHarmless)
     {
         await servers.Mongo.StartAsync();
-        await CdcModel.RunAsync(shared, seed => new CollectionModel(servers.Mongo, seed), () => Task.CompletedTask);
+        await CdcModel.RunAsync(shared, seed => new CollectionModel(servers.Mongo, seed), () => Task.CompletedTask, isHarmless);
     }
 
     /// <summary>Random writes in and outside of transactions, fields that change their type or name, drops and renames.</summary>
@@ -60,9 +62,19 @@ public sealed class MongoModelTests(StoreServers servers, TablesHarness shared) 
                 case 3 or 4: _types[field] = _random.Next(Values.Length); break;
                 case 5: _hasTextKeys |= _random.Next(3) == 0; break;
                 case 6: _pending.Add(Update("{}", $"$rename: {{ f{field}: 'g{field}' }}")); break;
-                case < 10: _pending.Add(Update($"{{ _id: {Key()} }}", $"$unset: {{ f{field}: 1 }}")); break;
-                case < 20: _pending.Add(Update($"{{ _id: {{ $gte: {Key()} }} }}", $"$set: {{ {Field(field)} }}")); break;
-                case < 25: _pending.Add($"{{ delete: 't', deletes: [{{ q: {{ _id: {Key()} }}, limit: 1 }}] }}"); break;
+                default: await HarmlessStepAsync(); break;
+            }
+        }
+
+        public async Task HarmlessStepAsync()
+        {
+            var field = _random.Next(_types.Length);
+            switch (_random.Next(34))
+            {
+                case 0: await RunAsync($"{{ createIndexes: 't', indexes: [{{ key: {{ f{field}: 1 }}, name: 'f{field}' }}] }}"); break;
+                case < 4: _pending.Add(Update($"{{ _id: {Key()} }}", $"$unset: {{ f{field}: 1 }}")); break;
+                case < 14: _pending.Add(Update($"{{ _id: {{ $gte: {Key()} }} }}", $"$set: {{ {Field(field)} }}")); break;
+                case < 19: _pending.Add($"{{ delete: 't', deletes: [{{ q: {{ _id: {Key()} }}, limit: 1 }}] }}"); break;
                 default: _pending.Add(Upsert("t")); break;
             }
         }

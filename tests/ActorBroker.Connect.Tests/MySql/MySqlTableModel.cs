@@ -85,6 +85,8 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
         _ => ReplaceAsync(),
     };
 
+    public Task HarmlessStepAsync() => StepAsync();
+
     public Task CommitAsync() => TryAsync("COMMIT");
 
     public async Task DisconnectAsync()

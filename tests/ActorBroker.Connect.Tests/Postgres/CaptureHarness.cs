@@ -1,11 +1,7 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Tests.Support;
-using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
@@ -74,26 +70,8 @@ internal sealed record CaptureHarness(ConnectHarness Connect, TestDatabase Datab
     }
 
     public Task<List<(string Json, DataType? Type)>> ValuesAsync(string table, int countMin) => Eventually.GetAsync(
-        () => ReadAsync($"{Name}.public.{table}"), values => values.Count >= countMin, ConnectHarness.TimeLimit, table,
-        $"{countMin} records");
-
-    private async Task<List<(string Json, DataType? Type)>> ReadAsync(string topic)
-    {
-        if (await Connect.Client.Admin.FindTopicAsync(topic) is null) return [];
-        await using var consumer = Connect.Client.CreateConsumer<byte[], byte[]>(new() { IsolationLevel = IsolationLevel.ReadCommitted });
-        var ends = await consumer.EndOffsetsAsync([new TopicPartition(topic, 0)]);
-        consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value }));
-        List<(string, DataType?)> values = [];
-        var codecs = new RecordCodecs(Connect.Client);
-        await foreach (var record in consumer)
-        {
-            values.Add(await codecs.DecodeAsync(record.Value, default) is { } typed
-                ? (RowJson.ToJson(typed.Type, typed.Value), typed.Type)
-                : (record.Value is null ? "null" : Encoding.UTF8.GetString(record.Value), null));
-        }
-
-        return values;
-    }
+        () => DecodedTopic.ReadAsync(Connect.Client, $"{Name}.public.{table}"), values => values.Count >= countMin,
+        ConnectHarness.TimeLimit, table, $"{countMin} records");
 
     /// <summary>Deletes the connector to free its WAL sender, because the shared PostgreSQL server allows only a few.</summary>
     public async ValueTask DisposeAsync()

@@ -6,13 +6,13 @@ using static ActorBroker.Connect.Postgres.Database;
 namespace ActorBroker.Connect.Tests.Postgres.Model;
 
 /// <summary>Applies random DML and DDL to the table <c>t</c>, whose definition it tracks. The database decides what is valid.</summary>
-/// <param name="log">Receives the statements that succeeded.</param>
-internal sealed class TableModel(Database database, string schema, Random random, List<string> log) : IModelTable
+internal sealed class TableModel(Database database, ModelSeed seed) : IModelTable
 {
     /// <summary>The list is short, so that new columns often reuse the names of dropped or renamed columns.</summary>
     private static readonly string[] Names = ["id", "a", "b", "c", "d", "Mixed Case", "ä", "op", "after"];
     private readonly OrderedDictionary<string, ModelType> _columns = [];
     private readonly List<string> _transaction = [];
+    private readonly Random _random = seed.Random;
     private List<string> _key = [];
     private int _numbers;
     private bool _mayLoseKey;
@@ -34,14 +34,14 @@ internal sealed class TableModel(Database database, string schema, Random random
     {
         _mayLoseKey = mayLoseKey;
         await database.QueryAsync($"""
-            CREATE SCHEMA {schema}; SET search_path = {schema}; SET TimeZone = UTC;
+            CREATE SCHEMA {seed.Name}; SET search_path = {seed.Name}; SET TimeZone = UTC;
             CREATE TYPE mood AS ENUM ('sad', 'glad'); CREATE TYPE pair AS (n int, s text)
             """, default);
         await CreateAsync();
     }
 
     public Task DisconnectAsync() => database.QueryAsync(
-        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = $1", default, $"actorbroker {schema}");
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = $1", default, $"actorbroker {seed.Name}");
 
     public async Task<int> CountAsync() => NumberOf((await database.QueryAsync("SELECT count(*) FROM t", default))[0][0]);
 
@@ -60,7 +60,7 @@ internal sealed class TableModel(Database database, string schema, Random random
         for (var i = 0; i < 5; i++) await InsertAsync();
     }
 
-    public Task StepAsync() => random.Next(100) switch
+    public Task StepAsync() => _random.Next(100) switch
     {
         < 22 => InsertAsync(),
         < 44 => UpdateAsync(Others),
@@ -78,13 +78,23 @@ internal sealed class TableModel(Database database, string schema, Random random
         _ => CreateAsync(),
     };
 
+    public Task HarmlessStepAsync() => _random.Next(100) switch
+    {
+        < 25 => InsertAsync(),
+        < 45 => UpdateAsync(Others),
+        < 50 => UpdateAsync(_key),
+        < 58 => TryAsync($"DELETE FROM t WHERE {AnyRow}"),
+        < 72 => AddNullableAsync(),
+        _ => TryAsync(HarmlessAlteration()),
+    };
+
     public async Task CommitAsync()
     {
         if (_transaction.Count == 0) return;
         var dropsColumn = _transaction.Exists(sql => sql.StartsWith("ALTER TABLE t DROP \"", StringComparison.Ordinal));
         await (dropsColumn ? CommitSlowly(database) : database.QueryAsync("COMMIT", default));
         _transaction.Clear();
-        log.Add("COMMIT");
+        seed.Log.Add("COMMIT");
     }
 
     /// <summary>Gives the table a key and a replica identity with which it can be captured.</summary>
@@ -106,17 +116,17 @@ internal sealed class TableModel(Database database, string schema, Random random
         }
     }
 
-    private T Any<T>(IReadOnlyList<T> items) => items[random.Next(items.Count)];
+    private T Any<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
 
     private ModelType KeyType() => Any([.. ModelType.All.Where(type => type.Unique is not null)]);
 
     private string ValueOf(string column)
     {
         var type = _columns[column];
-        return _key.Contains(column) ? type.ValueOf(type.Unique!, Number) : random.Next(10) switch
+        return _key.Contains(column) ? type.ValueOf(type.Unique!, Number) : _random.Next(10) switch
         {
             0 => "NULL",
-            1 or 2 when type.Odd.Length > 0 => type.ValueOf(Any(type.Odd), Number),
+            1 or 2 when type.Odd.Length > 0 && !seed.IsHarmless => type.ValueOf(Any(type.Odd), Number),
             _ => type.ValueOf(Any(type.Values), Number),
         };
     }
@@ -128,17 +138,40 @@ internal sealed class TableModel(Database database, string schema, Random random
     {
         if (columns.Count == 0) return;
         var assignments = new[] { Any(columns), Any(columns) }.Distinct().Select(name => $"{Quote(name)} = {ValueOf(name)}");
-        await TryAsync($"UPDATE t SET {string.Join(", ", assignments)} WHERE {(random.Next(5) == 0 ? "true" : AnyRow)}");
+        await TryAsync($"UPDATE t SET {string.Join(", ", assignments)} WHERE {(_random.Next(5) == 0 ? "true" : AnyRow)}");
     }
 
     private async Task AddAsync()
     {
         var (name, type) = (Any(Names), Any(ModelType.All));
-        var byDefault = random.Next(2) == 0 ? "" : $" DEFAULT {type.ValueOf(type.Values[0], Number)}";
+        var byDefault = _random.Next(2) == 0 ? "" : $" DEFAULT {type.ValueOf(type.Values[0], Number)}";
         var replaces = Others.Contains(name);
         if (!await TryAsync($"ALTER TABLE t {(replaces ? $"DROP {Quote(name)}, " : "")}ADD {Quote(name)} {type.Name}{byDefault}")) return;
         _columns.Remove(name);
         _columns[name] = type;
+    }
+
+    private async Task AddNullableAsync()
+    {
+        var (name, type) = (Any(Names), Any(ModelType.All));
+        if (await TryAsync($"ALTER TABLE t ADD {Quote(name)} {type.Name}")) _columns[name] = type;
+    }
+
+    private string HarmlessAlteration()
+    {
+        var name = Any(Others);
+        var (column, type) = (Quote(name), _columns[name]);
+        return _random.Pick(
+            $"ALTER TABLE t ALTER {column} SET DEFAULT {type.ValueOf(type.Values[0], Number)}",
+            $"ALTER TABLE t ALTER {column} {_random.Pick("SET NOT NULL", "DROP NOT NULL", "DROP DEFAULT", "SET STATISTICS 10")}",
+            $"ALTER TABLE t ADD CHECK ({column} IS NULL OR true)",
+            $"ALTER TABLE t REPLICA IDENTITY {_random.Pick("FULL", "DEFAULT")}",
+            $"CREATE INDEX ON t (({column} IS NULL))",
+            $"COMMENT ON COLUMN t.{column} IS '{Number}'",
+            $"GRANT SELECT ({column}) ON t TO PUBLIC",
+            $"ALTER TYPE mood ADD VALUE 'mood{Number}' AFTER 'sad'",
+            "REINDEX TABLE t",
+            "ANALYZE t");
     }
 
     private async Task DropAsync()
@@ -164,7 +197,7 @@ internal sealed class TableModel(Database database, string schema, Random random
     private async Task RetypeAsync()
     {
         var name = Any(_columns.Keys);
-        var type = random.Next(5) == 0 ? _columns[name] : _key.Contains(name) ? KeyType() : Any(ModelType.All);
+        var type = _random.Next(5) == 0 ? _columns[name] : _key.Contains(name) ? KeyType() : Any(ModelType.All);
         var alter = $"ALTER TABLE t ALTER {Quote(name)} DROP DEFAULT, ALTER {Quote(name)} TYPE {type.Name} USING";
         var fresh = type.ValueOf(type.Unique ?? type.Values[0], type.Unique is null ? Number : $"(hashtext({Quote(name)}::text) & 65535)");
         if ((type != _columns[name] && await TryAsync($"{alter} {Quote(name)}::text::{type.Name}")) || await TryAsync($"{alter} {fresh}"))
@@ -235,7 +268,7 @@ internal sealed class TableModel(Database database, string schema, Random random
         {
             await database.QueryAsync(_transaction.Count == 0 ? $"BEGIN; {sql}" : sql, default);
             _transaction.Add(sql);
-            log.Add(sql);
+            seed.Log.Add(sql);
             return true;
         }
         catch (PostgresException refused) when (refused.SqlState != PostgresErrorCodes.SyntaxError)
