@@ -45,6 +45,7 @@ return args switch
     ["repair", .. var rest] => await RepairBenchmark.RunAsync(rest),
     ["migration"] => await MigrationBenchmark.RunAsync(),
     ["mongodb", var address, .. var rest] => await MongoBenchmark.RunAsync(address, rest),
+    ["ddl", ("postgres" or "mysql") and var kind, var address, .. var rest] => await DdlBenchmark.RunAsync(kind, address, rest),
     [("postgres" or "mysql") and var kind, var address, .. var rest] => await CdcBenchmark.RunAsync(kind, address, rest),
     ["import", .. var rest] => await ImportBenchmark.RunAsync(rest),
     ["persistence", .. var rest] => await PersistenceBenchmark.RunAsync(rest),
@@ -110,6 +111,7 @@ static int Usage()
           abuse [--seconds-factor F] [--only KIND]
           floor PORT [0|1|2 [flush-partitions|flush-shared-log]]
           postgres|mysql CONNECTION_STRING
+          ddl postgres|mysql CONNECTION_STRING [--rows N]
           mongodb URL [--rows N] [--redis HOST:PORT] [--seconds N]
           import [--events N] [--partitions N]
           persistence [--only writes|recovery] [--seconds N] [--events N]
