@@ -24,21 +24,23 @@ internal sealed class FilledPartitions(CaptureContext capture)
         Store(table, Read(table).Append(partition));
     }
 
-    /// <summary>Takes over what a review has found.</summary>
-    /// <returns>The partitions that had rows since the previous review, without those that are too new for this one.</returns>
-    public HashSet<uint> Review(SourceTable table, TableStorage now)
+    /// <summary>The partitions that had rows since the previous review, without those that are too new for this one.</summary>
+    public HashSet<uint> Before(SourceTable table, TableStorage now) =>
+        [.. Read(table).Where(id => !ChangedSince(id, now) || now.Files.ContainsKey(id) || Reviewed(table).Contains(id))];
+
+    /// <summary>Takes over what a review has found, once it has reported the losses.</summary>
+    public void OnReviewed(SourceTable table, TableStorage now)
     {
-        var filled = Read(table);
-        var changedSince = filled.Where(id => _changedAt.TryGetValue(id, out var at) && at >= now.ReadAt).ToList();
-        var tooNew = changedSince.Except(now.Files.Keys).Except(Reviewed(table)).ToList();
+        var (all, gone) = (Read(table), Before(table, now).Except(now.Files.Keys));
         var kept = now.Partitions.Where(each => !each.Value.IsEmpty).Select(each => each.Key)
-            .Concat(changedSince.Intersect(now.Files.Keys)).Concat(tooNew).ToList();
+            .Concat(all.Where(id => ChangedSince(id, now)).Except(gone)).ToList();
         Store(table, kept);
-        foreach (var id in filled.Except(kept)) _changedAt.Remove(id);
-        return [.. filled.Except(tooNew)];
+        foreach (var id in all.Except(kept)) _changedAt.Remove(id);
     }
 
     private static IEnumerable<uint> Parse(string list) => list == None ? [] : list.Split(' ').Select(Database.IdOf);
+
+    private bool ChangedSince(uint partition, TableStorage now) => _changedAt.TryGetValue(partition, out var at) && at >= now.ReadAt;
 
     private IEnumerable<uint> Reviewed(SourceTable table) => _progress[table].Layout?.Edits?.Storage.Files.Keys.AsEnumerable() ?? [];
 

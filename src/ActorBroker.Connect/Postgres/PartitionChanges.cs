@@ -47,42 +47,48 @@ internal sealed class PartitionChanges(CaptureContext capture)
     public async Task RecordLossesAsync(SourceTable table, TableLayout layout, CancellationToken ct)
     {
         if (!table.IsPartitioned || table.IsOutbox) return;
-        var now = layout.Edits!.Storage;
-        var filled = Filled.Review(table, now);
-        if (_progress[table].Layout is not { Edits.Storage: var before } stored) return;
-        var newBounds = now.Files.Keys.Except(before.Files.Keys).Select(id => now.Partitions[id].Bounds).ToHashSet();
-        var gone = filled.Except(now.Files.Keys)
-            .ToLookup(id => before.Partitions.TryGetValue(id, out var old) && newBounds.Contains(old.Bounds));
-        var replaced = ReplacedAlone(table, layout, stored).Where(filled.Contains);
-        var isReloaded = gone[true].Any() || await replaced.ToAsyncEnumerable().AnyAsync(IsTruncatedAsync, ct);
-        if (gone[false].Any()) capture.Partitions.OnDropped(table);
-        else if (isReloaded) capture.Partitions.OnReloaded(table);
-        if (!now.WasRewritten(before) && now.ReadAt > _truncatedAt.GetValueOrDefault(table.Id)) _progress[TruncatedPrefix + table] = null;
-
-        async ValueTask<bool> IsTruncatedAsync(uint id, CancellationToken token) => !await HasOldRowAsync(id, before, token);
+        if (_progress[table].Layout?.Edits is { } before) await CompareAsync(table, layout.Edits!, before, ct);
+        Filled.OnReviewed(table, layout.Edits!.Storage);
     }
 
-    /// <summary>The partitions with a new file, unless a statement about the whole table explains that.</summary>
-    private List<uint> ReplacedAlone(SourceTable table, TableLayout layout, TableLayout stored)
+    private async Task CompareAsync(SourceTable table, TableEdits edits, TableEdits earlier, CancellationToken ct)
     {
-        var (now, before) = (layout.Edits!, stored.Edits!);
+        var (now, before) = (edits.Storage, earlier.Storage);
+        var filled = Filled.Before(table, now);
+        var newBounds = now.Files.Keys.Except(before.Files.Keys).Select(id => now.Partitions[id].Bounds).ToHashSet();
+        var isExchanged = filled.Except(now.Files.Keys)
+            .ToLookup(id => before.Partitions.TryGetValue(id, out var old) && newBounds.Contains(old.Bounds));
+        if (isExchanged[false].Any()) capture.Partitions.OnDropped(table);
+        else if (isExchanged[true].Any() || await HasTruncatedAsync(table, filled, edits, earlier, ct)) capture.Partitions.OnReloaded(table);
+        if (!now.WasRewritten(before) && now.ReadAt > _truncatedAt.GetValueOrDefault(table.Id)) _progress[TruncatedPrefix + table] = null;
+    }
+
+    /// <summary>Whether a partition with rows has a new file that neither a rewrite nor a streamed TRUNCATE explains.</summary>
+    private async Task<bool> HasTruncatedAsync(
+        SourceTable table, HashSet<uint> filled, TableEdits now, TableEdits before, CancellationToken ct)
+    {
         var isReplaced = now.Storage.Files.Keys.Intersect(before.Storage.Files.Keys)
             .ToLookup(id => now.Storage.Files[id] != before.Storage.Files[id]);
-        var isExplained = _progress[TruncatedPrefix + table] is not null || now.Columns.Except(before.Columns).Any();
-        return isExplained && !isReplaced[false].Any() ? [] : [.. isReplaced[true]];
+        var areAllReplaced = !isReplaced[false].Any();
+        if (areAllReplaced && _progress[TruncatedPrefix + table] is not null) return false;
+        uint[] alterations = areAllReplaced ? [.. now.Columns.Except(before.Columns).Select(column => column.Value)] : [];
+        return await isReplaced[true].Where(filled.Contains).ToAsyncEnumerable()
+            .AnyAsync(async (id, token) => !await IsRewriteAsync(id, before.Storage, alterations, token), ct);
     }
 
-    /// <summary>Proves that a new file is the work of VACUUM FULL, CLUSTER or SET TABLESPACE. After a TRUNCATE, no row can be older than
-    /// the last review. If that was in an earlier run, the partition's last alteration takes its place.</summary>
-    private async Task<bool> HasOldRowAsync(uint id, TableStorage before, CancellationToken ct)
+    /// <summary>Proves by a row that a new file is no TRUNCATE. After VACUUM FULL, CLUSTER or SET TABLESPACE, a row is older than the last
+    /// review. If that was in an earlier run, the partition's last alteration takes its place.</summary>
+    /// <param name="alterations">The transactions that have altered a column. One that rewrites the table writes each row.</param>
+    private async Task<bool> IsRewriteAsync(uint id, TableStorage before, uint[] alterations, CancellationToken ct)
     {
         var found = await _database.QueryAsync("""
-            SELECT oid::regclass, xmin FROM pg_class
-            WHERE oid = $1 AND has_table_privilege(oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE') AND ($2 OR reltuples >= 0)
-            """, ct, $"{id}", $"{before.OldestTransaction is not null}");
-        return found is [[var name, var altered]] && await _database.QueryAsync($"""
+            SELECT oid::regclass, CASE WHEN reltuples >= 0 THEN xmin END FROM pg_class
+            WHERE oid = $1 AND has_table_privilege(oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE')
+            """, ct, $"{id}");
+        if (found is not [[var name, var altered]]) return alterations.Length > 0;
+        return await _database.QueryAsync($"""
             SELECT FROM (SELECT xmin AS writer FROM {name} LIMIT {SampleRows}) sample
-            WHERE age(writer) NOT BETWEEN 0 AND age($1::xid) LIMIT 1
-            """, ct, before.OldestTransaction ?? altered!) is [_];
+            WHERE age(writer) NOT BETWEEN 0 AND age(nullif($1, '')::xid) OR writer = ANY ($2::xid[]) LIMIT 1
+            """, ct, before.OldestTransaction ?? altered ?? "", Database.ArrayOf(alterations)) is [_];
     }
 }

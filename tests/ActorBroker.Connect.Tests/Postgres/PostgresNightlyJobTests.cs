@@ -26,6 +26,7 @@ public sealed class PostgresNightlyJobTests(PostgresServer server, SharedHarness
     [InlineData(3, Reload)]
     [InlineData(3, Reload, true)]
     [InlineData(1, "TRUNCATE t1, t2, unused; INSERT INTO t VALUES (2); ANALYZE t")]
+    [InlineData(1, "ALTER TABLE t ADD note text; COMMIT; TRUNCATE t1, t2, unused; INSERT INTO t VALUES (2)", true)]
     [InlineData(2, """
         CREATE TABLE staging.t1 (LIKE t INCLUDING ALL); INSERT INTO staging.t1 VALUES (3); DROP TABLE t1;
         ALTER TABLE t ATTACH PARTITION staging.t1 FOR VALUES FROM (0) TO (10)
@@ -59,6 +60,22 @@ public sealed class PostgresNightlyJobTests(PostgresServer server, SharedHarness
         await Capture.AwaitReviewAsync();
         await User.ExpectEqualAsync(3);
         Assert.Equal(operations, await Capture.OperationsAsync("t"));
+    }
+
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_migration_that_rewrites_all_partitions_is_no_reload(bool isPaused)
+    {
+        await StartAsync();
+        if (isPaused) await User.RunAsync("pause");
+
+        await Capture.RunAsync("ALTER TABLE t ADD chance float8 DEFAULT random()");
+
+        if (isPaused) await User.RunAsync("resume");
+        await Capture.AwaitReviewAsync();
+        await User.ExpectEqualAsync(3);
+        Assert.Equal("rrrrrr", await Capture.OperationsAsync("t"));
     }
 
     [SkippableFact]
