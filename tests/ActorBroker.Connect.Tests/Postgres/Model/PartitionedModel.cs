@@ -122,16 +122,16 @@ internal sealed class PartitionedModel(TestDatabase database, ModelSeed seed) : 
         await RunAsync("DROP TABLE t_old");
     }
 
-    private Task SetLongTransactionAsync(bool isOpen)
+    private async Task SetLongTransactionAsync(bool isOpen)
     {
         _isLongTransactionOpen = isOpen;
         seed.Log.Add(isOpen ? "-- a long transaction begins" : "-- it ends");
-        return _longSession.QueryAsync(isOpen ? "BEGIN; SELECT pg_current_xact_id()" : "COMMIT", default);
+        await _longSession.QueryAsync(isOpen ? "BEGIN; SELECT pg_current_xact_id()" : "COMMIT", default);
     }
 
-    private Task RunAsync(string sql)
+    private async Task RunAsync(string sql)
     {
         seed.Log.Add(sql);
-        return _session.QueryAsync(sql, default);
+        await _session.QueryAsync(sql, default);
     }
 }
