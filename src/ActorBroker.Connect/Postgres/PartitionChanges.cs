@@ -58,8 +58,9 @@ internal sealed class PartitionChanges(CaptureContext capture)
         var newBounds = now.Files.Keys.Except(before.Files.Keys).Select(id => now.Partitions[id].Bounds).ToHashSet();
         var isExchanged = filled.Except(now.Files.Keys)
             .ToLookup(id => before.Partitions.TryGetValue(id, out var old) && newBounds.Contains(old.Bounds));
+        var isReloaded = isExchanged[true].Any() || await HasTruncatedAsync(table, filled, edits, earlier, ct);
         if (isExchanged[false].Any()) capture.Partitions.OnDropped(table);
-        else if (isExchanged[true].Any() || await HasTruncatedAsync(table, filled, edits, earlier, ct)) capture.Partitions.OnReloaded(table);
+        else if (isReloaded) capture.Partitions.OnReloaded(table);
         if (!now.WasRewritten(before) && now.ReadAt > _truncatedAt.GetValueOrDefault(table.Id)) _progress[TruncatedPrefix + table] = null;
     }
 

@@ -39,7 +39,8 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
         await using var source = database.Source;
         var rows = args is ["--rows", var count] ? int.Parse(count, CultureInfo.InvariantCulture) : 10_000_000;
         var settings = new Dictionary<string, string> { ["from"] = address, ["tables"] = $"{Table},{OtherTable}", ["encoding"] = "avro" };
-        await new DdlBenchmark(database, statements, BrokerClient.Get(system), rows).RunAsync(new(Name, kind, settings) { Lineage = "first" });
+        var benchmark = new DdlBenchmark(database, statements, BrokerClient.Get(system), rows);
+        await benchmark.RunAsync(new(Name, kind, settings) { Lineage = "first" });
         await system.Terminate();
         return 0;
     }

@@ -92,7 +92,8 @@ internal sealed class PartitionedModel(TestDatabase database, ModelSeed seed) : 
 
     private static string BoundsSql(int partition) => $"FOR VALUES FROM ({partition * PartitionIds}) TO ({(partition + 1) * PartitionIds})";
 
-    private static string CreateSql(string table, int partition) => $"CREATE TABLE p{partition} PARTITION OF {table} {BoundsSql(partition)}";
+    private static string CreateSql(string table, int partition) =>
+        $"CREATE TABLE p{partition} PARTITION OF {table} {BoundsSql(partition)}";
 
     private string LoadSql(string table, int partition)
     {
