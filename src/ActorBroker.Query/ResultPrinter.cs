@@ -22,7 +22,8 @@ internal static class ResultPrinter
     /// <param name="format">csv or json.</param>
     public static async Task ExportAsync(SqlEngine engine, string sql, string format, string file, CliIo io, CancellationToken ct)
     {
-        engine.Execute($"COPY (FROM {SourceOf(sql)}) TO {SqlEngine.Literal(file)} (FORMAT {format})");
+        var columns = format == "json" ? RealDigits.ColumnsOf(engine, SourceOf(sql)) : "*";
+        engine.Execute($"COPY (SELECT {columns} FROM {SourceOf(sql)}) TO {SqlEngine.Literal(file)} (FORMAT {format})");
         await using var result = File.OpenRead(file);
         await (format == "json" ? StrictJson.CopyAsync(result, io.Output, ct) : result.CopyToAsync(io.Output, ct));
     }

@@ -44,6 +44,13 @@ public sealed class QueryTests(SharedHarness shared) : IClassFixture<SharedHarne
     public async Task Numbers_that_JSON_lacks_are_strings(string expression, string json) =>
         Assert.Equal([$"{{\"x\":{json}}}"], (await QueryAsync($"select {expression} x", "--format", "json")).Ok().Lines);
 
+    [Theory]
+    [InlineData("20.31::real", "20.31"), InlineData("[[0.1::real, null]]", "[[0.1,null]]"), InlineData("row(1.5::real)", """{"":1.5}""")]
+    [InlineData("{'FLOAT': 20.31::real, 'it''s': 'FLOAT'::enum('FLOAT')}", """{"FLOAT":20.31,"it's":"FLOAT"}""")]
+    [InlineData("map {'a': 20.31::real}", """{"a":20.31}"""), InlineData("20.31::real::double", "20.309999465942383")]
+    public async Task A_real_has_its_own_digits_in_JSON(string expression, string json) =>
+        Assert.Equal([$"{{\"x\":{json}}}"], (await QueryAsync($"select {expression} x", "--format", "json")).Ok().Lines);
+
     [Fact]
     public async Task Since_keeps_the_rows_from_that_instant_on()
     {
