@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.ExceptionServices;
 using ActorBroker.Cluster;
 using ActorBroker.Cluster.Trash;
 using ActorBroker.Controller.Commands;
@@ -78,17 +79,34 @@ internal sealed class MetadataUploader(BucketContext node, CancellationToken ct)
         return unknown;
     }
 
+    /// <summary>A store can refuse single objects, such as a blob with a snapshot or one under a legal hold. Their topic goes to the end of
+    /// the queue, and the failure is reported after the other topics have had their turn.</summary>
     private async Task DeleteTopicsAsync()
     {
-        for (var left = DeletionsPerRound; left > 0 && _deletedTopics.TryPeek(out var topic);)
+        ObjectStoreException? refusal = null;
+        for (var (left, topics) = (DeletionsPerRound, _deletedTopics.Count); left > 0 && topics > 0; topics--)
         {
+            var topic = _deletedTopics.Peek();
             var names = await node.Store.ListAsync(FolderOf(topic), ct).Take(left).Select(each => each.Name).ToListAsync(ct);
-            await node.Disposal.DeleteObjectsAsync(node.Store, names, Removal.TopicDeleted, ct);
-            left -= names.Count;
-            if (left > 0)
+            try
             {
-                _deletedTopics.Dequeue();
+                await node.Disposal.DeleteObjectsAsync(node.Store, names, Removal.TopicDeleted, ct);
+                left -= names.Count;
+                if (left > 0)
+                {
+                    _deletedTopics.Dequeue();
+                }
             }
+            catch (ObjectStoreException failure) when (failure.Error != ObjectStoreError.Fenced)
+            {
+                refusal ??= failure;
+                _deletedTopics.Enqueue(_deletedTopics.Dequeue());
+            }
+        }
+
+        if (refusal is not null)
+        {
+            ExceptionDispatchInfo.Throw(refusal);
         }
     }
 }

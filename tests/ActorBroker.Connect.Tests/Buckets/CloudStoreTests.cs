@@ -6,6 +6,7 @@ using ActorBroker.Node.Tests;
 using ActorBroker.Objects;
 using ActorBroker.Query;
 using ActorBroker.Tests.Objects;
+using Azure.Storage.Blobs;
 
 namespace ActorBroker.Connect.Tests.Buckets;
 
@@ -125,6 +126,36 @@ public sealed class CloudStoreTests(SinkServers servers)
             };
             var exitCode = await CommandLine.RunAsync([.. arguments, "-b", ready["kafka"]], io, default);
             return [.. new CliRun(exitCode, output.ToArray(), $"{error}").Ok().Lines];
+        }
+    }
+
+    [SkippableFact]
+    public async Task Blob_with_a_snapshot_blocks_the_deletion_of_no_other_topic()
+    {
+        var options = await servers.StoreAsync("az", "refused");
+        await using var harness = new ObjectStoreHarness(options);
+        var node = await harness.StartAsync();
+        var kept = (await FillAsync("first"))[0];
+        var folder = string.Join('/', (await FillAsync("second")).First(name => name.Split('/')[1] != kept.Split('/')[1]).Split('/')[..2]);
+        await new BlobClient(options.ConnectionString, "objects", $"refused/{kept}", new(BlobClientOptions.ServiceVersion.V2024_08_04))
+            .CreateSnapshotAsync();
+        await harness.RunAsync(node, "topics delete first");
+        await RefusedAsync();
+
+        await harness.RunAsync(node, "topics delete second");
+
+        await Eventually.GetAsync(() => harness.NamesAsync(folder), names => names.Length == 0, ConnectHarness.TimeLimit);
+        await RefusedAsync();
+
+        Task RefusedAsync() => Eventually.GetAsync(
+            () => harness.TryAsync(node, "doctor"), run => run.Output.Contains(kept, StringComparison.Ordinal), ConnectHarness.TimeLimit);
+
+        async Task<string[]> FillAsync(string topic)
+        {
+            await harness.RunAsync(node, $"topics create {topic} --partitions 1 {ObjectStoreHarness.Tiered}");
+            await harness.RunAsync(node, $"produce {topic}", "a\n");
+            await harness.UploadedAsync(topic, 0, 1);
+            return await harness.NamesAsync("topics");
         }
     }
 
