@@ -85,7 +85,12 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         yield return "other clusters that link to the topic or mirror it";
         yield return "sinks, other topics, dead letters, and whatever else its consumers have stored";
         if (settings.Table.IsEnabled || settings.Table.Offsets.Length > 0) yield return $"the table {topic.OwnName}";
-        if (settings.Tiering.IsEnabled) yield return "earlier versions and replicas of objects, if the bucket keeps any";
+        if (settings.Tiering.IsEnabled)
+        {
+            yield return "earlier versions and replicas of objects, if the bucket keeps any";
+            yield return "deleted objects, until the retention of the bucket's soft delete ends: by default 7 days in Google Cloud Storage";
+        }
+
         foreach (var namesake in image.HiddenTopicsNamed(topic.OwnName).Where(each => each.Id != topic.Id).Take(NamesakesMax))
         {
             yield return $"a deleted topic of the same name: erase the keys in {namesake.Name} too, or purge it from the trash";
