@@ -26,6 +26,10 @@ internal static class JsonNulls
     public static string PointerTo(string name) =>
         $"/{name.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal)}";
 
+    /// <summary>The name that a step of a pointer stands for.</summary>
+    public static string NameOf(string step) =>
+        step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal);
+
     /// <summary>The pointers into one field or item, relative to it. The empty pointer is the field itself.</summary>
     public static string[] Below(string[] pointers, string name)
     {
@@ -118,7 +122,7 @@ internal static class JsonNulls
 
     private static JsonNode? Step(JsonNode parent, string step, bool isLast)
     {
-        var name = step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal);
+        var name = NameOf(step);
         return parent switch
         {
             JsonObject fields when fields.ContainsKey(name) => isLast ? fields[name] ??= NewMark() : fields[name],

@@ -43,6 +43,9 @@ public sealed record RowChange(
     /// <summary>For an update or delete without a key: the old row, which alone identifies it.</summary>
     internal JsonObject? Before { get; private init; }
 
+    /// <summary>The form in which a release before 1.5.0 stored <see cref="Before"/>, if its <see cref="Infinities"/> may differ.</summary>
+    internal JsonObject? EarlierBefore { get; init; }
+
     /// <summary>Whether <see cref="Fields"/> or <see cref="Before"/> may contain the markers with which <see cref="JsonNulls"/>
     /// distinguishes a JSON null from a SQL NULL.</summary>
     internal bool HasJsonNulls { get; private init; }
@@ -149,7 +152,7 @@ public sealed record RowChange(
 
     internal RowChange RenameField(string old, string name)
     {
-        foreach (var fields in (ReadOnlySpan<JsonObject>)[Key, Fields, Before ?? []])
+        foreach (var fields in (ReadOnlySpan<JsonObject>)[Key, Fields, Before ?? [], EarlierBefore ?? []])
         {
             if (fields.TryGetPropertyValue(old, out var value) && fields.Remove(old)) fields[name] = value;
         }

@@ -96,6 +96,7 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
         }
 
         if (schema is null) headers = WithJsonNulls(headers, change);
+        if (settings.IsTyped) headers = WithInfinities(headers, change);
 
         // Without a key, only a single partition keeps the changes of a row in order.
         var key = row is null || (hasKey && schema is null) ? _json.Row(table, row ?? [], isKeyOnly: true) : null;
@@ -117,7 +118,12 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
         }
 
         if (!settings.OmitsEnvelope || change.Operation != "d") AddValue(batch, change, schema, record with { Headers = headers }, details);
-        if (change.Operation == "d" && hasKey && settings.WritesTombstones) batch.Add(record, details);
+        if (change.Operation != "d" || !hasKey || !settings.WritesTombstones) return;
+
+        // Without a schema, only the header shows that a key's text may be an infinite date.
+        List<RecordHeader>? extremes = null;
+        if (settings.IsTyped && schema is null) Infinities.Find(table, row, "", ref extremes);
+        batch.Add(extremes is null ? record : record with { Headers = [.. record.Headers ?? [], Infinities.HeaderOf("")] }, details);
     }
 
     /// <param name="origin">At the end, its index is the number of changes.</param>
@@ -159,6 +165,14 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
         problem = null;
         value = bare is null ? schema.Envelope(rest, ref problem) : schema.Row(rest.After!, ref problem);
         batch.Add(record, details with { Value = value }, Change.BytesOf(rest.Before) + Change.BytesOf(rest.After));
+    }
+
+    private RecordHeader[] WithInfinities(RecordHeader[] headers, in Change change)
+    {
+        List<RecordHeader>? found = null;
+        if (!settings.OmitsEnvelope) Infinities.Find(change.Table, change.Before, "/before", ref found);
+        Infinities.Find(change.Table, change.After, settings.OmitsEnvelope ? "" : "/after", ref found);
+        return found is null ? headers : [.. headers, .. found.DefaultIfEmpty(Infinities.HeaderOf(""))];
     }
 
     private RecordHeader[] WithJsonNulls(RecordHeader[] headers, in Change change)

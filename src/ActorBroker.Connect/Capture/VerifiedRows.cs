@@ -1,5 +1,7 @@
 using System.IO.Hashing;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Rows;
@@ -109,7 +111,7 @@ internal sealed class VerifiedRows(
         {
             count++;
             if (context.IsReportDue) await context.ReportAsync($"table {name}: read {MessageFormat.Count(count, "row")}", ct);
-            var cells = CellsOf(new(CanonicalText.Parse(row) ?? default, []));
+            var cells = CellsOf(new(CanonicalText.Parse(row) ?? default, []) { HasJsonAsText = true });
             comparison.Add(new(KeyOf((await DecodeAsync(key, ct)).Value), IsSource: false, RowOperation.Put, cells, Identity: count));
         }, ct);
     }
@@ -169,6 +171,14 @@ internal sealed class VerifiedRows(
         var jsonNulls = JsonNulls.Below(row.Nulls, field.Name);
         var keepsJsonNulls = stored is null || (jsonNulls is [""] ? stored.Kind == DataKind.String : stored.Kind != DataKind.String);
         var value = row.Originals?.GetValueOrDefault(field.Name, field.Value) ?? field.Value;
+        if (type?.Kind == DataKind.Json && stored?.Kind is null or DataKind.String or DataKind.Json)
+        {
+            // A JSON string differs from its content, so only the text of an Iceberg column is parsed, and only once.
+            var isText = row.HasJsonAsText && stored?.Kind == DataKind.String && value.ValueKind == JsonValueKind.String;
+            var json = (isText ? CanonicalText.Parse(Encoding.UTF8.GetBytes(value.GetString()!)) : null) ?? value;
+            if (json.ValueKind == JsonValueKind.String) return CanonicalText.OfJson(json);
+        }
+
         return CanonicalText.Of(value, type, StoredTypes is null ? null : scale, keepsJsonNulls ? jsonNulls : []);
     }
 
@@ -178,9 +188,25 @@ internal sealed class VerifiedRows(
         /// <summary>Values from the database, which replace those in <see cref="Json"/>.</summary>
         public Dictionary<string, JsonElement>? Originals { get; init; }
 
+        /// <summary>True for a row of an Iceberg table.</summary>
+        public bool HasJsonAsText { get; init; }
+
         public static Row Of(DecodedRecord content, IReadOnlyList<RecordHeader>? headers) =>
-            new(CanonicalText.Parse(content.Value) ?? default, content.JsonNullsWith(headers));
+            new(CanonicalText.Parse(WithInfinities(content, headers)) ?? default, content.JsonNullsWith(headers));
 
         public Row Part(string name) => new(Member(Json, name), JsonNulls.Below(Nulls, name));
+
+        private static byte[]? WithInfinities(DecodedRecord content, IReadOnlyList<RecordHeader>? headers)
+        {
+            if (!Infinities.MayBeExtreme(content.Value) || JsonText.ObjectOf(content.Value!, out _) is not { } value) return content.Value;
+            var isEnvelope = !RowChange.IsPlainRow(headers);
+            foreach (var image in isEnvelope ? ["before", "after"] : (string[])["after"])
+            {
+                if ((isEnvelope ? value[image] : value) is not JsonObject row) continue;
+                Infinities.Restore(row, image, headers, content.ColumnTypes(isEnvelope));
+            }
+
+            return JsonText.BytesOf(value);
+        }
     }
 }

@@ -54,8 +54,10 @@ internal sealed partial class RedisReader(RedisConnection redis, RedisValues set
         var row = change.Content.Key is null ? throw new FormatException("it has no key") : change.Row;
         var id = string.Join(':', row.Key.Select(part => JsonText.TextOf(part.Value) is not { } text ? @"\N"
             : row.Key.Count == 1 ? text : Separator().Replace(text, @"\$0")));
+        var isJson = settings.JsonColumns.Of(row);
         var fields = change.IsOpaque ? FieldsOf(change.Content.Value!)
-            : settings.IsHash ? row.Fields.Select(field => new Field(field.Key, JsonText.TextOf(field.Value)))
+            : settings.IsHash ? row.Fields.Select(field =>
+                new Field(field.Key, isJson(field.Key) ? field.Value?.ToJsonString(JsonText.Options) : JsonText.TextOf(field.Value)))
             : FieldsOf(row.Fields);
         if (settings.IsHash && row.Fields.All(field => field.Value is null) && row.Unchanged.Count == 0) fields = [new("_key", id)];
         var expiry = row.Action == RowAction.Upsert ? ExpiryOf(row) : null;

@@ -75,7 +75,7 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
                 var (key, isPartial) = ($"{change.Target}:{id}", change.Row.Unchanged.Count > 0);
                 if (!written.TryGetValue(key, out var stored) && isPartial) stored = await ReadRowAsync(key, ct);
                 if (isPartial && stored is null && needsWholeRows) return new(i, SinkBatch.IncompleteRow);
-                var row = written[key] = change.Row.Action == RowAction.Delete ? null : RedisValues.RowOf(change, stored);
+                var row = written[key] = change.Row.Action == RowAction.Delete ? null : _values.RowOf(change, stored);
                 AddChange(arguments, change, id, row);
             }
             catch (FormatException invalid)

@@ -200,6 +200,7 @@ internal sealed class Transforms
         var problem = record.TypedKey is null ? _json.ApplyToKey(ref key) : null;
         record.Key = key;
         if (record.TypedKey is { } typedKey) record.TypedKey = Project(typedKey, _keys, RowProjection.OfKey);
+        if (Infinities.AreListedIn(record.Headers)) record.Headers = Infinities.Project(record.Headers!, Rules);
         if (content is TypedValue typed)
         {
             record.TypedValue = RowProjection.IsEnvelope(typed.Type, record.Headers)

@@ -28,8 +28,11 @@ internal sealed record RecordValue(JsonNode Json, DataType? Declared, DataType? 
 
     public string Text => JsonText.TextOf(Json)!;
 
+    /// <summary>Whether it is the value of a JSON column.</summary>
+    public bool IsJson => (Declared ?? Listed)?.Kind == DataKind.Json;
+
     /// <summary>The text in a database that has neither booleans nor a type for JSON.</summary>
-    public string PlainText => Declared?.Kind == DataKind.Json ? Json.ToJsonString(JsonText.Options)
+    public string PlainText => IsJson ? Json.ToJsonString(JsonText.Options)
         : Kind == JsonValueKind.True ? "1" : Kind == JsonValueKind.False ? "0" : Text;
 
     /// <returns>Null unless the value stands for bytes.</returns>

@@ -43,7 +43,7 @@ internal sealed partial class MySqlTableReader(MySqlDatabase database, string ta
                 .PadRight(column.Family == "binary" ? 2 * column.Digits.GetValueOrDefault() : 0, '0'),
             { Family: "json" } column => Canonical(column, value.Json.ToJsonString(JsonText.Options)),
             { IsNumberOrTime: true } column => value is { Kind: JsonValueKind.Null } or { Text: "" } ? null
-                : Canonical(column, (value with { Declared = null }).PlainText),
+                : Canonical(column, (value with { Declared = null, Listed = null }).PlainText),
             var column => Canonical(column, value.PlainText),
         }));
 

@@ -63,6 +63,8 @@ internal sealed record PostgresColumn(string TypeName, string BaseName, string? 
         if (JsonNulls.IsMark(value)) return IsText || IsManagedBySink ? JsonNulls.Text : (JsonNode?)null;
         switch (value, declared?.Kind)
         {
+            case (JsonValue, DataKind.Json) when IsText:
+                return value.ToJsonString(JsonText.Options);
             case (JsonArray items, DataKind.Array):
                 return new JsonArray([.. items.Select(item => declared!.Item!.Kind is DataKind.String or DataKind.Json
                     ? item?.DeepClone()
@@ -74,9 +76,6 @@ internal sealed record PostgresColumn(string TypeName, string BaseName, string? 
                 return (declared?.Kind, (string)value!) switch
                 {
                     (DataKind.Bytes, var text) => (JsonNode)$"\\x{Convert.ToHexStringLower(Convert.FromBase64String(text))}",
-                    (DataKind.Timestamp, "9999-12-31T23:59:59.999999")
-                        or (DataKind.TimestampTz, "9999-12-31T23:59:59.999999Z") => "infinity",
-                    (DataKind.Timestamp, "0001-01-01T00:00:00") or (DataKind.TimestampTz, "0001-01-01T00:00:00Z") => "-infinity",
                     (_, "") => null,
                     _ => value,
                 };

@@ -37,8 +37,9 @@ internal sealed class PostgresTableReader(Database database, string table, Dicti
         var rows = values.Select(value => new
         {
             v = value.Kind == JsonValueKind.Null ? (column.IsText ? "null" : null)
+                : column.IsText && value is { IsJson: true, Kind: JsonValueKind.String } ? value.PlainText
                 : value.Text == "" && !column.TakesEmptyText && value.Declared?.Kind != DataKind.Bytes ? null
-                : ServerFormOf(isText ? value with { Listed = null } : value, hasInfinity: !column.TakesEmptyText),
+                : ServerFormOf(isText ? value with { Listed = null } : value),
         });
         try
         {
@@ -60,10 +61,9 @@ internal sealed class PostgresTableReader(Database database, string table, Dicti
         : column.IsJson && CanonicalText.Parse(Encoding.UTF8.GetBytes(text)) is { } json ? CanonicalText.OfJson(json)
         : text;
 
-    /// <summary>The server reads bytes only in hexadecimal, and a schema has the first and last instant for its infinite ones.</summary>
-    private static object? ServerFormOf(RecordValue value, bool hasInfinity)
+    /// <summary>The server reads bytes only in hexadecimal.</summary>
+    private static object? ServerFormOf(RecordValue value)
     {
-        var isTimestamp = hasInfinity && value.Declared?.Kind is DataKind.Timestamp or DataKind.TimestampTz;
         return value.Json switch
         {
             JsonArray items => items.Select(item => PartOf(item, type => type?.Item)),
@@ -71,12 +71,10 @@ internal sealed class PostgresTableReader(Database database, string table, Dicti
                 field => field.Key,
                 field => PartOf(field.Value, type => type?.Fields.FirstOrDefault(each => each.Name == field.Key)?.Type)),
             _ when value.ToBytes() is { } bytes => $"\\x{Convert.ToHexStringLower(bytes)}",
-            _ when isTimestamp && value.Text.TrimEnd('Z') == "9999-12-31T23:59:59.999999" => "infinity",
-            _ when isTimestamp && value.Text.TrimEnd('Z') == "0001-01-01T00:00:00" => "-infinity",
             var other => (object)other,
         };
 
         object? PartOf(JsonNode? part, Func<DataType?, DataType?> typeOf) =>
-            part is null ? null : ServerFormOf(new(part, typeOf(value.Declared), typeOf(value.Listed)), hasInfinity);
+            part is null ? null : ServerFormOf(new(part, typeOf(value.Declared), typeOf(value.Listed)));
     }
 }

@@ -13,8 +13,7 @@ namespace ActorBroker.Connect.Sql;
 /// <remarks>A table is read in one transaction with the offsets that were stored with its rows. A key with a later record is counted as
 /// changing.</remarks>
 /// <param name="connectorId">The ID under which the sink stores its offsets in the database.</param>
-internal sealed class SinkVerifier(
-    ISqlTarget target, string connectorId, string[] reserved, FieldRules rules, VerifyContext context, CommonSettings common)
+internal sealed class SinkVerifier(ISqlTarget target, string connectorId, SqlRows changes, VerifyContext context, CommonSettings common)
 {
     private const string KeylessColumn = "_key";
     private readonly SinkTopics _topics = new(context, common);
@@ -95,7 +94,7 @@ internal sealed class SinkVerifier(
     /// <summary>Reads the changes that the topics have for the table, as the sink does.</summary>
     private IAsyncEnumerable<RowChange[]> RowsAsync(VerifiedTable copy, string[] topics, CancellationToken ct) => _topics
         .ReadAsync(topics, name => SqlSink.TableOf(name) == copy.Table, ct)
-        .Select(batch => batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(reserved)).ToArray())
+        .Select(batch => changes.Of(batch).ToArray())
         .Where(rows => rows.Length > 0);
 
     private async Task AddAsync(VerifiedTable copy, RowChange[] rows, CancellationToken ct)
@@ -176,7 +175,13 @@ internal sealed class SinkVerifier(
             if ((row.Record.Value is null ? last : ChangeColumns.Read(row.Record.Headers, last)) is not { } header) return [];
             if (ReferenceEquals(header, last)) return types;
             _listed[row.Record.TopicPartition] = (header, types = []);
-            foreach (var column in header.Columns.Where(each => rules.IsPicked(each.Name))) types[rules.Renamed(column.Name)] = column.Type;
+
+            // A key is stored without the quotes of JSON.
+            foreach (var (name, type) in changes.ListedIn(header))
+            {
+                if (type.Kind != DataKind.Json || !row.Key.ContainsKey(name)) types[name] = type;
+            }
+
             return types;
         }
         catch (FormatException)

@@ -4,18 +4,19 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Sql;
 
 /// <summary>Gives change events without a schema the types in their <see cref="ChangeColumns"/>, where a column needs them. JSON has
-/// bytes as text, which a binary column would store as it is.</summary>
+/// bytes as text, which a binary column would store as it is, and the string of a JSON column would lose its quotes.</summary>
 /// <param name="sizesDecimals">Whether new decimal columns get the source's digits.</param>
-internal sealed class SourceTypes(FieldRules rules, bool sizesDecimals)
+internal sealed class SourceTypes(SqlRows names, bool sizesDecimals)
 {
+    private static readonly string[] ScalarTypes = ["int", "numeric", "decimal", "double", "real", "float", "bool"];
+
     public void Declare(RowChange[] rows, TableShape? shape, TableHistory history)
     {
-        if (!sizesDecimals && shape is not { Binary.Count: > 0 }) return;
+        var scalars = shape?.Types.Where(column => IsScalar(column.Value)).Select(column => column.Key).ToHashSet(shape.Columns.Comparer);
         var header = history.Header is { } stored ? ChangeColumns.FromBytes(Encoding.UTF8.GetBytes(stored)) : null;
         var needed = NeededOf(header, shape);
         for (var i = 0; i < rows.Length; i++)
@@ -29,7 +30,11 @@ internal sealed class SourceTypes(FieldRules rules, bool sizesDecimals)
                 if (needed is not [] || history.Header is not null) history.Header = Encoding.UTF8.GetString(own.ToHeader().Value!);
             }
 
-            foreach (var (name, type) in needed) rows[i] = Declare(rows[i], name, type, own.HasServerText);
+            foreach (var (name, type) in needed)
+            {
+                if (type.Kind == DataKind.Json && StaysPlain(rows[i], name, scalars?.Contains(name) == true)) continue;
+                rows[i] = Declare(rows[i], name, type, own.HasServerText);
+            }
         }
     }
 
@@ -44,6 +49,15 @@ internal sealed class SourceTypes(FieldRules rules, bool sizesDecimals)
             return null;    // no source has written it, so the record is plain JSON
         }
     }
+
+    /// <summary>Before 1.5.0, a JSON column got the type of its first values. Such a table must keep its keys, and a column of numbers or
+    /// booleans keeps its type until another value arrives.</summary>
+    private static bool StaysPlain(RowChange row, string name, bool isScalarColumn) => row.Key.ContainsKey(name)
+        || (isScalarColumn
+            && row.Fields[name]?.GetValueKind() is null or JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False);
+
+    private static bool IsScalar(string typeName) =>
+        ScalarTypes.Any(part => typeName.Split(' ')[0].Contains(part, StringComparison.OrdinalIgnoreCase));
 
     private static RowChange Declare(RowChange row, string name, DataType type, bool hasServerText)
     {
@@ -80,15 +94,14 @@ internal sealed class SourceTypes(FieldRules rules, bool sizesDecimals)
 
     private (string Name, DataType Type)[] NeededOf(ChangeColumns? header, TableShape? shape) =>
     [
-        .. from column in header?.Columns ?? []
-           let name = rules.Renamed(column.Name)
-           where rules.IsPicked(column.Name) && column.Type switch
+        .. from column in names.ListedIn(header)
+           where column.Type switch
            {
-               null => false,
+               { Kind: DataKind.Json } => true,
                { Kind: DataKind.Decimal, Precision: > 0 } =>
-                   sizesDecimals && (shape?.Columns.Contains(name) != true || shape.Decimals.Contains(name)),
-               var type => shape?.Binary.Contains(name) == true && HasBytes(type),
+                   sizesDecimals && (shape?.Columns.Contains(column.Name) != true || shape.Decimals.Contains(column.Name)),
+               var type => shape?.Binary.Contains(column.Name) == true && HasBytes(type),
            }
-           select (name, column.Type!.AsColumn()),
+           select (column.Name, column.Type.AsColumn()),
     ];
 }

@@ -14,11 +14,10 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     public const string Positions = "actorbroker_positions";
 
     private readonly ISqlTarget _target;
-    private readonly FieldRules _rules;
+    private readonly SqlRows _rows;
     private readonly SourceTypes _sourceTypes;
     private readonly UpgradeGate _upgrade;
     private readonly string _connectorId;
-    private readonly string[] _reserved = [SqlTable.Origin, PostgresSchema.Search];
     private readonly HashSet<string> _claimed = [];
     private bool _isInTransaction;
 
@@ -33,11 +32,10 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             [("mysql" or "mariadb") and var kind, _] => new MySqlTarget(context, $"{kind}:"),
             _ => new PostgresTarget(context),
         };
-        if (_target is PostgresTarget) _reserved = [.. _reserved, "tableoid", "xmin", "xmax", "cmin", "cmax", "ctid"];
-        (_rules, _upgrade) = (new(context.Settings), new(context.Client));
+        (_rows, _upgrade) = (new(context.Settings, _target is PostgresTarget), new(context.Client));
 
         // A column that cannot be widened later must begin as wide as possible.
-        _sourceTypes = new(_rules, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
+        _sourceTypes = new(_rows, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
 
         _connectorId = $"{context.Name}.{context.OffsetsId}";
     }
@@ -53,7 +51,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     public static string TableOf(string target) => target.Replace('.', '_').Replace('-', '_');
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
-        new SinkVerifier(_target, _connectorId, _reserved, _rules, context, common).RunAsync(ct);
+        new SinkVerifier(_target, _connectorId, _rows, context, common).RunAsync(ct);
 
     public override async Task OpenAsync(CancellationToken ct)
     {
@@ -161,8 +159,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private async Task WriteAsync(SinkBatch batch, Dictionary<string, string> sinkState, bool isShared, CancellationToken ct)
     {
         Dictionary<string, string> topicsWaiting = [];
-        var changes = batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(_reserved));
-        foreach (var partition in changes.GroupBy(row => row.Record.TopicPartition))
+        foreach (var partition in _rows.Of(batch).GroupBy(row => row.Record.TopicPartition))
         {
             var targets = partition.GroupBy(row => batch.TargetOf(row.Record)).ToDictionary(rows => rows.Key, rows => rows.ToArray());
             var stored = await ReadAsync([$"{partition.Key}", .. targets.Keys.Select(target => WaitingOf(TableOf(target)))], ct);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Data;
 using System.Data.Common;
 using System.Text;
@@ -184,12 +185,20 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     private async Task<bool> DeleteBeforeAsync(string[] key, RowChange change, CancellationToken ct)
     {
         if (change.Before is not { Count: > 0 } before) return false;
+        if (await DeleteAsync(before, change)) return true;
 
-        // Earlier releases stored a JSON null as SQL NULL, so look for the row in that form too.
-        return await DeleteAsync(before)
-            || (change.HasJsonNulls && await DeleteAsync(JsonNulls.Copy(before, keepsMarks: false)!.AsObject()));
+        // Earlier releases stored JSON strings without quotes, other infinities, and a JSON null as SQL NULL. Look for those forms too.
+        var untyped = change with { Types = change.Types.Where(type => type.Value.Kind != DataKind.Json).ToImmutableDictionary() };
+        before = change.EarlierBefore ?? before;
+        foreach (var types in untyped.Types.Count < change.Types.Count ? [change, untyped] : (RowChange[])[change])
+        {
+            if (await DeleteAsync(before, types)) return true;
+            if (change.HasJsonNulls && await DeleteAsync(JsonNulls.Copy(before, keepsMarks: false)!.AsObject(), types)) return true;
+        }
 
-        Task<bool> DeleteAsync(JsonObject row) => target.DeleteMatchAsync(table, key, new SqlRow().With(row, change), ct);
+        return false;
+
+        Task<bool> DeleteAsync(JsonObject row, RowChange types) => target.DeleteMatchAsync(table, key, new SqlRow().With(row, types), ct);
     }
 
     private async Task CheckUnchangedAsync(RowChange[] rows, string[] key, CancellationToken ct)

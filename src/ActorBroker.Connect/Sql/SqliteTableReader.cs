@@ -47,8 +47,9 @@ internal sealed class SqliteTableReader(SqliteConnection connection, string tabl
         var (affinity, isBinary) = _columns[name];
         return Task.FromResult(Array.ConvertAll(values, value =>
             (isBinary || value.Declared is not null) && value.ToBytes() is { } bytes ? TextOf(bytes)
-            : value.Kind == JsonValueKind.Number && value.Declared?.Kind != DataKind.Json
-                ? Canonical(affinity, NumberOf(affinity, value.Text))
+            : value.Kind == JsonValueKind.Number && !value.IsJson ? Canonical(affinity, NumberOf(affinity, value.Text))
+            : affinity > Affinity.Text && value.Kind is JsonValueKind.True or JsonValueKind.False
+                ? Canonical(affinity, (value with { Listed = null }).PlainText)
             : Canonical(affinity, value.PlainText)));
     }
 

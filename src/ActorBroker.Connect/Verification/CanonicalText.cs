@@ -46,7 +46,8 @@ internal static class CanonicalText
 
     /// <param name="type">The type that the source declares. The copy (the topic or table that is compared with the source) may hold the
     /// value as text.</param>
-    /// <param name="scale">The digits to which the copy rounds a decimal that has no fixed scale.</param>
+    /// <param name="scale">The digits to which an Iceberg table rounds a decimal that has no fixed scale. Null for a topic, which also
+    /// keeps infinite dates apart from finite ones.</param>
     /// <param name="jsonNulls">The value's <see cref="JsonNulls"/>. A copy may hold them as text instead.</param>
     /// <returns>Null for SQL's NULL.</returns>
     public static string? Of(JsonElement value, DataType? type, int? scale, string[] jsonNulls)
@@ -101,6 +102,7 @@ internal static class CanonicalText
                 DataKind.Float32 => (float.Parse(text, CultureInfo.InvariantCulture) + 0f).ToString(CultureInfo.InvariantCulture),
                 DataKind.Float64 => (double.Parse(text, CultureInfo.InvariantCulture) + 0d).ToString(CultureInfo.InvariantCulture),
                 DataKind.Bytes when text is ['\\', 'x', .. var digits] => Convert.ToBase64String(Convert.FromHexString(digits)),
+                _ when scale is null && text is "infinity" or "-infinity" => text,
                 DataKind.Date when text is "infinity" or "-infinity" =>
                     RowJson.ToText(type, text[0] == '-' ? DateOnly.MinValue : DateOnly.MaxValue)!,
                 DataKind.Timestamp or DataKind.TimestampTz when text.EndsWith(" BC", StringComparison.Ordinal) => text,

@@ -91,6 +91,56 @@ public sealed class EverySinkTests(
     }
 
     [SkippableTheory, MemberData(nameof(Sinks))]
+    public async Task Rows_from_before_a_new_column_stay_equal(string kind)
+    {
+        var (copy, source) = (await CopyAsync(kind), await CreateAsync("postgres"));
+        string[] tables = kind is "redis" or "mongodb-sink" or "opensearch" ? ["t"] : ["t", "log"], encodings = ["json", "avro"];
+        await source.RunAsync("""
+            CREATE TABLE t (id int PRIMARY KEY, v int, pin text); INSERT INTO t SELECT i, i, 'p' FROM generate_series(1, 6) i;
+            CREATE TABLE log AS TABLE t; ALTER TABLE log REPLICA IDENTITY FULL
+            """);
+        var captures = await Task.WhenAll(encodings.Select(encoding => Harness.CreateAsync(
+            copy.Name + encoding, "postgres", $"from{source.To[2..]}", $"tables={string.Join(',', tables)}", $"encoding={encoding}",
+            "partitions=2", "mask=pin")));
+        foreach (var capture in captures) await Harness.StatusAsync(capture, status => status.Records == 6 * tables.Length);
+        await using var sink = await (copy with { Settings = [.. copy.Settings, "mask=code"] }).StartAsync(Harness);
+        await sink.ExpectCopiedAsync(12 * tables.Length);
+
+        foreach (var table in tables)
+        {
+            await source.RunAsync($"""
+                ALTER TABLE {table} ADD note int, ADD code text; UPDATE {table} SET note = 1, code = 'c' WHERE id = 1;
+                UPDATE {table} SET v = 0 WHERE id = 2; DELETE FROM {table} WHERE id = 3
+                """);
+        }
+
+        foreach (var capture in captures)
+        {
+            await using var user = new RemedyDriver(Harness, capture.Name);
+            await user.StatusAsync(status => status.Records >= (9 * tables.Length) + 1);
+            await user.ExpectEqualAsync([.. tables.Select(_ => 5L)]);
+        }
+
+        await sink.ExpectCopiedAsync(10 * tables.Length);
+    }
+
+    [SkippableFact]
+    public async Task A_JSON_string_keeps_its_quotes_in_a_Redis_hash()
+    {
+        var (copy, source) = (await CopyAsync("redis"), await CreateAsync("postgres"));
+        await source.RunAsync("""CREATE TABLE t (id int PRIMARY KEY, doc jsonb); INSERT INTO t VALUES (1, '5'), (2, '"5"')""");
+        await using var capture = new RemedyDriver(Harness, $"{copy.Name}s");
+        await Harness.CreateAsync($"{copy.Name}s", "postgres", $"from{source.To[2..]}", "tables=t");
+        await capture.StatusAsync(status => status.Records == 2);
+        await using var sink = await (copy with { Settings = [.. copy.Settings, $"route={copy.Name}"] }).StartAsync(Harness);
+        await sink.ExpectCopiedAsync(2);
+
+        await copy.SetAsync(2, "doc", "5");
+
+        Assert.Equal(1, Assert.Single(await sink.VerifyAsync()).Different);
+    }
+
+    [SkippableTheory, MemberData(nameof(Sinks))]
     public async Task One_dead_letter_of_a_change_is_an_alarm_until_a_truncate(string kind)
     {
         var (copy, truncate) = (await CopyAsync(kind), ("{}", """{"op":"t","source":{"connector":"x"}}"""));

@@ -1,0 +1,29 @@
+using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Running;
+
+namespace ActorBroker.Connect;
+
+/// <summary>Finds the fields of a row that are JSON columns, by its schema or its <see cref="ChangeColumns"/>. A target that has only text
+/// must keep their quotes, or <c>"5"</c> and <c>5</c> would be the same.</summary>
+internal sealed class JsonColumns(FieldRules rules)
+{
+    private ChangeColumns? _header;
+    private HashSet<string> _listed = [];
+
+    public Func<string, bool> Of(RowChange row)
+    {
+        if (Sql.SourceTypes.HeaderOf(row, _header) is var header && !ReferenceEquals(header, _header))
+        {
+            _header = header;
+            _listed =
+            [
+                .. from column in header?.Columns ?? []
+                   where column.Type?.Kind == DataKind.Json && rules.IsPicked(column.Name) && !rules.Masked.Contains(column.Name)
+                   select rules.Renamed(column.Name),
+            ];
+        }
+
+        var listed = _listed;
+        return name => listed.Contains(name) || row.Types.GetValueOrDefault(name)?.Kind == DataKind.Json;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Running;
+
+namespace ActorBroker.Connect.Sql;
+
+/// <summary>Reads records as changes of SQL tables, with the names that their fields have there.</summary>
+/// <param name="isPostgres">PostgreSQL has system columns, and is the only target with infinite dates.</param>
+internal sealed class SqlRows(ConnectorSettings settings, bool isPostgres)
+{
+    private readonly FieldRules _rules = new(settings);
+    private readonly string[] _reserved =
+        [SqlTable.Origin, PostgresSchema.Search, .. isPostgres ? (string[])["tableoid", "xmin", "xmax", "cmin", "cmax", "ctid"] : []];
+
+    /// <summary>The columns of a record's header that reach the table, with their names there.</summary>
+    public IEnumerable<(string Name, DataType Type)> ListedIn(ChangeColumns? header) =>
+        from column in header?.Columns ?? []
+        where column.Type is not null && _rules.IsPicked(column.Name) && !_rules.Masked.Contains(column.Name)
+        select (_rules.Renamed(column.Name), column.Type!);
+
+    public IEnumerable<RowChange> Of(SinkBatch batch)
+    {
+        var rows = batch.Rows(marksJsonNulls: true);
+        if (isPostgres) rows = rows.SelectMany(row => HasExtremes(batch.ContentOf(row.Record)) ? WithInfinities(row) : [row]);
+        return rows.Select(row => row.RenameReserved(_reserved));
+    }
+
+    private static bool HasExtremes(DecodedRecord content) =>
+        Infinities.MayBeExtreme(content.Value) || Infinities.MayBeExtreme(content.Key);
+
+    /// <summary>An infinite date and the last finite one are the same key to a topic, and a tombstone does not say which it means. So a
+    /// change of such a key first deletes its other forms.</summary>
+    private static IEnumerable<RowChange> WithInfinities(RowChange row)
+    {
+        var (headers, given) = (row.Record.Headers, row.Key);
+        if (row.Before is { } before)
+        {
+            row = row with { EarlierBefore = JsonNulls.Copy(before, keepsMarks: true)!.AsObject() };
+            Infinities.RestoreUnlisted(row.EarlierBefore, row.Types);
+            Infinities.Restore(before, "before", headers, row.Types);
+        }
+
+        Infinities.Restore(row.Fields, "after", headers, row.Types);
+        row = row with { Key = given.DeepClone().AsObject() };
+        Infinities.Restore(row.Key, "after", headers, row.Types);
+        List<JsonObject> forms = [given];
+        foreach (var (name, value) in given)
+        {
+            if (Infinities.InfinityFor(value) is not { } infinity || !IsTime(name)) continue;
+            forms.AddRange(forms.ConvertAll(form => With(form, name, infinity)));
+        }
+
+        var others = forms.Where(form => !JsonNode.DeepEquals(form, row.Key));
+        return [.. others.Select(key => row with { Action = RowAction.Delete, Key = key, Fields = [], Unchanged = [] }), row];
+
+        // In the encoding json, which has no such header, "infinity" is a key of its own.
+        bool IsTime(string name) => row.Types.GetValueOrDefault(name)?.Kind is { } kind
+            ? kind is DataKind.Date or DataKind.Timestamp or DataKind.TimestampTz
+            : Infinities.AreListedIn(headers);
+    }
+
+    private static JsonObject With(JsonObject key, string name, string value)
+    {
+        var copy = key.DeepClone().AsObject();
+        copy[name] = value;
+        return copy;
+    }
+}
