@@ -35,9 +35,12 @@ internal sealed class LastRow(ISqlTarget target, IDictionary<string, string> sin
     }
 
     /// <param name="next">The partition's offset as the database has it.</param>
-    public async Task CheckAsync(TableShape? shape, long next, CancellationToken ct)
+    /// <param name="isCleared">Tells whether the source no longer has a column, which may then be dropped.</param>
+    public async Task CheckAsync(TableShape? shape, long next, Func<string, bool> isCleared, CancellationToken ct)
     {
         if (shape is null || Stored is not { } last || last.Next != next) return;
+        var kept = Array.FindAll(last.Columns, column => shape.Columns.Contains(column.Name) || !isCleared(column.Name));
+        if (kept.Length < last.Columns.Length) Stored = last = last with { Columns = kept };
         _checked = last;
         if (!last.HasRows) return;
         ConnectorException? damage;

@@ -92,7 +92,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             history.Check(shape, next, []);
             var last = new LastRow(_target, sinkState, partition, table);
             if (shape is not null) await last.FindRowsAsync(shape, next, ct);
-            await last.CheckAsync(shape, next, ct);
+            await last.CheckAsync(shape, next, history.IsCleared, ct);
         }
 
         var waiting = new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text);
@@ -176,7 +176,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 if (_target is not PostgresTarget) Array.ConvertAll(rows, new ColumnSpelling(shape).Apply).CopyTo(rows, 0);
                 history.Check(shape, next, rows);
                 var last = new LastRow(_target, sinkState, partition.Key, table);
-                if (rows.All(row => row.Action != RowAction.Truncate)) await last.CheckAsync(shape, next, ct);
+                if (rows.All(row => row.Action != RowAction.Truncate)) await last.CheckAsync(shape, next, history.IsCleared, ct);
                 history.ClearMissingFields(rows, shape);
                 var waiting = stored.GetValueOrDefault(WaitingOf(table)).Text;
                 var writer = new SqlTable(_target, table, [.. history.Columns, .. TableHistory.NamesOf(rows)], rejected, isShared)

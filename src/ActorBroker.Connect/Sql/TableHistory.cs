@@ -11,11 +11,13 @@ internal sealed class TableHistory
     private readonly IDictionary<string, string> _sinkState;
     private readonly string _table;
     private readonly string _name;
+    private readonly string _topic;
     private readonly HashSet<string> _eventFields;
 
     public TableHistory(IDictionary<string, string> sinkState, TopicPartition partition, string table)
     {
         (_sinkState, _table, _name) = (sinkState, table, $"{partition} in {table}");
+        _topic = partition.Topic;
         (_eventFields, Columns) = (Read("fields"), Read("columns"));
     }
 
@@ -50,7 +52,10 @@ internal sealed class TableHistory
                 + $"and is now ({string.Join(", ", shape.Key)}), which the records do not have: restore it");
         }
 
-        if (Columns.FirstOrDefault(name => !shape.Columns.Contains(name) && rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
+        // The events of the built-in sources have all columns, so a field that returns there is a new column.
+        var lost = Columns.Where(name => !shape.Columns.Contains(name) && rows.Any(row =>
+            row.Fields.ContainsKey(name) && !(IsCleared(name) && SourceTypes.HeaderOf(row, null) is not null)));
+        if (lost.FirstOrDefault() is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
                 + "add it again, or use the settings pick or rename and accept the loss",
@@ -58,13 +63,21 @@ internal sealed class TableHistory
         }
     }
 
+    /// <summary>Whether the last change event of any of the topic's partitions lacked a field that earlier ones had, as after the source
+    /// has dropped its column.</summary>
+    public bool IsCleared(string field) => _sinkState.Any(note => note.Key.StartsWith($"cleared of {_topic}-", StringComparison.Ordinal)
+        && note.Key.EndsWith($" in {_table}", StringComparison.Ordinal)
+        && JsonSerializer.Deserialize<string[]>(note.Value)!.Contains(field));
+
     /// <summary>Sets known fields to null if a change event neither has them nor marks them as unchanged, because such an event carries the
     /// whole row.</summary>
     public void ClearMissingFields(RowChange[] rows, TableShape? shape)
     {
         HashSet<string> known = [.. _eventFields.Intersect(shape?.Columns ?? [])];
+        var last = rows.LastOrDefault(IsFullRow);
         foreach (var row in rows.Where(IsFullRow))
         {
+            if (ReferenceEquals(row, last)) StoreCleared([.. _eventFields.Union(known).Where(name => !row.Has(name))]);
             foreach (var name in known.Where(name => !row.Fields.ContainsKey(name)
                 && !row.Unchanged.Any(kept => $"{name}_".StartsWith($"{kept}_", StringComparison.Ordinal))))
             {
@@ -88,6 +101,11 @@ internal sealed class TableHistory
         rows.SelectMany(row => row.Key.Concat(row.Fields), (_, field) => field.Key);
 
     private static bool IsFullRow(RowChange row) => row is { IsDatabaseChange: true, Action: RowAction.Upsert };
+
+    private void StoreCleared(string[] fields)
+    {
+        if (fields is not [] || _sinkState.ContainsKey($"cleared of {_name}")) Write("cleared", fields);
+    }
 
     private HashSet<string> Read(string what) =>
         _sinkState.TryGetValue($"{what} of {_name}", out var json) ? JsonSerializer.Deserialize<HashSet<string>>(json)! : [];

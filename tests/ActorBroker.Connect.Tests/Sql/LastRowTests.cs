@@ -24,6 +24,26 @@ public sealed class LastRowTests(MySqlServers servers, PostgresServer postgres, 
     public async Task Maintenance_that_keeps_the_values_is_no_loss(string kind, string sql) =>
         Assert.Empty(await (await EditAsync(kind, sql)).RejectedAsync(Change(9, "{}")));
 
+    [SkippableTheory, MemberData(nameof(Kinds))]
+    public async Task A_column_that_the_source_has_dropped_can_be_dropped_and_can_return(string kind)
+    {
+        var copy = await CreateAsync(kind);
+        var sink = copy.Driver();
+        sink.Headers = [new ChangeColumns(1, 1, HasKey: true, []).ToHeader()];
+        await sink.WriteAsync(Change(1, """{"v":1,"old":1}"""));
+        sink.Partition = 1;
+        await sink.WriteAsync(Change(2, """{"v":2,"old":2}"""));
+        await sink.WriteAsync(Change(2, """{"v":2}"""));
+
+        await copy.RunAsync("ALTER TABLE items DROP old");
+
+        await sink.WriteAsync(Change(3, """{"v":3}"""));
+        sink.Partition = 0;
+        await sink.WriteAsync(Change(1, """{"v":1}"""));
+        await sink.WriteAsync(Change(4, """{"v":4,"old":4}"""));
+        Assert.Equal("4", await copy.RunAsync("SELECT id FROM items WHERE old = 4"));
+    }
+
     private async Task<SinkDriver> EditAsync(string kind, string sql)
     {
         var copy = await CreateAsync(kind);
