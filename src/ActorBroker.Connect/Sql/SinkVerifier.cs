@@ -177,7 +177,7 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, SqlRow
             _listed[row.Record.TopicPartition] = (header, types = []);
 
             // A key is stored without the quotes of JSON.
-            foreach (var (name, type) in changes.ListedIn(header))
+            foreach (var (name, type) in changes.ListedIn(header, row.Record.Topic))
             {
                 if (type.Kind != DataKind.Json || !row.Key.ContainsKey(name)) types[name] = type;
             }

@@ -18,7 +18,8 @@ internal sealed class SourceTypes(SqlRows names, bool sizesDecimals)
     {
         var scalars = shape?.Types.Where(column => IsScalar(column.Value)).Select(column => column.Key).ToHashSet(shape.Columns.Comparer);
         var header = history.Header is { } stored ? ChangeColumns.FromBytes(Encoding.UTF8.GetBytes(stored)) : null;
-        var needed = NeededOf(header, shape);
+        var topic = rows[0].Record.Topic;
+        var needed = NeededOf(header, topic, shape);
         for (var i = 0; i < rows.Length; i++)
         {
             // A tombstone has no header, and its key has the types of the events before it.
@@ -26,7 +27,7 @@ internal sealed class SourceTypes(SqlRows names, bool sizesDecimals)
             if (own is null) continue;
             if (!ReferenceEquals(own, header))
             {
-                (header, needed) = (own, NeededOf(own, shape));
+                (header, needed) = (own, NeededOf(own, topic, shape));
                 if (needed is not [] || history.Header is not null) history.Header = Encoding.UTF8.GetString(own.ToHeader().Value!);
             }
 
@@ -92,9 +93,9 @@ internal sealed class SourceTypes(SqlRows names, bool sizesDecimals)
     private static bool HasBytes(DataType type) =>
         type.Kind == DataKind.Bytes || (type.Item is { } item ? HasBytes(item) : type.Fields.Any(field => HasBytes(field.Type)));
 
-    private (string Name, DataType Type)[] NeededOf(ChangeColumns? header, TableShape? shape) =>
+    private (string Name, DataType Type)[] NeededOf(ChangeColumns? header, string topic, TableShape? shape) =>
     [
-        .. from column in names.ListedIn(header)
+        .. from column in names.ListedIn(header, topic)
            where column.Type switch
            {
                { Kind: DataKind.Json } => true,

@@ -8,21 +8,26 @@ namespace ActorBroker.Connect.Sql;
 /// <param name="isPostgres">PostgreSQL has system columns, and is the only target with infinite dates.</param>
 internal sealed class SqlRows(ConnectorSettings settings, bool isPostgres)
 {
+    /// <summary>The section of the settings <c>renames.TOPIC.FIELD = COLUMN</c>, which apply after <see cref="FieldRules"/>.</summary>
+    public const string Renames = "renames";
+
     private readonly FieldRules _rules = new(settings);
+    private readonly IReadOnlyDictionary<string, string> _renames = settings.Section(Renames);
     private readonly string[] _reserved =
         [SqlTable.Origin, PostgresSchema.Search, .. isPostgres ? (string[])["tableoid", "xmin", "xmax", "cmin", "cmax", "ctid"] : []];
 
     /// <summary>The columns of a record's header that reach the table, with their names there.</summary>
-    public IEnumerable<(string Name, DataType Type)> ListedIn(ChangeColumns? header) =>
+    public IEnumerable<(string Name, DataType Type)> ListedIn(ChangeColumns? header, string topic) =>
         from column in header?.Columns ?? []
         where column.Type is not null && _rules.IsPicked(column.Name) && !_rules.Masked.Contains(column.Name)
-        select (_rules.Renamed(column.Name), column.Type!);
+        let field = _rules.Renamed(column.Name)
+        select (_renames.GetValueOrDefault($"{topic}.{field}", field), column.Type!);
 
     public IEnumerable<RowChange> Of(SinkBatch batch)
     {
         var rows = batch.Rows(marksJsonNulls: true);
         if (isPostgres) rows = rows.SelectMany(row => HasExtremes(batch.ContentOf(row.Record)) ? WithInfinities(row) : [row]);
-        return rows.Select(row => row.RenameReserved(_reserved));
+        return (_renames.Count > 0 ? rows.Select(Rename) : rows).Select(row => row.RenameReserved(_reserved));
     }
 
     private static bool HasExtremes(DecodedRecord content) =>
@@ -64,5 +69,17 @@ internal sealed class SqlRows(ConnectorSettings settings, bool isPostgres)
         var copy = key.DeepClone().AsObject();
         copy[name] = value;
         return copy;
+    }
+
+    /// <summary>A record that has both names keeps them, as one from before the source's rename may.</summary>
+    private RowChange Rename(RowChange row)
+    {
+        var prefix = $"{row.Record.Topic}.";
+        foreach (var (name, column) in _renames.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal)))
+        {
+            if (row.Has(name[prefix.Length..]) && !row.Has(column)) row = row.RenameField(name[prefix.Length..], column);
+        }
+
+        return row;
     }
 }

@@ -17,6 +17,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private readonly SqlRows _rows;
     private readonly SourceTypes _sourceTypes;
     private readonly UpgradeGate _upgrade;
+    private readonly string _name;
     private readonly string _connectorId;
     private readonly HashSet<string> _claimed = [];
     private bool _isInTransaction;
@@ -37,7 +38,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         // A column that cannot be widened later must begin as wide as possible.
         _sourceTypes = new(_rows, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
 
-        _connectorId = $"{context.Name}.{context.OffsetsId}";
+        (_name, _connectorId) = (context.Name, $"{context.Name}.{context.OffsetsId}");
     }
 
     public override bool KeepsCurrentRows => true;
@@ -181,6 +182,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 var waiting = stored.GetValueOrDefault(WaitingOf(table)).Text;
                 var writer = new SqlTable(_target, table, [.. history.Columns, .. TableHistory.NamesOf(rows)], rejected, isShared)
                 {
+                    Connector = _name,
                     Key = shape?.Key,
                     RefusesIncompleteRows = batch.MovesRows,
                     HasDecimalKeys = DecimalKeys.AreIn(rows, sinkState),

@@ -22,6 +22,9 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     /// <summary>PostgreSQL cuts longer names, so two could become one.</summary>
     private const int NameBytesMax = 63;
 
+    /// <summary>The connector's name, for the commands in an error.</summary>
+    public string Connector { get; init; } = "NAME";
+
     /// <summary>Whether an update with unchanged fields is a dead letter if the table lacks its row.</summary>
     public bool RefusesIncompleteRows { get; init; }
 
@@ -104,9 +107,18 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         // With change events or schemas, all following records would have the wrong key too, so fail instead of writing dead letters.
         throw row.IsDatabaseChange || (row.Types.Count > 0 && row.Record.Key is not null && !key.All(row.Key.ContainsKey))
             ? new ConnectorException(
-                $"{keys}: if a column was renamed, set rename.NEW=OLD. If the key has changed, rebuild the table {table}: drop it",
+                $"{keys}. {RenameAdvice(row, key)}If the key has changed, rebuild the table {table}: drop it",
                 new RebuildException { ObsoleteTopic = row.Record.Topic })
             : new DataException(keys);
+    }
+
+    /// <returns>Empty unless renames can explain the difference.</returns>
+    private string RenameAdvice(RowChange row, string[] key)
+    {
+        string[] given = [.. row.Key.Select(field => field.Key).Except(key)], lacking = [.. key.Where(name => !row.Key.ContainsKey(name))];
+        if (given.Length == 0 || given.Length != lacking.Length || lacking.Any(row.Has)) return "";
+        var settings = given.Zip(lacking, (field, column) => $" --set '{SqlRows.Renames}.{row.Record.Topic}.{field}={column}'");
+        return $"If a column was renamed, run `actorbroker connect restart {Connector}{string.Concat(settings)}`. ";
     }
 
     /// <summary>Applies rows, and bisects a rejected batch to find the bad rows.</summary>

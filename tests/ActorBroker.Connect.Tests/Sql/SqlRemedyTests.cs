@@ -161,7 +161,7 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
     public async Task A_reset_writes_the_change_that_was_a_dead_letter()
     {
         var copy = await CreateAsync("postgres");
-        await copy.RunAsync($"CREATE TABLE {copy.Name} (id int PRIMARY KEY, v int CONSTRAINT once UNIQUE)");
+        await copy.RunAsync($"CREATE TABLE {copy.Name} (id int PRIMARY KEY, v int, CONSTRAINT once CHECK (id = 1))");
         await using var sink = await StartAsync(copy);
         await Harness.ProduceAsync(copy.Name, Change(2, One));
         await sink.ExpectAsync("dead letter");
@@ -188,7 +188,7 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
     }
 
     [Theory]
-    [InlineData(".x", "id", "routes.TOPIC", "routes.$.x=other"), InlineData("-x", "ident", "rename.NEW=OLD", "rename.ident=id")]
+    [InlineData(".x", "id", "routes.TOPIC", "routes.$.x=other"), InlineData("-x", "ident", "renames.", "renames.$-x.ident=id")]
     [InlineData("_and_a_name_that_is_longer_than_that_of_any_table_can_be", "id", "setting route", "routes.$#=short")]
     public async Task The_setting_that_an_error_names_lets_its_topic_continue(string suffix, string key, string text, string setting)
     {
@@ -201,6 +201,30 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await sink.RunAsync("restart", "--set", setting);
 
         await sink.ExpectCopiedAsync(2);
+    }
+
+    [SkippableTheory, InlineData("postgres", "json"), InlineData("mariadb", "avro")]
+    public async Task The_remedy_for_a_renamed_key_harms_no_other_table(string kind, string encoding)
+    {
+        var (copy, source) = (await CreateAsync(kind), await CreateAsync("postgres"));
+        await source.RunAsync("""
+            CREATE TABLE users (id int PRIMARY KEY); CREATE TABLE orders (id int PRIMARY KEY, user_id int);
+            INSERT INTO users VALUES (1), (2), (3); INSERT INTO orders VALUES (1, 1)
+            """);
+        await using var capture = new RemedyDriver(Harness, $"{copy.Name}s");
+        await Harness.CreateAsync($"{copy.Name}s", "postgres", $"from{source.To[2..]}", "tables=public.*", $"encoding={encoding}");
+        await capture.StatusAsync(status => status.Records == 4);
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To);
+        await sink.ExpectCopiedAsync(4);
+        await source.RunAsync("ALTER TABLE users RENAME id TO user_id; INSERT INTO users VALUES (4)");
+
+        await sink.FollowAsync("was renamed");
+
+        await source.RunAsync("DELETE FROM users WHERE user_id = 2; INSERT INTO orders VALUES (2, 4)");
+        await Eventually.GetAsync(
+            () => copy.RunAsync($"SELECT (SELECT sum(id) FROM {copy.Name}s_public_users), sum(user_id) FROM {copy.Name}s_public_orders"),
+            sums => sums == "8|5", ConnectHarness.TimeLimit);
+        await sink.ExpectCopiedAsync(5);
     }
 
     [Fact]
