@@ -51,10 +51,10 @@ public abstract class SinkConnector : Connector
     /// <summary>Throws if a target has lost what was written to it. Called at the start, and regularly.</summary>
     /// <param name="sinkState">As <see cref="SinkBatch.Notes"/>, but only the changes of existing entries are kept.</param>
     /// <param name="target">A target, with the task's partitions that feed it.</param>
-    /// <returns>An alarm that lasts until the next call, or null.</returns>
-    internal virtual Task<string?> CheckAsync(
+    /// <returns>Null unless rows wait. The status shows it until the next call.</returns>
+    internal virtual Task<Running.RowWait?> CheckAsync(
         IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct) =>
-        Task.FromResult<string?>(null);
+        Task.FromResult<Running.RowWait?>(null);
 }
 
 /// <summary>How records are batched for a sink.</summary>

@@ -17,7 +17,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     public const string Positions = "actorbroker_positions";
 
     private const string PositionField = "position", Role = "readWrite";
-    private const int NamespaceExists = 48, DocumentBytesMax = 16 * ByteSizes.MiB, TruncateChunk = 2000;
+    private const int NamespaceExists = 48, DuplicateKey = 11000, DocumentBytesMax = 16 * ByteSizes.MiB, TruncateChunk = 2000;
 
     /// <summary>The codes with which a document is refused: a bad value or name, an invalid or changed <c>_id</c>, a validator, parallel
     /// arrays in an index, its size, a unique index, and invalid coordinates.</summary>
@@ -65,6 +65,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         }
 
         if (found is not null && !_ttl.ContainsKey(target)) _ttl[target] = await TtlIndexes.ReadAsync(CollectionOf(target), ct);
+        if (found is not null && _ttl[target] is { HasUniqueIndex: true }) _waiting[target].HadUniqueIndex = true;
         var id = found is null ? null : MongoConnection.IdOf(found);
         if (id is not null && (known ?? id) == id) return id;
         throw known is null
@@ -95,7 +96,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
         // The last document may have expired, or still wait although the key is free now.
         return (await TtlIndexes.ReadAsync(CollectionOf(target), ct))?.ToString() == last.ExpiryRules
-            && await WriteWaitingAsync(target, ct) is null && !await HasRowsAsync(target, null, ct)
+            && await WriteWaitingAsync(target, isCheck: false, ct) is null && !await HasRowsAsync(target, null, ct)
             && (last.ExpiresMs ?? long.MaxValue) > (await _mongo.HelloAsync(ct))["localTime"].AsBsonDateTime.MillisecondsSinceEpoch;
     }
 
@@ -108,68 +109,25 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     public async Task<Refusal?> WriteAsync(
         ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct)
     {
-        List<(int Index, string Target, WriteModel<BsonDocument> Model)> writes = [];
-        Dictionary<(string, BsonValue), BsonDocument?> written = [];
-        List<(WaitingDocuments Waiting, (RowChange, BsonValue) Key)> superseded = [];
-        for (var i = 0; i < changes.Count; i++)
-        {
-            try
-            {
-                var (change, id) = (changes[i], _documents.IdOf(changes[i]));
-                var document = change.Row.Action == RowAction.Delete ? null : _documents.DocumentOf(change, id);
-                var waiting = _waiting[change.Target] is var ofTarget && ofTarget.Concerns(change.Row, id) ? ofTarget : null;
-                if (change.Row.Unchanged.Count > 0)
-                {
-                    var stored = written.TryGetValue((change.Target, id), out var earlier) ? earlier
-                        : waiting is not null ? await waiting.FindAsync(change.Row, id, ct)
-                        : await CollectionOf(change.Target).Find(FilterOf(id)).FirstOrDefaultAsync(ct);
-                    if (stored is null && needsWholeRows) return new(i, SinkBatch.IncompleteRow);
-                    Complete(document!, change, stored);
-                }
-
-                if (document is not null) CheckSize(document, change);
-                written[(change.Target, id)] = document;
-                var filter = waiting is null ? FilterOf(id)
-                    : document is null ? waiting.ExactFilterOf(change.Row, id)
-                    : await waiting.UpsertFilterOfAsync(change.Row, document, isFirst: i == 0, ct);
-                if (filter is null) await AllowWaitingAsync(change, waiting!, id, ct);
-                else if (waiting is not null) superseded.Add((waiting, (change.Row, id)));
-                writes.Add(filter is null ? (i, Positions, waiting!.Put(change.Row, document!)) : (i, change.Target, document is null
-                    ? new DeleteOneModel<BsonDocument>(filter)
-                    : new ReplaceOneModel<BsonDocument>(filter, document) { IsUpsert = true }));
-            }
-            catch (FormatException invalid)
-            {
-                return new(i, invalid.Message);
-            }
-        }
-
-        return await AtPositionAsync(position, async session =>
-        {
-            foreach (var (target, all) in writes.GroupBy(write => write.Target, (target, all) => (target, all.ToArray())))
-            {
-                try
-                {
-                    await CollectionOf(target).BulkWriteAsync(session, all.Select(write => write.Model), cancellationToken: ct);
-                }
-                catch (MongoBulkWriteException failed) when (failed.WriteErrors is [var error, ..] && DocumentErrors.Contains(error.Code))
-                {
-                    return new(all[error.Index].Index, $"the collection {target} refuses it: {error.Message}");
-                }
-            }
-
-            var removals = superseded.GroupBy(each => each.Waiting, each => each.Key, (waiting, keys) => waiting.Remove(keys));
-            if (superseded.Count > 0) await CollectionOf(Positions).BulkWriteAsync(session, removals, cancellationToken: ct);
-            return null;
-        }, ct);
+        var refusal = await WriteAsync(changes, position, needsWholeRows, firstWaits: false, ct);
+        if (refusal is not { Index: 0, IsDuplicate: true } || !changes[0].Row.IsDatabaseChange) return refusal;
+        _waiting[changes[0].Target].HadUniqueIndex = true;
+        return await WriteAsync(changes, position, needsWholeRows, firstWaits: true, ct);
     }
 
-    public async Task<string?> WriteWaitingAsync(string target, CancellationToken ct) =>
-        _waiting.TryGetValue(target, out var waiting) && await waiting.WriteAsync(_hasTransactions, ct) is > 0 and var count
-            ? $"collection {target} lacks {MessageFormat.Count(count, "document")}, because it has equal keys of another spelling, like a "
-                + "and A. If this lasts, the source has both: drop the collection with its collation, and run "
-                + KnownLosses.ResetCommand(context.Name)
-            : null;
+    public async Task<RowWait?> WriteWaitingAsync(string target, bool isCheck, CancellationToken ct)
+    {
+        if (!_waiting.TryGetValue(target, out var waiting)) return null;
+        var left = await waiting.WriteAsync(_hasTransactions, ct);
+        var (isOverdue, documents) = (isCheck && waiting.Ages.Count(left.Keys), MessageFormat.Count(left.Count, "document"));
+        return left.Count == 0 ? null : new(
+            $"collection {target} waits with {documents} for the changes that free their keys or unique values",
+            $"collection {target} lacks {documents}, because " + (left.ContainsValue(true)
+                ? "it has equal keys of another spelling, like a and A. If this lasts, the source has both: drop the collection with its "
+                    + $"collation, and run {KnownLosses.ResetCommand(context.Name)}"
+                : "others have their values in a unique index. If this lasts, change those values in the source, or drop the unique index"),
+            isOverdue);
+    }
 
     public async Task TruncateAsync(string target, PositionUpdate position, CancellationToken ct)
     {
@@ -225,6 +183,70 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         : id.IsNumeric ? double.Parse(id.ToString()!, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture)
         : BsonText.Canonical(id);
 
+    /// <param name="firstWaits">A unique index has refused the first change.</param>
+    private async Task<Refusal?> WriteAsync(
+        ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, bool firstWaits, CancellationToken ct)
+    {
+        List<(int Index, string Target, WriteModel<BsonDocument> Model)> writes = [];
+        Dictionary<(string, BsonValue), BsonDocument?> written = [];
+        List<(WaitingDocuments Waiting, (RowChange, BsonValue) Key)> superseded = [];
+        for (var i = 0; i < changes.Count; i++)
+        {
+            try
+            {
+                var (change, id) = (changes[i], _documents.IdOf(changes[i]));
+                var document = change.Row.Action == RowAction.Delete ? null : _documents.DocumentOf(change, id);
+                var waiting = _waiting[change.Target] is var ofTarget && ofTarget.Concerns(change.Row, id) ? ofTarget : null;
+                if (change.Row.Unchanged.Count > 0)
+                {
+                    var stored = written.TryGetValue((change.Target, id), out var earlier) ? earlier
+                        : waiting is not null ? await waiting.FindAsync(change.Row, id, ct)
+                        : await CollectionOf(change.Target).Find(FilterOf(id)).FirstOrDefaultAsync(ct);
+                    if (stored is null && needsWholeRows) return new(i, SinkBatch.IncompleteRow);
+                    Complete(document!, change, stored);
+                }
+
+                if (document is not null) CheckSize(document, change);
+                written[(change.Target, id)] = document;
+                var filter = waiting is null ? FilterOf(id)
+                    : document is null ? waiting.ExactFilterOf(change.Row, id)
+                    : firstWaits && i == 0 ? null
+                    : await waiting.UpsertFilterOfAsync(change.Row, document, isFirst: i == 0, ct);
+                if (filter is null) await AllowWaitingAsync(change, waiting!, id, ct);
+                else if (waiting is not null) superseded.Add((waiting, (change.Row, id)));
+                writes.Add(filter is null ? (i, Positions, waiting!.Put(change.Row, document!)) : (i, change.Target, document is null
+                    ? new DeleteOneModel<BsonDocument>(filter)
+                    : new ReplaceOneModel<BsonDocument>(filter, document) { IsUpsert = true }));
+            }
+            catch (FormatException invalid)
+            {
+                return new(i, invalid.Message);
+            }
+        }
+
+        return await AtPositionAsync(position, async session =>
+        {
+            foreach (var (target, all) in writes.GroupBy(write => write.Target, (target, all) => (target, all.ToArray())))
+            {
+                try
+                {
+                    await CollectionOf(target).BulkWriteAsync(session, all.Select(write => write.Model), cancellationToken: ct);
+                }
+                catch (MongoBulkWriteException failed) when (failed.WriteErrors is [var error, ..] && DocumentErrors.Contains(error.Code))
+                {
+                    return new(all[error.Index].Index, $"the collection {target} refuses it: {error.Message}")
+                    {
+                        IsDuplicate = error.Code == DuplicateKey,
+                    };
+                }
+            }
+
+            var removals = superseded.GroupBy(each => each.Waiting, each => each.Key, (waiting, keys) => waiting.Remove(keys));
+            if (superseded.Count > 0) await CollectionOf(Positions).BulkWriteAsync(session, removals, cancellationToken: ct);
+            return null;
+        }, ct);
+    }
+
     private LastKey KeyOf(string target, BsonValue id, Func<BsonDocument> document, Func<string, bool> isUnknown) =>
         _ttl.GetValueOrDefault(target) is { } ttl ? new(TextOf(id), ttl.ExpiryMsOf(document, isUnknown), $"{ttl}") : new(TextOf(id));
 
@@ -232,8 +254,8 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     {
         await _upgrade.AllowWaitingAsync($"collection {change.Target}", change.Row.Record.Topic, ct);
         if (await waiting.CountOthersAsync(change.Row, id, ct) < WaitingMax) return;
-        throw new FormatException($"collection {change.Target} has an equal key of another spelling, and only {WaitingMax} documents "
-            + "can wait for the deletes of such keys: drop the collection with its collation");
+        throw new FormatException($"collection {change.Target} has another document with its unique value, or with its key in another "
+            + $"spelling, and only {WaitingMax} documents can wait: drop the unique index, or the collection with its collation");
     }
 
     private IMongoCollection<BsonDocument> CollectionOf(string name) => _mongo.Database.GetCollection<BsonDocument>(name);

@@ -8,14 +8,21 @@ internal sealed class TtlIndexes((string Path, long Seconds)[] indexes)
 {
     private const string Lifetime = "expireAfterSeconds";
 
+    /// <summary>Whether the same listing has shown a unique index besides that of <c>_id</c>, which is not marked as one.</summary>
+    public bool HasUniqueIndex { get; private init; }
+
     /// <returns>Null if the user may not list them.</returns>
     public static async Task<TtlIndexes?> ReadAsync(IMongoCollection<BsonDocument> collection, CancellationToken ct)
     {
         try
         {
-            using var all = await collection.Indexes.ListAsync(ct);
-            return new([.. (await all.ToListAsync(ct)).Where(index => index.Contains(Lifetime))
-                .Select(index => (index["key"].AsBsonDocument.Names.First(), index[Lifetime].ToInt64()))]);
+            using var listing = await collection.Indexes.ListAsync(ct);
+            var all = await listing.ToListAsync(ct);
+            return new([.. all.Where(index => index.Contains(Lifetime))
+                .Select(index => (index["key"].AsBsonDocument.Names.First(), index[Lifetime].ToInt64()))])
+            {
+                HasUniqueIndex = all.Exists(index => index.GetValue("unique", false).ToBoolean()),
+            };
         }
         catch (MongoCommandException denied) when (denied.Code == MongoConnection.Unauthorized)
         {

@@ -8,7 +8,8 @@ using static ActorBroker.Connect.MongoDb.RowDocuments;
 namespace ActorBroker.Connect.MongoDb;
 
 /// <summary>The documents whose <c>_id</c> is taken by an equal one of another spelling: another case under a collation, or another type of
-/// number. They wait in the collection of positions, for the reason that <see cref="Sql.WaitingRows"/> gives.</summary>
+/// number. Also those whose value in a unique index is taken. They wait in the collection of positions, for the reason that
+/// <see cref="Sql.WaitingRows"/> gives.</summary>
 /// <param name="owner">Identifies the connector's offsets and the collection.</param>
 internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IMongoCollection<BsonDocument> positions, string owner)
 {
@@ -19,12 +20,17 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
 
     public bool HasCollation { get; init; }
 
-    /// <summary>Whether a key can have other spellings.</summary>
+    /// <summary>Stays true when the index is dropped, because documents may still wait.</summary>
+    public bool HadUniqueIndex { get; set; }
+
+    public Running.WaitAges Ages { get; } = new();
+
+    /// <summary>Whether a key's document can wait, or make another wait.</summary>
     public bool Concerns(RowChange row, BsonValue id)
     {
         var isAmbiguous = HasCollation || HasTypedNumbers(row, id);
-        _mayHaveAny |= isAmbiguous && row.Action == RowAction.Delete;
-        return isAmbiguous;
+        _mayHaveAny |= HadUniqueIndex || (isAmbiguous && row.Action == RowAction.Delete);
+        return isAmbiguous || HadUniqueIndex;
     }
 
     /// <summary>Finds an <c>_id</c> in its own spelling. Only the collation can use the index, and a hash ignores the collation.</summary>
@@ -73,19 +79,19 @@ internal sealed class WaitingDocuments(IMongoCollection<BsonDocument> target, IM
         positions.DeleteManyAsync(session, new BsonDocument(OwnerField, owner) { [$"{Document}.{Origin}"] = origin }, null, ct);
 
     /// <summary>Moves the documents whose keys have become free.</summary>
-    /// <returns>How many still wait.</returns>
-    public async Task<int> WriteAsync(bool hasTransactions, CancellationToken ct)
+    /// <returns>Those that still wait, and whether they wait for their keys.</returns>
+    public async Task<Dictionary<string, bool>> WriteAsync(bool hasTransactions, CancellationToken ct)
     {
-        if (!_mayHaveAny) return 0;
+        if (!_mayHaveAny) return [];
         BsonDocument keys = new() { [$"{Document}.{Id}"] = 1, [$"{Document}.{Origin}"] = 1 };
-        var left = 0;
+        Dictionary<string, bool> left = [];
         foreach (var entry in await positions.Find(new BsonDocument(OwnerField, owner)).Project(keys).ToListAsync(ct))
         {
             var isTaken = await IsTakenAsync(entry[Document], hasDecimalKey: false, ct);
-            if (isTaken || !await TryMoveAsync(new(Id, entry[Id]), hasTransactions, ct)) left++;
+            if (isTaken || !await TryMoveAsync(new(Id, entry[Id]), hasTransactions, ct)) left[$"{entry[Id]}"] = isTaken;
         }
 
-        _mayHaveAny = left > 0;
+        _mayHaveAny = left.Count > 0;
         return left;
     }
 

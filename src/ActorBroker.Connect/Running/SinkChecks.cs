@@ -45,6 +45,8 @@ internal sealed class SinkChecks(
 
     public static string AlarmKeyOf(TopicPartition partition) => $"checked {partition}";
 
+    public static string WaitKeyOf(TopicPartition partition) => $"waits {partition}";
+
     public static bool IsFailure(Exception thrown, CancellationToken ct) => thrown is not RewindException && !ct.IsCancellationRequested;
 
     public string TargetOf(TopicPartition partition) => common.Transforms.Route(partition.Topic);
@@ -93,6 +95,7 @@ internal sealed class SinkChecks(
         var isDue = age >= MeasurementsPerCheck * workerContext.Options.MeasureInterval
             && (!isBusy || age >= WriteTimePerCheckTime * _checkTime);
         if (isDue) Stops.Retry();
+        Stops.RetryBusy(since => _clock.GetElapsedTime(since) >= workerContext.Options.MeasureInterval / 2);
         var positions = offsets.All;
         foreach (var topic in topics.Where(topic => positions.GetValueOrDefault(IdOf(topic)) != $"{topic.Id}"))
         {
@@ -114,6 +117,13 @@ internal sealed class SinkChecks(
     public async Task StopAsync(string target, Exception failure, Dictionary<TopicPartition, Offset> ends, CancellationToken ct)
     {
         var partitions = Array.FindAll(_partitions, partition => TargetOf(partition) == target);
+        if (failure is TargetBusyException)
+        {
+            foreach (var each in partitions) Stops.Defer(each, failure.Message, ends.GetValueOrDefault(each), _clock.GetTimestamp());
+            await offsets.CommitAsync([], ct);
+            return;
+        }
+
         failure = await ReportAsync(partitions, failure, ct);
         if (!Active.Except(partitions).Any()) ExceptionDispatchInfo.Throw(failure);
         await RecoverAsync(failure, ct);
@@ -162,14 +172,21 @@ internal sealed class SinkChecks(
                     throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice(common.Name)}");
                 }
 
-                string? alarm = null;
+                RowWait? wait = null;
                 var targets = from partition in partitions
                               from name in SinkInput.RoutesOf(partition, sinkState).DefaultIfEmpty(partitions.Key)
                               group partition by common.Transforms.RoutesByField ? name : partitions.Key;
-                foreach (var target in targets) alarm = await sink.CheckAsync(sinkState, target, ct) ?? alarm;
+                foreach (var target in targets)
+                {
+                    if (await sink.CheckAsync(sinkState, target, ct) is { } found && wait?.IsOverdue != true) wait = found;
+                }
+
                 foreach (var partition in partitions)
                 {
-                    offsets.Deferred[AlarmKeyOf(partition)] = alarm;
+                    // A restart does not turn an alarm back into a wait.
+                    var isAlarm = wait?.IsOverdue == true || positions.ContainsKey(AlarmKeyOf(partition));
+                    offsets.Deferred[AlarmKeyOf(partition)] = isAlarm ? wait?.Alarm : null;
+                    offsets.Deferred[WaitKeyOf(partition)] = isAlarm ? null : wait?.Wait;
                     Stops.Advance(partition, OffsetOf(positions, $"{partition}") ?? Offset.Zero);
                 }
             }

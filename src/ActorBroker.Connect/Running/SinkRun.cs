@@ -13,8 +13,8 @@ namespace ActorBroker.Connect.Running;
 /// <remarks>Stored offsets: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, the end of the batch in flight, for a sink that
 /// needs exactly the same batch again after a failure; <c>topic orders</c>, the ID of the topic that the offsets refer to; <c>tasks</c>,
 /// the task count that wrote them; <c>note NAME</c>, an entry of the sink's state; <c>stopped orders-3</c> and
-/// <c>checked orders-3</c>, alarms; <c>truncated orders-3</c>, the time of the last truncate event. All tasks share one set of entries, and
-/// each writes those of its partitions.</remarks>
+/// <c>checked orders-3</c>, alarms; <c>busy orders-3</c> and <c>waits orders-3</c>, waits; <c>truncated orders-3</c>, the time of the last
+/// truncate event. All tasks share one set of entries, and each writes those of its partitions.</remarks>
 internal sealed class SinkRun(
     WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions, LossCopies copies)
 {
@@ -50,7 +50,11 @@ internal sealed class SinkRun(
 
         // The offsets of a recreated topic refer to the records of the deleted one.
         var same = topics.Where(topic => offsets.GetValueOrDefault(IdOf(topic)) == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
-        return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm);
+        var waits = partitions.Select(SinkStops.WaitOf).Concat(partitions.Select(WaitKeyOf)).Select(offsets.GetValueOrDefault);
+        return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm)
+        {
+            Waiting = string.Join("; ", waits.OfType<string>().Distinct().Take(AlarmsMax)) is [_, ..] text ? text : null,
+        };
 
         // The alarm about a loss gives the reason.
         string? StopOf(TopicPartition partition) => !offsets.TryGetValue(SinkStops.NameOf(partition), out var stop) ? null

@@ -26,7 +26,8 @@ internal sealed class UpgradeGate(BrokerClient? client)
     {
         _isOpen = _isOpen || client is null || await IsFinalizedAsync(client.Admin, topic, WaitingRowsVersion, ct);
         if (_isOpen) return;
-        throw new ConnectorException($"{target} has an equal key of another spelling, like a and A, so a row must wait for its delete. "
+        throw new ConnectorException($"{target} has a row with the same unique value or with an equal key of another spelling, like a and "
+            + "A, so a new row must wait for its delete. "
             + $"A rollback to 1.3.0 would lose that row: upgrade all nodes and workers, and run `{UpgradeNames.FinalizeCommand}`");
     }
 

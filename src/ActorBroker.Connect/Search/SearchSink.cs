@@ -109,7 +109,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
     internal override Task CheckServerAsync(CancellationToken ct) => OpenAsync(ct);
 
-    internal override async Task<string?> CheckAsync(
+    internal override async Task<RowWait?> CheckAsync(
         IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
         var index = new SearchIndex(_server, target.Key.ToLowerInvariant(), sinkState, _masked);

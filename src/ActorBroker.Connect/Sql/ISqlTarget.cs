@@ -72,6 +72,22 @@ internal interface ISqlTarget : IAsyncDisposable
     /// <summary>Whether a row caused the failure, and not the database or the table's definition.</summary>
     /// <param name="isSupplied">Whether the topic has a field for a column.</param>
     bool IsRowError(Exception failure, Func<string, bool> isSupplied);
+
+    /// <summary>Whether a row was refused because another has its value in a unique index.</summary>
+    bool IsDuplicate(Exception failure);
+
+    /// <summary>Whether a foreign key or a trigger may pass a delete on to other tables.</summary>
+    Task<bool> HasDependentsAsync(string table, CancellationToken ct);
+
+    /// <summary>From now on, a statement that waits for a lock soon fails with an error for which <see cref="IsBusy"/> holds.</summary>
+    Task LimitWaitsAsync(CancellationToken ct) => Task.CompletedTask;
+
+    bool IsBusy(Exception failure);
+
+    /// <summary>Names the session that has used a table for longest, if the database tells.</summary>
+    Task<string?> FindLockerAsync(string table, CancellationToken ct) => Task.FromResult<string?>(null);
+
+    Task RollBackAsync(CancellationToken ct) => QueryAsync("ROLLBACK", ct);
 }
 
 /// <param name="Key">The columns of the primary key.</param>

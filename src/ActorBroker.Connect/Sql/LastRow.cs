@@ -74,6 +74,12 @@ internal sealed class LastRow(ISqlTarget target, IDictionary<string, string> sin
         Stored = await ReadAsync(shape, columns, key, ct) is { } read ? new(next, read, HasRows: true, key) : new(next, columns);
     }
 
+    /// <summary>Remembers no row, because one that waits can be written at any time, and would then look damaged.</summary>
+    public void Suspend(long next)
+    {
+        if (Stored is not null) Stored = new(next, []);
+    }
+
     /// <summary>It is short, so that the offsets tell little about a value.</summary>
     private static ushort? HashOf(string? text) => text is null ? null : (ushort)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(text));
 

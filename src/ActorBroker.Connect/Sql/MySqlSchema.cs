@@ -14,7 +14,7 @@ internal sealed record MySqlTableShape(Dictionary<string, MySqlColumn> Columns, 
 /// comment.</summary>
 /// <remarks>A definition change would commit the open transaction. So that is rolled back first, and the batch is then written
 /// again.</remarks>
-internal sealed class MySqlSchema(MySqlDatabase database, bool retypes)
+internal sealed class MySqlSchema(MySqlDatabase database, MySqlAlterations alterations, bool retypes)
 {
     /// <summary>InnoDB's limits: its columns, and an index entry of 3,072 bytes in characters of four.</summary>
     private const int ColumnsMax = 1017, KeyLengthMax = 768;
@@ -134,13 +134,13 @@ internal sealed class MySqlSchema(MySqlDatabase database, bool retypes)
 
         try
         {
-            if (await statement() is { } sql) await database.QueryAsync(sql, ct);
+            if (await statement() is { } sql) await alterations.RunAsync(sql, ct);
         }
         catch (MySqlException refused)
         {
             // The connection goes on to write the other tables.
             await database.QueryAsync("DO RELEASE_LOCK(?)", ct, name);
-            if (MySqlTarget.IsDenial(refused)) throw;
+            if (MySqlTarget.IsDenial(refused) || MySqlAlterations.IsBusy(refused)) throw;
             throw new ConnectorException($"table {table} cannot be created or altered: {refused.Message}", refused);
         }
 

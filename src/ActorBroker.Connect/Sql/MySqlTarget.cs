@@ -24,7 +24,8 @@ internal sealed partial class MySqlTarget : ISqlTarget
         var address = new MySqlConnectionStringBuilder(AddressOf(context, "to", prefix)) { UseAffectedRows = false };
         if (address.Database.Length == 0) throw new ConnectorException("the setting to names no Database");
         _database = new(address.ConnectionString) { SqlMode = "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION" };
-        (_connector, _schema) = (context.Name, new(_database, context.Settings.Flag("retype", byDefault: true)));
+        var alterations = new MySqlAlterations(_database, address.ConnectionString, context.Clock);
+        (_connector, _schema) = (context.Name, new(_database, alterations, context.Settings.Flag("retype", byDefault: true)));
         Grant = $"GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, ALTER ON {Quote(address.Database)}.* TO {Quote(address.UserID)}";
     }
 
@@ -58,7 +59,7 @@ internal sealed partial class MySqlTarget : ISqlTarget
         var limits = await RunAsync($"""
             SET wait_timeout = 60, innodb_lock_wait_timeout = 120; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; BEGIN;
             INSERT INTO {SqlSink.Positions} VALUES (?, 'lock', 0, NULL) ON DUPLICATE KEY UPDATE next_offset = 0;
-            SELECT @@max_allowed_packet
+            SET innodb_lock_wait_timeout = 2; SELECT @@max_allowed_packet
             """, ct, _connector);
         _packetBytesMax = NumberOf(limits[0][0]);
     }
@@ -155,6 +156,19 @@ internal sealed partial class MySqlTarget : ISqlTarget
         { Number: 1265 or 1366 or 3819 } or { SqlState: ['2', '2' or '3', ..] } => true,
         _ => false,
     };
+
+    /// <summary>The second number is that of an error that names its index.</summary>
+    public bool IsDuplicate(Exception failure) => failure is MySqlException { Number: 1062 or 1586 };
+
+    public async Task<bool> HasDependentsAsync(string table, CancellationToken ct) => await RunAsync("""
+        SELECT 1 FROM information_schema.key_column_usage WHERE referenced_table_schema = DATABASE() AND referenced_table_name = ?
+        UNION SELECT 1 FROM information_schema.triggers
+        WHERE event_object_schema = DATABASE() AND event_object_table = ? AND event_manipulation = 'DELETE'
+        """, ct, table, table) is not [];
+
+    public Task LimitWaitsAsync(CancellationToken ct) => RunAsync("SET lock_wait_timeout = 1", ct);
+
+    public bool IsBusy(Exception failure) => MySqlAlterations.IsBusy(failure);
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 

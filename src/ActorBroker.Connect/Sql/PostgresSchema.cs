@@ -22,21 +22,37 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
     private readonly string _language = settings.OptionalText("language") ?? "simple";
     private readonly bool _retypes = settings.Flag("retype", byDefault: true);
 
-    /// <summary>Whether other tasks may be writing concurrently. Altering a table could then deadlock with them, so it throws
-    /// <c>ExclusiveAccessException</c> instead.</summary>
-    public bool IsShared { get; set; }
+    /// <summary>The tables that the open transaction has created, which have no readers yet.</summary>
+    private readonly HashSet<string> _created = [];
+
+    /// <summary>The alterations that have been run. One that is needed again has failed, and gets no second transaction of its own.
+    /// </summary>
+    private readonly HashSet<string> _tried = [];
+    private bool _isShared;
+    private bool _altersApart;
+
+    /// <param name="isShared">Other tasks may be writing concurrently. Altering a table could then deadlock with them, so it throws
+    /// <see cref="ExclusiveAccessException"/> instead.</param>
+    public void Begin(bool isShared)
+    {
+        _isShared = isShared;
+        _created.Clear();
+    }
 
     public async Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct)
     {
-        await AlterAsync($"CREATE TABLE {Quote(table)} ()", ct);
+        _created.Add(table);
+        await AlterAsync(table, $"CREATE TABLE {Quote(table)} ()", ct);
         foreach (var (name, column) in key) await AddAsync(table, name, column, ct);
-        await AlterAsync($"ALTER TABLE {Quote(table)} ADD PRIMARY KEY ({Quote(key.Keys)})", ct);
+        await AlterAsync(table, $"ALTER TABLE {Quote(table)} ADD PRIMARY KEY ({Quote(key.Keys)})", ct);
     }
 
+    /// <param name="altersApart">Throw <see cref="TableAlteredException"/> instead of altering a table that may have readers.</param>
     /// <returns>The table's columns afterwards.</returns>
     public async Task<Dictionary<string, PostgresColumn>> PrepareAsync(
-        string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct)
+        string table, IReadOnlyDictionary<string, SqlColumn> columns, bool altersApart, CancellationToken ct)
     {
+        _altersApart = altersApart;
         var (present, isChanged) = (await ColumnsAsync(table, ct), false);
         if (present.Keys.Union(columns.Keys).Count() is var count and > ColumnsMax)
         {
@@ -148,8 +164,8 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
     private async Task AddAsync(string table, string name, SqlColumn column, CancellationToken ct)
     {
         var type = _searched.Contains(name) ? TypeWidening.Text : column.Type;
-        await AlterAsync($"ALTER TABLE {Quote(table)} ADD {Quote(name)} {NameOf(type ?? TypeWidening.Text)}", ct);
-        await AlterAsync($"{CommentOn(table, name)} {Literal(type is null ? OnlyNulls : MarkOf(NameOf(type)))}", ct);
+        await AlterAsync(table, $"ALTER TABLE {Quote(table)} ADD {Quote(name)} {NameOf(type ?? TypeWidening.Text)}", ct);
+        await AlterAsync(table, $"{CommentOn(table, name)} {Literal(type is null ? OnlyNulls : MarkOf(NameOf(type)))}", ct);
     }
 
     private async Task RetypeAsync(string table, string name, DataType type, CancellationToken ct)
@@ -158,8 +174,8 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
         var cast = NameOf(type) == "jsonb" ? $"to_jsonb({Quote(name)})"
             : $"{Quote(name)}{((type.Item ?? type) == TypeWidening.AnyDecimal ? "::text" : "")}::{NameOf(type)}";
         if (_searched.Contains(name)) await DropFullTextIndexAsync(table, await ColumnsAsync(table, ct), ct);
-        await AlterAsync($"ALTER TABLE {Quote(table)} ALTER {Quote(name)} TYPE {NameOf(type)} USING {cast}", ct);
-        await AlterAsync($"{CommentOn(table, name)} {Literal(MarkOf(NameOf(type)))}", ct);
+        await AlterAsync(table, $"ALTER TABLE {Quote(table)} ALTER {Quote(name)} TYPE {NameOf(type)} USING {cast}", ct);
+        await AlterAsync(table, $"{CommentOn(table, name)} {Literal(MarkOf(NameOf(type)))}", ct);
     }
 
     private async Task AddFullTextIndexAsync(string table, Dictionary<string, PostgresColumn> present, CancellationToken ct)
@@ -168,8 +184,9 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
         var words = $"to_tsvector({Literal(_language)}, {string.Join(" || ' ' || ", texts)})";
         if (texts.Length == 0 || present.GetValueOrDefault(Search)?.Comment == words) return;
         await DropFullTextIndexAsync(table, present, ct);
-        await AlterAsync($"ALTER TABLE {Quote(table)} ADD {Search} tsvector GENERATED ALWAYS AS ({words}) STORED", ct);
-        await AlterAsync($"{CommentOn(table, Search)} {Literal(words)}; CREATE INDEX ON {Quote(table)} USING gin ({Search})", ct);
+        await AlterAsync(table, $"ALTER TABLE {Quote(table)} ADD {Search} tsvector GENERATED ALWAYS AS ({words}) STORED", ct);
+        await AlterAsync(
+            table, $"{CommentOn(table, Search)} {Literal(words)}; CREATE INDEX ON {Quote(table)} USING gin ({Search})", ct);
     }
 
     private async Task DropFullTextIndexAsync(string table, Dictionary<string, PostgresColumn> present, CancellationToken ct)
@@ -180,9 +197,25 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
             throw new ConnectorException($"table {table} has its own column {Search}: rename it, or remove the setting search");
         }
 
-        await AlterAsync($"ALTER TABLE {Quote(table)} DROP {Search}", ct);
+        await AlterAsync(table, $"ALTER TABLE {Quote(table)} DROP {Search}", ct);
     }
 
-    private async Task AlterAsync(string sql, CancellationToken ct) =>
-        await database.QueryAsync(IsShared ? throw new ExclusiveAccessException() : sql, ct);
+    private async Task AlterAsync(string table, string sql, CancellationToken ct)
+    {
+        if (_isShared) throw new ExclusiveAccessException();
+        if (!_created.Contains(table))
+        {
+            if (_altersApart && !_tried.Contains(sql)) throw new TableAlteredException();
+
+            // Readers queue behind a request for the exclusive lock, so it must be brief. The first lock hinders neither readers nor
+            // writers, and is awaited until the server has cancelled an autovacuum.
+            await database.QueryAsync($"""
+                SET LOCAL lock_timeout = '1500ms'; LOCK {Quote(table)} IN SHARE UPDATE EXCLUSIVE MODE;
+                SET LOCAL lock_timeout = '100ms'; LOCK {Quote(table)} IN ACCESS EXCLUSIVE MODE
+                """, ct);
+            _tried.Add(sql);
+        }
+
+        await database.QueryAsync(sql, ct);
+    }
 }

@@ -11,6 +11,8 @@ namespace ActorBroker.Connect.Sql;
 /// <summary>Sends the rows of a statement as one JSON text, which the server converts to the types of its columns.</summary>
 internal sealed class PostgresTarget : ISqlTarget
 {
+    /// <summary>Below the server's default for deadlocks, whose victim could otherwise be the application.</summary>
+    private const string LockTimeout = "lock_timeout = '500ms'";
     private readonly string _connector;
     private readonly Database _database;
     private readonly PostgresSchema _schema;
@@ -28,11 +30,12 @@ internal sealed class PostgresTarget : ISqlTarget
     /// <summary>A worker that hangs loses its locks after a minute.</summary>
     public Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct)
     {
-        _schema.IsShared = partitions is not null;
+        _schema.Begin(isShared: partitions is not null);
         var locks = (partitions ?? []).Select(partition => Lock("", $"{_connector} {partition}")).Order(StringComparer.Ordinal);
         return QueryAsync($"""
             BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '1min'; SET LOCAL synchronous_commit = on;
-            SET LOCAL jit = off; SET CONSTRAINTS ALL IMMEDIATE; {Lock(_schema.IsShared ? "_shared" : "", _connector)} {string.Concat(locks)}
+            SET LOCAL jit = off; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL lock_timeout = 0;
+            {Lock(partitions is null ? "" : "_shared", _connector)} {string.Concat(locks)} SET LOCAL {LockTimeout}
             """, ct);
 
         static string Lock(string mode, string name) =>
@@ -48,8 +51,31 @@ internal sealed class PostgresTarget : ISqlTarget
     public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct) =>
         _schema.CreateAsync(table, key, ct);
 
-    public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct) =>
-        _columns = await _schema.PrepareAsync(table, columns, ct);
+    /// <summary>An alteration keeps readers out until its commit, so it gets a transaction of its own. Only that for plain JSON stays with
+    /// its rows, because a refused record must leave no columns behind.</summary>
+    public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct)
+    {
+        try
+        {
+            _columns = await _schema.PrepareAsync(table, columns, altersApart: columns.Values.Any(column => column.IsFixed), ct);
+        }
+        catch (TableAlteredException)
+        {
+            await QueryAsync("ROLLBACK", ct);
+            await BeginAsync(null, ct);
+            try
+            {
+                await _schema.PrepareAsync(table, columns, altersApart: false, ct);
+                await QueryAsync("COMMIT", ct);
+            }
+            catch (PostgresException refused) when (!IsBusy(refused))
+            {
+                // The next attempt repeats the statement among the rows, and so finds those that cause this.
+            }
+
+            throw;
+        }
+    }
 
     public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
         await QueryAsync($"SELECT 1 FROM {Quote(table)} t, {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}", ct, JsonOf([values]))
@@ -106,6 +132,26 @@ internal sealed class PostgresTarget : ISqlTarget
         { SqlState: ['2', '2' or '3', ..] or ['5', '4', ..] } => true,
         _ => false,
     };
+
+    public bool IsDuplicate(Exception failure) =>
+        failure is PostgresException { SqlState: PostgresErrorCodes.UniqueViolation or PostgresErrorCodes.ExclusionViolation };
+
+    /// <summary>Foreign keys are triggers too, and the bit 8 marks those of deletes.</summary>
+    public async Task<bool> HasDependentsAsync(string table, CancellationToken ct) => await QueryAsync("""
+        SELECT FROM pg_trigger, to_regclass($1) own
+        WHERE tgtype & 8 <> 0 AND (tgrelid = own OR tgrelid IN (SELECT relid FROM pg_partition_tree(own)))
+        """, ct, Quote(table)) is not [];
+
+    public Task LimitWaitsAsync(CancellationToken ct) => QueryAsync($"SET {LockTimeout}", ct);
+
+    public bool IsBusy(Exception failure) =>
+        failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected };
+
+    public async Task<string?> FindLockerAsync(string table, CancellationToken ct) => (await QueryAsync("""
+        SELECT concat('server process ', pid, ' (' || nullif(application_name, '') || ')') FROM pg_locks JOIN pg_stat_activity USING (pid)
+        WHERE relation = to_regclass($1) AND database = datid AND datname = current_database() AND granted AND pid <> pg_backend_pid()
+        ORDER BY mode = 'AccessShareLock', xact_start LIMIT 1
+        """, ct, Quote(table))).FirstOrDefault()?[0];
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 

@@ -12,6 +12,9 @@ internal sealed class SqlColumn
     /// <summary>Whether every value came with a schema.</summary>
     public bool IsDeclared { get; private set; } = true;
 
+    /// <summary>Whether it comes from a row that <see cref="RowChange.HasFixedFields"/>.</summary>
+    public bool IsFixed { get; private init; }
+
     /// <summary>The values that are not null.</summary>
     public List<JsonNode> Values { get; } = [];
 
@@ -23,7 +26,8 @@ internal sealed class SqlColumn
         {
             foreach (var (name, value) in row.Key.Concat(row.Fields))
             {
-                (columns.GetValueOrDefault(name) ?? (columns[name] = new())).Add(value, row.Types.GetValueOrDefault(name));
+                var column = columns.GetValueOrDefault(name) ?? (columns[name] = new() { IsFixed = row.HasFixedFields });
+                column.Add(value, row.Types.GetValueOrDefault(name));
             }
         }
 

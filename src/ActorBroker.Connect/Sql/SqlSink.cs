@@ -20,7 +20,11 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private readonly string _name;
     private readonly string _connectorId;
     private readonly HashSet<string> _claimed = [];
+    private readonly Dictionary<string, WaitAges> _ages = [];
     private bool _isInTransaction;
+
+    /// <summary>The table that the sink works on, for the status of a wait.</summary>
+    private string? _table;
 
     public SqlSink(ConnectorContext context)
     {
@@ -56,16 +60,17 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     public override async Task OpenAsync(CancellationToken ct)
     {
+        await _target.LimitWaitsAsync(ct);
         if (await _target.DescribeAsync(Positions, ct) is null) await _target.CreatePositionsAsync(ct);
     }
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
         Dictionary<string, string> sinkState = [];
-        await TransactAsync(
+        await GiveWayAsync(null, () => TransactAsync(
             batch.Task.Count > 1 ? batch.Starts.Keys : null,
             isShared => WriteAsync(batch, sinkState = batch.Notes.ToDictionary(), isShared, ct),
-            ct);
+            ct), ct);
         foreach (var (name, note) in sinkState) batch.Notes[name] = note;
     }
 
@@ -82,31 +87,26 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         await OpenAsync(ct);
     }
 
-    internal override async Task<string?> CheckAsync(
+    internal override async Task<RowWait?> CheckAsync(
         IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
-        var table = TableOf(target.Key);
-        var shape = await _target.DescribeAsync(table, ct);
-        foreach (var partition in target)
+        var (table, wait) = (TableOf(target.Key), (RowWait?)null);
+        await GiveWayAsync(table, async () =>
         {
-            var (history, next) = (new TableHistory(sinkState, partition, table), (await ReadAsync($"{partition}", ct)).Next);
-            history.Check(shape, next, []);
-            var last = new LastRow(_target, sinkState, partition, table);
-            if (shape is not null) await last.FindRowsAsync(shape, next, ct);
-            await last.CheckAsync(shape, next, history.IsCleared, ct);
-        }
+            var shape = await _target.DescribeAsync(table, ct);
+            foreach (var partition in target)
+            {
+                var (history, next) = (new TableHistory(sinkState, partition, table), (await ReadAsync($"{partition}", ct)).Next);
+                history.Check(shape, next, []);
+                var last = new LastRow(_target, sinkState, partition, table);
+                if (shape is not null) await last.FindRowsAsync(shape, next, ct);
+                await last.CheckAsync(shape, next, history.IsCleared, ct);
+            }
 
-        var waiting = new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text);
-        if (waiting.Count == 0) return null;
-        await TransactAsync(null, async isShared =>
-        {
-            var stored = (await ReadAsync(WaitingOf(table), ct)).Text;
-            waiting = new(stored);
-            await new SqlTable(_target, table, [], [], isShared) { Waiting = waiting }.WriteWaitingAsync(ct);
-            await StoreWaitingAsync(table, stored, waiting, isShared, ct);
+            if (new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text).Count == 0) _ages.Remove(table);
+            else await TransactAsync(null, _ => WriteWaitingAsync(table, async rows => wait = await rows.CheckAsync(ct), false, ct), ct);
         }, ct);
-        return waiting.Count == 0 ? null : $"table {table} lacks {MessageFormat.Count(waiting.Count, "row")}, because it has equal keys "
-            + "of another spelling, like a and A. If this lasts, the source has both: give the table's key a binary collation";
+        return wait;
     }
 
     internal override async Task<bool> HasRowsAsync(
@@ -130,6 +130,34 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         await StoreAsync(isShared ? throw new ExclusiveAccessException() : WaitingOf(table), 0, text, ct);
     }
 
+    /// <returns>Whether rows still wait.</returns>
+    private async Task<bool> WriteWaitingAsync(string table, Func<WaitingWriter, Task> write, bool isShared, CancellationToken ct)
+    {
+        var stored = (await ReadAsync(WaitingOf(_table = table), ct)).Text;
+        var waiting = new WaitingRows(stored);
+        await write(new(_target, table, waiting, _ages.GetValueOrDefault(table) ?? (_ages[table] = new()), isShared));
+        await StoreWaitingAsync(table, stored, waiting, isShared, ct);
+        return waiting.Count > 0;
+    }
+
+    /// <summary>Releases all locks if the work has to wait for one, so that neither the application nor the other tables wait too.
+    /// </summary>
+    private async Task GiveWayAsync(string? table, Func<Task> work, CancellationToken ct)
+    {
+        try
+        {
+            _table = table;
+            await work();
+        }
+        catch (Exception failure) when (_target.IsBusy(failure))
+        {
+            await RollBackAsync(ct);
+            _isInTransaction = false;
+            var locker = (_table is null ? null : await _target.FindLockerAsync(_table, ct)) ?? "another session";
+            throw new TargetBusyException($"{(_table is null ? "the sink" : $"table {_table}")} waits for a lock of {locker}", failure);
+        }
+    }
+
     /// <param name="partitions">See <see cref="ISqlTarget.BeginAsync"/>.</param>
     /// <param name="write">Is told whether other tasks are writing too. It may be called again.</param>
     private async Task TransactAsync(IEnumerable<TopicPartition>? partitions, Func<bool, Task> write, CancellationToken ct)
@@ -143,10 +171,12 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 await _target.QueryAsync("COMMIT", ct);
                 _isInTransaction = false;
             }
-            catch (Exception retry) when (retry is TableAlteredException || (partitions is not null && retry is ExclusiveAccessException))
+            catch (Exception retry) when (retry is TableAlteredException
+                || (partitions is not null && (retry is ExclusiveAccessException || _target.IsBusy(retry))))
             {
+                // The lock may be that of another task.
                 await RollBackAsync(ct);
-                if (retry is ExclusiveAccessException) partitions = null;
+                if (retry is not TableAlteredException) partitions = null;
             }
         }
     }
@@ -154,7 +184,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private async Task RollBackAsync(CancellationToken ct)
     {
         _claimed.Clear();
-        await _target.QueryAsync("ROLLBACK", ct);
+        await _target.RollBackAsync(ct);
     }
 
     private async Task WriteAsync(SinkBatch batch, Dictionary<string, string> sinkState, bool isShared, CancellationToken ct)
@@ -171,7 +201,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             var end = Math.Max(next, partition.Last().Record.Offset.Value + 1);
             foreach (var (target, rows) in targets)
             {
-                var table = await ClaimAsync(target, isShared, ct);
+                var table = _table = await ClaimAsync(target, isShared, ct);
                 var (history, shape) = (new TableHistory(sinkState, partition.Key, table), await _target.DescribeAsync(table, ct));
                 _sourceTypes.Declare(rows, shape, history);
                 if (_target is not PostgresTarget) Array.ConvertAll(rows, new ColumnSpelling(shape).Apply).CopyTo(rows, 0);
@@ -195,7 +225,8 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 if (await _target.DescribeAsync(table, ct) is not { } after) continue;
                 var accepted = Array.FindAll(rows, row => !rejected.ContainsKey(row.Record.Offset.Value));
                 history.Store(after, end, accepted);
-                await last.StoreAsync(after, end, accepted.Reverse().TakeWhile(row => row.Record.Offset.Value >= next), ct);
+                if (writer.Waiting?.HasAnyOf(partition.Key) == true) last.Suspend(end);
+                else await last.StoreAsync(after, end, accepted.Reverse().TakeWhile(row => row.Record.Offset.Value >= next), ct);
             }
 
             foreach (var row in partition)
@@ -208,7 +239,11 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         }
 
         // Only now, because the delete that a row waits for is usually in another partition of the same batch.
-        foreach (var (table, topic) in topicsWaiting) await _upgrade.AllowWaitingAsync($"table {table}", topic, ct);
+        foreach (var (table, topic) in topicsWaiting)
+        {
+            var stillWaits = await WriteWaitingAsync(table, rows => rows.AfterBatchAsync(ct), isShared, ct);
+            if (stillWaits) await _upgrade.AllowWaitingAsync($"table {table}", topic, ct);
+        }
     }
 
     /// <summary>Reserves the table for its target, because <c>x-y</c> and <c>x.y</c> give the same table name.</summary>

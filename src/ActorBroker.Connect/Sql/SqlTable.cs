@@ -53,17 +53,30 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         }
 
         await ApplyOrRejectAsync(rows[start..], ct);
-        if (Waiting?.Count > 0 && rows.Any(row => row.Action != RowAction.Upsert || Waiting.Has(row))) await WriteWaitingAsync(ct);
     }
 
-    /// <summary>Writes the waiting rows whose keys have become free.</summary>
-    public async Task WriteWaitingAsync(CancellationToken ct)
+    /// <summary>Applies changes, or none of them.</summary>
+    /// <returns>Whether the table has taken them.</returns>
+    public async Task<bool> TryWriteAsync(RowChange[] rows, CancellationToken ct) =>
+        await TryAsync(rows, () => ApplyAsync(rows, ct), ct) is null;
+
+    /// <summary>Finds the rows for which the table has an equal key of another spelling.</summary>
+    public async Task<List<RowChange>> FindBlockedAsync(RowChange[] rows, CancellationToken ct)
     {
-        var rows = Waiting!.Rows;
-        foreach (var row in rows.Except(await FindBlockedAsync(rows, ct)))
+        List<RowChange> blocked = [];
+        if (await target.DescribeAsync(table, ct) is not { Key: [_, ..] names }) return blocked;
+        await TryAsync(rows, async () =>
         {
-            if (await TryAsync([row], () => ApplyAsync([row], ct), ct) is null) Waiting.Remove(row);
-        }
+            Dictionary<string, SqlColumn> needed = new() { [Origin] = new SqlColumn().Add("", TypeWidening.Text) };
+            await target.PrepareAsync(table, needed, ct);
+            foreach (var row in rows.Where(row => names.All(row.Key.ContainsKey)))
+            {
+                var (key, values) = (KeyOf(names, row), new SqlRow().With(row.Key, row));
+                var isTaken = await target.ContainsAsync(table, key with { IsExact = false }, values, ct);
+                if (isTaken && !await target.ContainsAsync(table, key, values, ct)) blocked.Add(row);
+            }
+        }, ct);
+        return blocked;
     }
 
     /// <summary>Reduces the changes to one net result per key. The deletes must be applied before the writes.</summary>
@@ -134,14 +147,17 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
             await ApplyOrRejectAsync(rows[..(rows.Length / 2)], ct);
             await ApplyOrRejectAsync(rows[(rows.Length / 2)..], ct);
         }
-        else if (Waiting is null || one.Action != RowAction.Upsert || await FindBlockedAsync(rows, ct) is [])
+        else if (Waiting is null || one.Action != RowAction.Upsert
+            || !((target.IsDuplicate(refusal) && one is { IsDatabaseChange: true, Record.Key: not null })
+                || await FindBlockedAsync(rows, ct) is not []))
         {
-            rejected[one.Record.Offset.Value] = refusal;
+            rejected[one.Record.Offset.Value] = refusal.Message;
         }
         else if (Waiting.IsFull || one.Record.Value?.Length > WaitingRows.BytesMax)
         {
-            rejected[one.Record.Offset.Value] = $"table {table} has an equal key of another spelling, and only {WaitingRows.BytesMax} "
-                + "bytes of rows can wait for the deletes of such keys: give the table's key a binary collation";
+            rejected[one.Record.Offset.Value] = $"table {table} has another row with its unique value, or with its key in another "
+                + $"spelling, and only {WaitingRows.BytesMax} bytes of rows can wait: drop the unique index, or give the table's key a "
+                + "binary collation";
         }
         else
         {
@@ -150,9 +166,9 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     }
 
     /// <returns>Why one of the rows was refused, and the work undone; null on success.</returns>
-    private async Task<string?> TryAsync(RowChange[] rows, Func<Task> work, CancellationToken ct)
+    private async Task<Exception?> TryAsync(RowChange[] rows, Func<Task> work, CancellationToken ct)
     {
-        string? refusal = null;
+        Exception? refusal = null;
         await target.QueryAsync("SAVEPOINT part", ct);
         try
         {
@@ -160,10 +176,10 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         }
         catch (Exception failure) when (failure is DataException || target.IsRowError(failure, IsSupplied))
         {
-            refusal = isShared ? throw new ExclusiveAccessException() : failure.Message;
+            refusal = isShared ? throw new ExclusiveAccessException() : failure;
             await target.QueryAsync("ROLLBACK TO part", ct);
         }
-        catch (DbException failure)
+        catch (DbException failure) when (!target.IsBusy(failure))
         {
             throw new ConnectorException($"table {table} cannot be written: {failure.Message}", failure);
         }
@@ -172,25 +188,6 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         return refusal;
 
         bool IsSupplied(string column) => supplied.Contains(column) || rows.Any(row => row.Has(column));
-    }
-
-    /// <summary>Finds the rows for which the table has an equal key of another spelling.</summary>
-    private async Task<List<RowChange>> FindBlockedAsync(RowChange[] rows, CancellationToken ct)
-    {
-        List<RowChange> blocked = [];
-        if (await target.DescribeAsync(table, ct) is not { Key: [_, ..] names }) return blocked;
-        await TryAsync(rows, async () =>
-        {
-            Dictionary<string, SqlColumn> needed = new() { [Origin] = new SqlColumn().Add("", TypeWidening.Text) };
-            await target.PrepareAsync(table, needed, ct);
-            foreach (var row in rows.Where(row => names.All(row.Key.ContainsKey)))
-            {
-                var (key, values) = (KeyOf(names, row), new SqlRow().With(row.Key, row));
-                var isTaken = await target.ContainsAsync(table, key with { IsExact = false }, values, ct);
-                if (isTaken && !await target.ContainsAsync(table, key, values, ct)) blocked.Add(row);
-            }
-        }, ct);
-        return blocked;
     }
 
     /// <returns>Whether the table had the old row of a change without a key.</returns>

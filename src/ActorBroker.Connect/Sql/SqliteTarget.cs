@@ -17,7 +17,8 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
     /// <summary>A numeric column keeps only this many digits.</summary>
     private const int DigitsMax = 15;
     private const string Exactly = " COLLATE BINARY";
-    private const int TooBig = 18, Constraint = 19, Mismatch = 20, NotNull = 1299;
+    private const int Busy = 5, TooBig = 18, Constraint = 19, Mismatch = 20, NotNull = 1299, Unique = 2067;
+    private const int BusySeconds = 2;
     private static readonly string[] NumericTypes = ["INT", "REAL", "FLOA", "DOUB", "NUM", "DEC", "BOOL", "DATE", "TIME"];
     private static readonly string[] TextTypes = ["CHAR", "CLOB", "TEXT"];
     private readonly SqliteConnection _connection = new(
@@ -52,7 +53,15 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         if (!File.Exists(file)) _connection.Close();
     }
 
-    public Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct) => QueryAsync("BEGIN IMMEDIATE", ct);
+    public async Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct)
+    {
+        if (_connection.State == ConnectionState.Closed) await QueryAsync("SELECT 1", ct);
+        await using var begin = new SqliteCommand("BEGIN IMMEDIATE", _connection) { CommandTimeout = BusySeconds };
+        await begin.ExecuteNonQueryAsync(ct);
+    }
+
+    /// <summary>SQLite refuses a rollback outside a transaction, as after a begin that has failed.</summary>
+    public Task RollBackAsync(CancellationToken ct) => QueryAsync("SAVEPOINT opened; ROLLBACK", ct);
 
     public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) =>
         TableShape.Of(await ColumnsAsync(table, ct), StringComparer.OrdinalIgnoreCase);
@@ -130,6 +139,15 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         { SqliteExtendedErrorCode: NotNull } when failure.Message.Split('.', 2) is [_, [.. var column, '\'', '.']] => isSupplied(column),
         var other => other is { SqliteErrorCode: TooBig or Constraint or Mismatch },
     };
+
+    public bool IsDuplicate(Exception failure) => failure is SqliteException { SqliteExtendedErrorCode: Unique };
+
+    public async Task<bool> HasDependentsAsync(string table, CancellationToken ct) => await QueryAsync("""
+        SELECT 1 FROM sqlite_schema s LEFT JOIN pragma_foreign_key_list(s.name) k
+        WHERE k."table" = $1 COLLATE NOCASE OR (s.type = 'trigger' AND s.tbl_name = $1 COLLATE NOCASE)
+        """, ct, table) is not [];
+
+    public bool IsBusy(Exception failure) => failure is SqliteException { SqliteErrorCode: Busy };
 
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
 

@@ -5,10 +5,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Sql;
 
-/// <summary>The rows of one table whose keys are taken by a row with an equal key of another spelling, such as <c>a</c> and <c>A</c>.
-/// They are stored with the offsets, and written when the other row is gone.</summary>
-/// <remarks>When a key changes its case, the two spellings may be in different partitions, which have no common order. So the sink cannot
-/// tell which row is the newer one until the delete of the other arrives.</remarks>
+/// <summary>The rows of one table that are in conflict with another row: it has their value in a unique column, or their key in another
+/// spelling, such as <c>a</c> and <c>A</c>. They are stored with the offsets, until a <see cref="WaitingWriter"/> can write them.</summary>
+/// <remarks>The two rows may be in different partitions, which have no common order. So the sink cannot tell which is the newer one until
+/// the delete or update of the other arrives.</remarks>
 /// <param name="stored">The result of <see cref="ToString"/>.</param>
 internal sealed class WaitingRows(string? stored)
 {
@@ -27,7 +27,12 @@ internal sealed class WaitingRows(string? stored)
 
     public RowChange[] Rows => [.. _rows.Values.Select(row => row.ToChange())];
 
+    /// <summary>Identifies a row among those of its table.</summary>
+    public static string NameOf(RowChange row) => $"{IdOf(row)}";
+
     public bool Has(RowChange row) => _rows.ContainsKey(IdOf(row));
+
+    public bool HasAnyOf(TopicPartition partition) => _rows.Keys.Any(id => id.Partition == partition);
 
     public void Remove(RowChange row) => _rows.Remove(IdOf(row));
 

@@ -13,7 +13,11 @@ internal readonly record struct PositionUpdate(TopicPartition Partition, string?
 }
 
 /// <summary>The change at this index can never be written.</summary>
-internal sealed record Refusal(int Index, string Reason);
+internal sealed record Refusal(int Index, string Reason)
+{
+    /// <summary>Another row has its value in a unique index.</summary>
+    public bool IsDuplicate { get; init; }
+}
 
 /// <summary>One connection to a store that keeps a value for each key.</summary>
 internal interface IKeyedStore : IKeyProbe, IAsyncDisposable
@@ -46,9 +50,10 @@ internal interface IKeyedStore : IKeyProbe, IAsyncDisposable
     /// <returns>Null on success. Otherwise the position is unchanged.</returns>
     Task<Refusal?> WriteAsync(ArraySegment<StoreChange> changes, PositionUpdate position, bool needsWholeRows, CancellationToken ct);
 
-    /// <summary>Writes the rows that have waited for the delete of an equal key.</summary>
-    /// <returns>An alarm about those that still wait, or null.</returns>
-    Task<string?> WriteWaitingAsync(string target, CancellationToken ct) => Task.FromResult<string?>(null);
+    /// <summary>Writes the rows that have waited for an equal key or a unique value to become free.</summary>
+    /// <param name="isCheck">True for the regular check, by which waits age.</param>
+    /// <returns>Null unless some still wait.</returns>
+    Task<RowWait?> WriteWaitingAsync(string target, bool isCheck, CancellationToken ct) => Task.FromResult<RowWait?>(null);
 
     /// <summary>Deletes the target's rows that came from the partition, as long as the position is the expected one.</summary>
     Task TruncateAsync(string target, PositionUpdate position, CancellationToken ct);

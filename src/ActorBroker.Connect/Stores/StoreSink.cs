@@ -58,7 +58,7 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
             await writer.WriteAsync([.. marked], batch, ct);
             foreach (var target in targets)
             {
-                await store.WriteWaitingAsync(target.Key, ct);
+                await store.WriteWaitingAsync(target.Key, isCheck: false, ct);
                 var backwards = target.Reverse().Select(change => (change.Row, KeyOf(change)));
                 _lastKeys.Store(batch, new(partition, target.Key, before), changes.Last().Offset + 1, backwards);
             }
@@ -70,7 +70,7 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
 
     internal override Task CheckServerAsync(CancellationToken ct) => store.OpenAsync(ct);
 
-    internal override async Task<string?> CheckAsync(
+    internal override async Task<RowWait?> CheckAsync(
         IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
         if (Read(sinkState, NoteOf(target.Key)) is { } known) await store.PrepareAsync(target.Key, known, ct);
@@ -79,7 +79,7 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
             await _lastKeys.CheckAsync(sinkState, new(partition, target.Key, (await OpenWriterAsync(partition, sinkState, ct)).Next), ct);
         }
 
-        return await store.WriteWaitingAsync(target.Key, ct);
+        return await store.WriteWaitingAsync(target.Key, isCheck: true, ct);
     }
 
     internal override Task<bool> HasRowsAsync(

@@ -447,6 +447,23 @@ public sealed class EverySinkTests(
         await sink.ExpectCopiedAsync(2);
     }
 
+    [SkippableFact]
+    public async Task A_document_waits_for_its_unique_value_and_a_real_duplicate_is_an_alarm_until_the_index_is_dropped()
+    {
+        var database = await stores.Mongo.CreateAsync();
+        await database.RunAsync("""{ createIndexes: "unique", indexes: [{ key: { v: 1 }, name: "v", unique: true }] }""");
+        await Harness.ProduceAsync("unique", [.. ((int[])[1, 1, 3, 3, 3]).Select((v, id) => Change(id, $$"""{"v":{{v}}}"""))]);
+        await using var sink = await RemedyDriver.StartSinkAsync(
+            Harness, "unique", "mongodb-sink", $"to={stores.Mongo.UrlOf($"{database.DatabaseNamespace}")}");
+        await sink.StatusAsync(status => status.Lag is { Waiting: not null, Alarm: null });
+
+        await Harness.ProduceAsync("unique", Change(0, """{"v":0}"""), Row(4, null));
+
+        Assert.Contains("drop the unique index", await sink.ExpectAsync("lacks 1 document"), StringComparison.Ordinal);
+        await database.RunAsync("""{ dropIndexes: "unique", index: "v" }""");
+        await sink.ExpectCopiedAsync(4);
+    }
+
     private async Task<RemedyDriver> StartTwoAsync(Copy copy)
     {
         foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(1, "{}"));

@@ -66,7 +66,7 @@ internal sealed partial class RemedyDriver(ConnectHarness harness, string name) 
     /// <param name="rows">Of all targets together.</param>
     public async Task ExpectCopiedAsync(long rows)
     {
-        await StatusAsync(status => status is { State: ConnectorState.Running, Lag: { Amount: 0, Alarm: null } });
+        await StatusAsync(status => status is { State: ConnectorState.Running, Lag: { Amount: 0, Alarm: null, Waiting: null } });
         Assert.Equal(rows, (await CountEqualAsync()).Sum());
     }
 
