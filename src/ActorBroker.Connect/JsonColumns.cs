@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 
@@ -9,6 +11,20 @@ internal sealed class JsonColumns(FieldRules rules)
 {
     private ChangeColumns? _header;
     private HashSet<string> _listed = [];
+
+    /// <summary>Replaces the strings of JSON columns with their JSON text. The given row stays as it is, for a repeated write.</summary>
+    public static JsonObject WithQuotes(JsonObject given, Func<string, bool> isJson)
+    {
+        var row = given;
+        foreach (var (name, value) in given)
+        {
+            if (value?.GetValueKind() != JsonValueKind.String || !isJson(name)) continue;
+            if (row == given) row = JsonNulls.Copy(given, keepsMarks: true)!.AsObject();
+            row[name] = value.ToJsonString(JsonText.Options);
+        }
+
+        return row;
+    }
 
     public Func<string, bool> Of(RowChange row)
     {

@@ -171,10 +171,10 @@ internal sealed class VerifiedRows(
         var jsonNulls = JsonNulls.Below(row.Nulls, field.Name);
         var keepsJsonNulls = stored is null || (jsonNulls is [""] ? stored.Kind == DataKind.String : stored.Kind != DataKind.String);
         var value = row.Originals?.GetValueOrDefault(field.Name, field.Value) ?? field.Value;
-        if (type?.Kind == DataKind.Json && stored?.Kind is null or DataKind.String or DataKind.Json)
+        if (type?.Kind == DataKind.Json && stored?.Kind is null or DataKind.String)
         {
             // A JSON string differs from its content, so only the text of an Iceberg column is parsed, and only once.
-            var isText = row.HasJsonAsText && stored?.Kind == DataKind.String && value.ValueKind == JsonValueKind.String;
+            var isText = row.HasJsonAsText && value.ValueKind == JsonValueKind.String;
             var json = (isText ? CanonicalText.Parse(Encoding.UTF8.GetBytes(value.GetString()!)) : null) ?? value;
             if (json.ValueKind == JsonValueKind.String) return CanonicalText.OfJson(json);
         }

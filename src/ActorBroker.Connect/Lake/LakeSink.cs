@@ -21,6 +21,7 @@ internal sealed class LakeSink : SinkConnector
     };
 
     private readonly LakeStore _store;
+    private readonly JsonColumns _jsonColumns;
     private readonly string _format;
     private readonly string _period;
     private readonly string _offsetsId;
@@ -30,6 +31,7 @@ internal sealed class LakeSink : SinkConnector
     {
         var settings = context.Settings;
         _store = new LakeStore(settings);
+        _jsonColumns = new(new(settings));
         _format = settings.Choice("format", "parquet", "jsonl");
         _period = settings.Choice("by", "day", "hour") == "day" ? "'dt='yyyy-MM-dd" : "'dt='yyyy-MM-dd'/hr='HH";
         if (_period.EndsWith('H')) _reserved.Add("hr");
@@ -47,7 +49,8 @@ internal sealed class LakeSink : SinkConnector
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        foreach (var changes in batch.Rows(marksJsonNulls: true).Select(RenameReserved).GroupBy(change => batch.TargetOf(change.Record)))
+        var all = batch.Rows(marksJsonNulls: true).Select(WithQuotes).Select(RenameReserved);
+        foreach (var changes in all.GroupBy(change => batch.TargetOf(change.Record)))
         {
             var hasInstants = _format == "parquet" && !batch.IsOfFirstRelease;
             List<(RowChange Change, Dictionary<string, JsonNode?> Row)> rows =
@@ -125,6 +128,14 @@ internal sealed class LakeSink : SinkConnector
         .. row.Where(field => _format != "parquet" || !(JsonNulls.IsMark(field.Value) || change.Types.ContainsKey(field.Key)))
             .SelectMany(field => JsonNulls.MarksIn(field.Value), (field, rest) => JsonNulls.PointerTo(field.Key) + rest),
     ];
+
+    /// <summary>Without a schema, a JSON column of Parquet is one of text.</summary>
+    private RowChange WithQuotes(RowChange change)
+    {
+        if (_format != "parquet" || change.Types.Count > 0) return change;
+        var isJson = _jsonColumns.Of(change);
+        return change with { Fields = JsonColumns.WithQuotes(change.Fields, name => isJson(name) && !change.Key.ContainsKey(name)) };
+    }
 
     private RowChange RenameReserved(RowChange change) =>
         change.RenameReserved(

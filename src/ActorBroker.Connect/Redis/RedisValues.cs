@@ -37,7 +37,8 @@ internal sealed class RedisValues(ConnectorSettings settings)
     /// <summary>The row to store. Unchanged fields are taken from the stored row; those that it lacks stay listed as unchanged.</summary>
     public JsonObject RowOf(StoreChange change, JsonObject? stored)
     {
-        var (row, unchanged) = (IsHash ? WithQuotes(change.Row) : change.Row.Fields, change.Row.Unchanged);
+        var (row, unchanged) = (change.Row.Fields, change.Row.Unchanged);
+        if (IsHash) row = JsonColumns.WithQuotes(row, JsonColumns.Of(change.Row));
         if (unchanged.Count == 0) return row;
         row = JsonNulls.Copy(row, keepsMarks: true)!.AsObject();
         foreach (var (name, value) in (stored ?? []).Where(field => change.Keeps(field.Key)))
@@ -75,21 +76,6 @@ internal sealed class RedisValues(ConnectorSettings settings)
         {
             throw new FormatException($"its {ExpiryField ?? "timestamp"} is neither an ISO 8601 time nor milliseconds since 1970", cause);
         }
-    }
-
-    private JsonObject WithQuotes(RowChange change)
-    {
-        var (row, isJson) = (change.Fields, JsonColumns.Of(change));
-        foreach (var (name, value) in change.Fields)
-        {
-            if (value?.GetValueKind() != JsonValueKind.String || !isJson(name)) continue;
-
-            // The change may be written again.
-            if (row == change.Fields) row = JsonNulls.Copy(row, keepsMarks: true)!.AsObject();
-            row[name] = value.ToJsonString(JsonText.Options);
-        }
-
-        return row;
     }
 
     private static IEnumerable<string> UnknownIn(JsonObject stored)

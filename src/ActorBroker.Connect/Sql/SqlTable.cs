@@ -129,7 +129,7 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
     private string RenameAdvice(RowChange row, string[] key)
     {
         string[] given = [.. row.Key.Select(field => field.Key).Except(key)], lacking = [.. key.Where(name => !row.Key.ContainsKey(name))];
-        if (given.Length == 0 || given.Length != lacking.Length || lacking.Any(row.Has)) return "";
+        if (given.Length == 0 || given.Length != lacking.Length || lacking.Any(name => row.Fields[name] is not null)) return "";
         var settings = given.Zip(lacking, (field, column) => $" --set '{SqlRows.Renames}.{row.Record.Topic}.{field}={column}'");
         return $"If a column was renamed, run `actorbroker connect restart {Connector}{string.Concat(settings)}`. ";
     }

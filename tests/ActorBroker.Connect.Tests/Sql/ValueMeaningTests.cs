@@ -92,7 +92,24 @@ public sealed class ValueMeaningTests(MySqlServers servers, PostgresServer postg
 
         await capture.RunAsync(Unpublished("""UPDATE t SET doc = '"5"' WHERE id = 1; UPDATE t SET doc = '5' WHERE id = 2"""));
 
-        Assert.Equal([2, 2], (await tables.Harness.VerifyAsync(capture.Name, default)).Select(result => result.Different));
+        var results = await tables.Harness.VerifyAsync(capture.Name, default);
+        Assert.Equal(["""{"id":1} {"id":2}""", """{"id":1} {"id":2}"""], results.Select(KeysOf));
+
+        static string KeysOf(Verification.VerifyResult result) => string.Join(' ', result.Keys.Select(each => each.Key));
+    }
+
+    [Fact]
+    public async Task A_JSON_string_keeps_its_quotes_in_Parquet()
+    {
+        using var folder = new TemporaryFolder();
+        await using var sink = new Connect.Lake.LakeSink(Batches.Context(folder.Path, "to=lake"));
+        var given = Batches.At(0, Change(1, """{"v":5}"""), Change(2, """{"v":"5"}"""));
+        var header = new ChangeColumns(1, 1, HasKey: true, [new(2, "v", DataType.Of(DataKind.Json))]).ToHeader();
+
+        await sink.OpenAsync(default);
+        await sink.WriteAsync(new([.. given.Records.Select(record => record with { Headers = [header] })], given.Starts), default);
+
+        Assert.Equal(["5", "\"5\""], (await Batches.ParquetAsync(folder.Path)).Select(row => row["v"]));
     }
 
     [SkippableTheory, MemberData(nameof(Kinds))]
