@@ -51,7 +51,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     {
         if (target is Positions or "" || target.StartsWith("system.", StringComparison.Ordinal) || target.AsSpan().ContainsAny('$', '\0'))
         {
-            throw new ConnectorException($"{target} cannot be the name of a collection: give another one with the setting route");
+            throw new ConnectorException($"{target} cannot be the name of a collection: give another one with the setting routes.TOPIC");
         }
 
         if (known is null) await CreateAsync(target, ct);
@@ -69,7 +69,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
         var id = found is null ? null : MongoConnection.IdOf(found);
         if (id is not null && (known ?? id) == id) return id;
         throw known is null
-            ? new($"{target} is a view or a time series, and cannot be written by key: give another name with the setting route")
+            ? new($"{target} is a view or a time series, and has no keys: give another name with the setting routes.TOPIC")
             : new ConnectorException(
                 $"the collection {target} lacks what was written to it: it was dropped or replaced",
                 new SinkLossException(SinkLoss.Replaced, note => note == StoreSink.NoteOf(target) || LastKeys.IsOf(target, note)));

@@ -26,7 +26,7 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
 
     public Task<string> PrepareAsync(string target, string? known, CancellationToken ct) =>
         $"{target}:".StartsWith(RedisScripts.Prefix, StringComparison.Ordinal)
-            ? throw new ConnectorException($"keys that begin with {RedisScripts.Prefix} are the sink's own: set route to another name")
+            ? throw new ConnectorException($"keys that begin with {RedisScripts.Prefix} are the sink's own: set routes.TOPIC otherwise")
             : known is null || known == _values.Type ? Task.FromResult(_values.Type)
             : throw new ConnectorException($"the keys {target}:* were written with type={known}", new RebuildException());
 

@@ -1,7 +1,7 @@
 namespace ActorBroker.Connect.Running;
 
-/// <summary>Counts the regular checks through which each row of a target has waited. A row that outlasts a few is probably a real duplicate.
-/// </summary>
+/// <summary>Counts the regular checks through which each row of a target has waited. A row that outlasts a few is probably a real
+/// duplicate.</summary>
 internal sealed class WaitAges
 {
     private const int OverdueChecks = 4;

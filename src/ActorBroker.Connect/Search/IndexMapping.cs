@@ -140,7 +140,7 @@ internal sealed class IndexMapping(string index, JsonObject mapping, RowChange r
         if (fits) return;
         throw new ConnectorException($"field {member.Column} of index {index} is mapped as {mapped}, which cannot hold the "
             + $"{type ?? TypeWidening.Infer(value)} in {row.Record.TopicPartition}@{row.Record.Offset}. A mapping cannot be changed: "
-            + "fill a new index (set route, and reset the offsets), or rename the field");
+            + "fill a new index (set routes.TOPIC, and reset the offsets), or rename the field for all topics");
 
         bool IsNumber() => type is null || type.IsNumber() || double.TryParse(JsonText.TextOf(value), CultureInfo.InvariantCulture, out _);
 

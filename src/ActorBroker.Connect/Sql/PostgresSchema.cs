@@ -127,7 +127,7 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
         if (!needsWidening || await CanStoreAsync(has, values, isExact: false, ct)) return null;
         throw new ConnectorException($"column {name} of table {table} is {column.TypeName}, and the records need {NameOf(wider)}. "
             + $"Alter the column, or let the sink do it with {CommentOn(table, name)} '{MarkOf(column.TypeName)}', "
-            + "or set retype = off to make such records dead letters");
+            + "or set retype = off to make such records dead letters in all tables");
     }
 
     /// <summary>Whether release 1.0 of the sink created the column. That release added <c>_origin</c> by a statement of its own, in the

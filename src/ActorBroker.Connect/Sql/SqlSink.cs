@@ -253,7 +253,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         if (_claimed.Contains(target)) return table;
         if (!SqlTable.IsName(table) || table.Equals(Positions, StringComparison.OrdinalIgnoreCase))
         {
-            throw new ConnectorException($"{table} cannot be the name of a table: give another one with the setting route");
+            throw new ConnectorException($"{table} cannot be the name of a table: give another one with the setting routes.TOPIC");
         }
 
         var claim = $"table {(_target is PostgresTarget ? table : table.ToLowerInvariant())}";

@@ -235,7 +235,9 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         {
             var problem = $"'{wrong}' cannot name a column, which takes 1 to {NameBytesMax} bytes";
             var isDeclared = rows.Any(row => row.Types.ContainsKey(wrong));
-            throw isDeclared ? new ConnectorException($"{problem}: rename it") : new DataException(problem);
+            throw isDeclared
+                ? new ConnectorException($"{problem}: set {SqlRows.Renames}.{rows[0].Record.Topic}.{wrong} to another name")
+                : new DataException(problem);
         }
 
         if ((Key ?? (await target.DescribeAsync(table, ct))?.Key) is not { } key)

@@ -58,7 +58,8 @@ internal sealed class TableHistory
         if (lost.FirstOrDefault() is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
-                + "add it again, or use the settings pick or rename and accept the loss",
+                + $"add it again, or set {SqlRows.Renames}.{_topic}.{dropped} to its new name, and accept the loss. "
+                + "The setting pick leaves a field out of all tables",
                 new SinkLossException(SinkLoss.Damaged, note => LastKeys.IsOf(_table, note)));
         }
     }

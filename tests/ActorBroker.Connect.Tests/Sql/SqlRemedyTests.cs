@@ -128,11 +128,56 @@ public sealed class SqlRemedyTests(MySqlServers servers, PostgresServer postgres
         await using var sink = await StartAsync(copy);
         await copy.RunAsync($"ALTER TABLE {copy.Name} DROP v");
         await Harness.ProduceAsync(copy.Name, Change(2, """{"v":1,"w":1}"""));
-        await sink.ExpectAsync("settings pick");
+        await sink.ExpectAsync("setting pick");
 
         await sink.RunAsync("accept", "--set", "pick=id,w");
 
         await sink.ExpectCopiedAsync(2);
+    }
+
+    [Fact]
+    public async Task A_column_that_was_renamed_in_one_table_is_followed_there_alone()
+    {
+        var copy = await CreateAsync("sqlite");
+        await using var sink = await StartAsync(copy);
+        await copy.RunAsync($"ALTER TABLE {copy.Name} RENAME v TO w");
+        foreach (var topic in (string[])[copy.Name, $"{copy.Name}_other"]) await Harness.ProduceAsync(topic, Change(2, One));
+        await sink.ExpectAsync($"renames.{copy.Name}.v");
+
+        await sink.RunAsync("accept", "--set", $"renames.{copy.Name}.v=w");
+
+        await sink.ExpectCopiedAsync(3);
+        Assert.Equal("1", await copy.RunAsync($"SELECT v FROM {copy.Name}_other"));
+    }
+
+    [Fact]
+    public async Task A_field_whose_name_is_too_long_is_written_under_another()
+    {
+        var (copy, name) = (await CreateAsync("sqlite"), new string('n', 64));
+        var (key, value) = Typed(1, "int32", "1");
+        await Harness.ProduceAsync(copy.Name, (key, value!.Replace("\"v\"", $"\"{name}\"", StringComparison.Ordinal)));
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To);
+        await sink.ExpectAsync($"set renames.{copy.Name}.{name}");
+
+        await sink.RunAsync("restart", "--set", $"renames.{copy.Name}.{name}=v");
+
+        await sink.ExpectCopiedAsync(1);
+    }
+
+    [SkippableTheory]
+    [InlineData("v text, _search int", "search=v", "rename it", "ALTER TABLE $ RENAME _search TO own")]
+    [InlineData("v smallint", "retype=on", "Alter the column", "ALTER TABLE $ ALTER v TYPE bigint")]
+    public async Task A_column_of_the_user_that_is_in_the_way_can_be_altered(string columns, string setting, string text, string remedy)
+    {
+        var copy = await CreateAsync("postgres");
+        await copy.RunAsync($"CREATE TABLE {copy.Name} (id int PRIMARY KEY, {columns})");
+        await Harness.ProduceAsync(copy.Name, Typed(1, "int64", "100000"));
+        await using var sink = await RemedyDriver.StartSinkAsync(Harness, copy.Name, "sql", copy.To, setting);
+        await sink.ExpectAsync(text);
+
+        await copy.RunAsync(remedy.Replace("$", copy.Name, StringComparison.Ordinal));
+
+        await sink.ExpectCopiedAsync(1);
     }
 
     [Fact]
