@@ -108,6 +108,18 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Erasure_of_a_tiered_topic_names_soft_delete()
+    {
+        var node = await _harness.StartAsync();
+        await _harness.RunAsync(node, $"topics create accounts --partitions 1 --config key.index=true {ObjectStoreHarness.Tiered}");
+
+        var erased = await _harness.RunAsync(node, "erase accounts alice --wait");
+
+        Assert.Contains("soft delete", erased.Output + erased.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Deleted_topic_loses_its_objects_including_late_uploads_and_nothing_else_is_deleted()
     {
         var node = await StartWithOrdersAsync();
