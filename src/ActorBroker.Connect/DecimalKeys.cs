@@ -17,6 +17,10 @@ internal static class DecimalKeys
         return sinkState.ContainsKey(note);
     }
 
+    /// <summary>Whether an earlier batch of any of the topic's partitions has had such keys.</summary>
+    public static bool WereIn(string topic, IDictionary<string, string> sinkState) => sinkState.Keys.Any(note =>
+        note.StartsWith("decimal keys of ", StringComparison.Ordinal) && note[..note.LastIndexOf('-')] == $"decimal keys of {topic}");
+
     private static bool HasOne(RowChange row)
     {
         if (Sql.SourceTypes.HeaderOf(row, null) is not { HasKey: true } header) return false;

@@ -104,9 +104,11 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
             }
 
             if (new WaitingRows((await ReadAsync(WaitingOf(table), ct)).Text).Count == 0) _ages.Remove(table);
-            else await TransactAsync(null, _ => WriteWaitingAsync(table, async rows => wait = await rows.CheckAsync(ct), false, ct), ct);
+            else await TransactAsync(null, isShared => WriteWaitingAsync(table, sinkState, CheckWaitingAsync, isShared, ct), ct);
         }, ct);
         return wait;
+
+        async Task CheckWaitingAsync(WaitingWriter rows) => wait = await rows.CheckAsync(ct);
     }
 
     internal override async Task<bool> HasRowsAsync(
@@ -131,11 +133,18 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     }
 
     /// <returns>Whether rows still wait.</returns>
-    private async Task<bool> WriteWaitingAsync(string table, Func<WaitingWriter, Task> write, bool isShared, CancellationToken ct)
+    private async Task<bool> WriteWaitingAsync(
+        string table, IDictionary<string, string> sinkState, Func<WaitingWriter, Task> write, bool isShared, CancellationToken ct)
     {
         var stored = (await ReadAsync(WaitingOf(_table = table), ct)).Text;
         var waiting = new WaitingRows(stored);
-        await write(new(_target, table, waiting, _ages.GetValueOrDefault(table) ?? (_ages[table] = new()), isShared));
+        var writer = new SqlTable(_target, table, [], [], isShared)
+        {
+            Connector = _name,
+            Waiting = waiting,
+            HasDecimalKeys = waiting.Topics.Any(topic => DecimalKeys.WereIn(topic, sinkState)),
+        };
+        await write(new(_target, table, writer, waiting, _ages.GetValueOrDefault(table) ?? (_ages[table] = new())));
         await StoreWaitingAsync(table, stored, waiting, isShared, ct);
         return waiting.Count > 0;
     }
@@ -241,7 +250,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         // Only now, because the delete that a row waits for is usually in another partition of the same batch.
         foreach (var (table, topic) in topicsWaiting)
         {
-            var stillWaits = await WriteWaitingAsync(table, rows => rows.AfterBatchAsync(ct), isShared, ct);
+            var stillWaits = await WriteWaitingAsync(table, sinkState, rows => rows.AfterBatchAsync(ct), isShared, ct);
             if (stillWaits) await _upgrade.AllowWaitingAsync($"table {table}", topic, ct);
         }
     }

@@ -25,6 +25,8 @@ internal sealed class WaitingRows(string? stored)
 
     public bool IsFull => _bytes >= BytesMax;
 
+    public IEnumerable<string> Topics => _rows.Keys.Select(id => id.Partition.Topic).Distinct();
+
     public RowChange[] Rows => [.. _rows.Values.Select(row => row.ToChange())];
 
     /// <summary>Identifies a row among those of its table.</summary>

@@ -3,11 +3,11 @@ using ActorBroker.Connect.Running;
 namespace ActorBroker.Connect.Sql;
 
 /// <summary>Writes those <see cref="WaitingRows"/> of a table whose conflicts have ended, inside the sink's transaction.</summary>
-internal sealed class WaitingWriter(ISqlTarget target, string name, WaitingRows waiting, WaitAges ages, bool isShared)
+/// <param name="table">Writes the table that has this name.</param>
+internal sealed class WaitingWriter(ISqlTarget target, string name, SqlTable table, WaitingRows waiting, WaitAges ages)
 {
     /// <summary>A row that is written can free another. A longer chain of them is left to <see cref="ExchangeAsync"/>.</summary>
     private const int PassesMax = 4;
-    private readonly SqlTable _table = new(target, name, [], [], isShared) { Waiting = waiting };
 
     /// <summary>Leaves overdue rows to the regular check, because real duplicates would slow down every batch.</summary>
     public Task AfterBatchAsync(CancellationToken ct) => WriteAsync(row => !ages.IsOverdue(WaitingRows.NameOf(row)), ct);
@@ -17,7 +17,7 @@ internal sealed class WaitingWriter(ISqlTarget target, string name, WaitingRows 
     {
         await WriteAsync(_ => true, ct);
         if (waiting.Count > 1) await ExchangeAsync(ct);
-        var isSpelling = waiting.Count > 0 && await _table.FindBlockedAsync(waiting.Rows, ct) is not [];
+        var isSpelling = waiting.Count > 0 && await table.FindBlockedAsync(waiting.Rows, ct) is not [];
         var (isOverdue, rows) = (ages.Count(waiting.Rows.Select(WaitingRows.NameOf)), MessageFormat.Count(waiting.Count, "row"));
         return waiting.Count == 0 ? null : new(
             $"table {name} waits with {rows} for the changes that free their {(isSpelling ? "keys" : "unique values")}",
@@ -37,7 +37,7 @@ internal sealed class WaitingWriter(ISqlTarget target, string name, WaitingRows 
             if (rows is []) return;
 
             // After the deletes of a nightly job, all rows of a partition fit at once.
-            foreach (var alike in rows.Except(await _table.FindBlockedAsync(rows, ct)).GroupBy(row => row.Record.TopicPartition))
+            foreach (var alike in rows.Except(await table.FindBlockedAsync(rows, ct)).GroupBy(row => row.Record.TopicPartition))
             {
                 await WriteEachAsync([.. alike], waiting.Remove, ct);
             }
@@ -48,7 +48,7 @@ internal sealed class WaitingWriter(ISqlTarget target, string name, WaitingRows 
 
     private async Task WriteEachAsync(RowChange[] rows, Action<RowChange> onWritten, CancellationToken ct)
     {
-        if (rows.Length > 1 && await _table.TryWriteAsync(rows, ct))
+        if (rows.Length > 1 && await table.TryWriteAsync(rows, ct))
         {
             Array.ForEach(rows, onWritten);
             return;
@@ -56,7 +56,7 @@ internal sealed class WaitingWriter(ISqlTarget target, string name, WaitingRows 
 
         foreach (var row in rows)
         {
-            if (await _table.TryWriteAsync([row], ct)) onWritten(row);
+            if (await table.TryWriteAsync([row], ct)) onWritten(row);
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class WaitingWriter(ISqlTarget target, string name, WaitingRows 
         {
             List<RowChange> written = [];
             await target.QueryAsync("SAVEPOINT exchange", ct);
-            foreach (var row in rows) await _table.TryWriteAsync([row with { Action = RowAction.Delete, Fields = [] }], ct);
+            foreach (var row in rows) await table.TryWriteAsync([row with { Action = RowAction.Delete, Fields = [] }], ct);
             foreach (var row in rows) await WriteEachAsync([row], written.Add, ct);
             if (written.Count == rows.Length)
             {
