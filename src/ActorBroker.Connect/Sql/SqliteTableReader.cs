@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Verification;
 using Microsoft.Data.Sqlite;
 
