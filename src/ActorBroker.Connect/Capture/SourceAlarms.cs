@@ -85,6 +85,8 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     /// <param name="isScratch">False when a new table takes the name.</param>
     public void SetScratch(string table, bool isScratch) => progress[Scratch + table] = isScratch ? "true" : null;
 
+    public bool IsScratch(string table) => progress[Scratch + table] is not null;
+
     /// <summary>Call it after a truncate event that a snapshot follows, or if the table's next record is sure to be one.</summary>
     public void Clear(SourceTable table)
     {
@@ -108,7 +110,7 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         }
 
         if (!records.MovesRowsBetweenTopics) progress.Retain(Route, []);
-        dropped = [.. dropped.Where(name => progress[Scratch + name] is null)];
+        dropped = [.. dropped.Where(name => !IsScratch(name))];
         progress.Retain(Dropped, dropped);
         progress.Retain(Gone, dropped);
         foreach (var name in dropped.Where(name => progress[Gone + name] is null))
