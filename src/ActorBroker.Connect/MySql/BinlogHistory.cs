@@ -85,15 +85,23 @@ internal sealed class BinlogHistory(string connector, MySqlDatabase database, Se
 
     /// <summary>Waits until queries see every transaction that was read. The server sends a transaction before it commits it, long before
     /// with semisynchronous replication.</summary>
-    public async Task AwaitVisibleAsync(BinlogPosition position, TimeProvider clock, CancellationToken ct)
+    public Task AwaitVisibleAsync(BinlogPosition position, TimeProvider clock, CancellationToken ct) =>
+        TryAwaitVisibleAsync(position, clock, TimeSpan.MaxValue, ct);
+
+    /// <inheritdoc cref="AwaitVisibleAsync"/>
+    public async Task<bool> TryAwaitVisibleAsync(BinlogPosition position, TimeProvider clock, TimeSpan limit, CancellationToken ct)
     {
+        var since = clock.GetTimestamp();
         var read = GtidSet.Parse(string.Join(',', position.Partial.Keys.Prepend(position.Gtids)), server.IsMariaDb);
         while (server.IsMariaDb
             ? position.Mark is { IsTransaction: true } mark && !mark.Place.IsBefore(await VisibleEndAsync(database, ct))
             : !(await ExecutedAsync(ct)).Contains(read))
         {
+            if (clock.GetElapsedTime(since) > limit) return false;
             await Task.Delay(PollInterval, clock, ct);
         }
+
+        return true;
     }
 
     /// <summary>Waits for the XA commits that MariaDB has logged but not yet made visible. It lists them as prepared, and a transaction

@@ -4,9 +4,8 @@ using ActorBroker.Connect.MySql.Binlog;
 namespace ActorBroker.Connect.MySql;
 
 /// <summary>One connection to the binlog: batches its changes, and repeats the checks.</summary>
-/// <param name="until">The stream ends at this place. If null, it ends when a table awaits a snapshot.</param>
-/// <param name="view">The snapshot with which the stream catches up, if any.</param>
-internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogPlace? until = null, SnapshotWindow? view = null)
+/// <param name="snapshots">They get their turns. If null, the stream ends with the capture's window.</param>
+internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, IncrementalSnapshots? snapshots)
 {
     /// <summary>Limits the commits that only skip the changes of other tables.</summary>
     private static readonly TimeSpan PositionInterval = TimeSpan.FromMilliseconds(150);
@@ -14,22 +13,26 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
     private EventDecoder _decoder = null!;
     private long _checkedAt = capture.Clock.GetTimestamp();
 
-    private bool IsAtEnd => !_decoder.IsInTransaction && until is { } end && !_progress.Reached.IsBefore(end);
+    private bool IsSnapshotDue => !_decoder.IsInTransaction && (snapshots?.IsDue ?? !_progress.Reached.IsBefore(capture.Window!.End));
+
+    private bool IsAtEnd => snapshots is null && IsSnapshotDue;
 
     private bool IsHeartbeatDue => capture.Clock.GetElapsedTime(_checkedAt) >= capture.Settings.Heartbeat;
 
-    private bool IsCheckDue => until is null && !_decoder.IsInTransaction && (plan.IsOutdated || IsHeartbeatDue);
+    private bool IsCheckDue => snapshots is not null && !_decoder.IsInTransaction && (plan.IsOutdated || IsHeartbeatDue);
 
     /// <summary>Yields whenever the batch of the offsets should be stored. The caller takes it, also after the end.</summary>
     public async IAsyncEnumerable<BinlogProgress> ReadAsync([EnumeratorCancellation] CancellationToken ct)
     {
         await using var reader = new TransactionReader(capture);
-        _decoder = new(capture, plan, reader, view);
+        _decoder = new(capture, plan, reader);
         if (IsAtEnd) yield break;
         await reader.StartAsync(_progress.Gtids!, ct);
         for (var (storedAt, isIdle, isQuiet) = (capture.Clock.GetTimestamp(), false, false); !IsAtEnd;)
         {
-            isIdle = await FillAsync(reader, waits: isIdle, ct);
+            // A large transaction needs a wait to go on.
+            var hasWork = snapshots is { IsReading: true } && !reader.IsScanning;
+            if (snapshots is not { HoldsStream: true }) isIdle = await FillAsync(reader, waits: isIdle && !hasWork && !IsSnapshotDue, ct);
             if (IsCheckDue)
             {
                 // While events are on their way, the server may purge the files that they came from.
@@ -37,9 +40,10 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
                 if (checksHistory) await capture.Binlog.ThrowIfInvalidAsync(_progress.Position!, ct);
                 await plan.CheckAsync(ct);
                 _checkedAt = capture.Clock.GetTimestamp();
-                if (plan.AwaitingSnapshot.Any()) yield break;
+                snapshots!.Reschedule();
             }
 
+            if (snapshots is not null) _decoder.ForgetMaps(await snapshots.EmitAsync(_decoder.IsInTransaction, ct));
             var hasNews = _progress.Batch.Records.Count > 0 || _progress.Batch.Positions.Count > 0;
             isQuiet = isIdle && !hasNews;
             if (hasNews || (capture.Clock.GetElapsedTime(storedAt) >= PositionInterval && _progress.HasMoved))
@@ -48,6 +52,8 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
                 yield return _progress;
                 storedAt = capture.Clock.GetTimestamp();
             }
+
+            if (snapshots is not null && !_decoder.IsInTransaction) _decoder.ForgetMaps(await snapshots.ReadAsync(ct));
         }
     }
 
@@ -61,11 +67,17 @@ internal sealed class BinlogStream(MySqlCapture capture, TablePlan plan, BinlogP
             for (var count = 0; count < EventsMax && !_progress.Batch.IsFull; count++)
             {
                 ct.ThrowIfCancellationRequested();
+                if (capture.Window is not null && IsSnapshotDue) break;
                 if (!reader.TryRead(out var next)) return true;
                 _decoder.Approach(next);
-                if (IsAtEnd) break;
+                if (capture.Window is not null && IsSnapshotDue)
+                {
+                    reader.Unread(next);
+                    break;
+                }
+
                 await _decoder.TakeAsync(next, ct);
-                if (IsAtEnd || IsCheckDue) break;
+                if (IsSnapshotDue || IsCheckDue) break;
             }
 
             return false;

@@ -5,8 +5,7 @@ using ActorBroker.Connect.MySql.Binlog;
 namespace ActorBroker.Connect.MySql;
 
 /// <summary>Turns the events of one connection into records and offsets.</summary>
-/// <param name="view">The snapshot with which the stream is catching up, if any.</param>
-internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, TransactionReader reader, SnapshotWindow? view)
+internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, TransactionReader reader)
 {
     /// <summary>The prefix of the offsets that list the tables that a prepared XA transaction has changed.</summary>
     private const string XaOffset = "xa ";
@@ -14,8 +13,8 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     /// <summary>An entry among the counts of an incomplete transaction. Those of version 1.3.0 lack it, and include undone rows.</summary>
     private const string CommittedOnly = "committed only";
     private readonly BinlogProgress _progress = capture.Progress;
-    private readonly RowDecoder _tables = new(capture, plan, view);
-    private readonly StatementDecoder _statements = new(capture, plan, view);
+    private readonly RowDecoder _tables = new(capture, plan);
+    private readonly StatementDecoder _statements = new(capture, plan);
     private readonly List<(string?[]? Before, string?[]? After)> _rows = [];
 
     /// <summary>The number of changes of each table so far in the transaction.</summary>
@@ -30,7 +29,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     private bool _hasStatements;
 
     /// <summary>The end of the XA COMMIT whose prepared events are being delivered.</summary>
-    private uint? _xaCommitEnd;
+    private long? _xaCommitEnd;
 
     public bool IsInTransaction { get; private set; }
 
@@ -81,6 +80,9 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         return default;
     }
 
+    /// <summary>Call it between transactions when a snapshot needs the changes of tables, or has defined them.</summary>
+    public void ForgetMaps(List<CatalogTable> tables) => tables.ForEach(table => _tables.ForgetMaps(table.Name));
+
     /// <summary>Adds to the offsets how much of the open transaction is in the batch.</summary>
     public void RecordPartial()
     {
@@ -114,12 +116,12 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     {
         if (IsInTransaction) throw EventReader.Malformed($"transaction {Gtid} has no end");
         (_transaction, IsInTransaction, _rowEvents, _hasStatements, _xaCommitEnd) = (reader.Scan.First, true, 0, false, null);
-        _origin = new(first.Start, 0, 0, _transaction.TimeMs, new BinlogOrigin($"{_transaction.Gtid}", _file));
+        _origin = new((ulong)first.Start, 0, 0, _transaction.TimeMs, new BinlogOrigin($"{_transaction.Gtid}", _file));
         _progress.Mark = reader.Scan.Mark;
         _published = _progress.Partial.GetValueOrDefault(Gtid);
         capture.Gaps.Check(_transaction.Gtid);
         _tables.BeginTransaction();
-        view?.Begin(_transaction.Gtid);
+        capture.Window?.Begin(_transaction.Gtid);
         if (_published is null || !reader.Scan.HasRollback || _published.ContainsKey(CommittedOnly)) return;
         foreach (var table in capture.Defined.Where(name => _published.ContainsKey($"{name}")))
         {
@@ -127,7 +129,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         }
     }
 
-    private void Commit(uint end)
+    private void Commit(long end)
     {
         if (!IsInTransaction) throw EventReader.Malformed($"the transaction before {_file}:{end} has no GTID");
         if (_origin.Index > 0) capture.Records.AddBoundary(_progress.Batch, _origin, isEnd: true);
@@ -139,7 +141,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         IsInTransaction = false;
     }
 
-    private async ValueTask QueryAsync(QueryEvent query, uint beganAt, uint end, CancellationToken ct)
+    private async ValueTask QueryAsync(QueryEvent query, uint beganAt, long end, CancellationToken ct)
     {
         if (!IsInTransaction) throw EventReader.Malformed($"the statement before {_file}:{end} has no GTID");
         var sql = await capture.Charsets.TextOfAsync(query, ct);
@@ -164,7 +166,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     }
 
     /// <summary>The prepared events become part of the transaction that commits them, with its GTID and its place.</summary>
-    private async Task EndXaAsync(bool isCommit, uint end, CancellationToken ct)
+    private async Task EndXaAsync(bool isCommit, long end, CancellationToken ct)
     {
         var xid = reader.Scan.Xid!;
         var tables = _progress[XaOffset + xid] is { } known
@@ -173,7 +175,8 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         _progress[XaOffset + xid] = null;
         if (isCommit && Array.Exists(tables, table => table is not { } name || capture.Settings.IsSelected(name)))
         {
-            view?.BeginXaCommit();
+            capture.Window?.BeginXaCommit();
+            capture.Prepared.OnCommit();
             var why = $"{Gtid} commits an XA transaction whose rows the binlog no longer has";
             if (await reader.TryBeginReplayAsync(ct)) (_xaCommitEnd, _transaction) = (end, _transaction with { HasCommit = true });
             else Array.ForEach(tables, table => _statements.Miss(table, why));
@@ -191,7 +194,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         if (!IsInTransaction) throw EventReader.Malformed($"the rows before {_file}:{source.End} have no GTID");
         if (reader.Scan.IsUndone(_rowEvents++)) return;
         var mapped = _tables.TableOf(source);
-        var isAwaited = view?.Wants(mapped.Name) == true;
+        var isAwaited = capture.Window?.Wants(mapped.Name) == true;
         if (!IsPreparing && mapped.Table is null && !isAwaited && capture.DefinitionOf(mapped.Name) is null) return;
         var count = _counts[mapped.Name] = _counts.GetValueOrDefault(mapped.Name);
         if (IsPreparing) return;
@@ -202,7 +205,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
             return;
         }
 
-        if (isAwaited) view!.Apply(mapped, _rows);
+        if (isAwaited) capture.Window!.Apply(mapped, _rows);
         if (mapped.Table is not { } table) return;
         var published = _published?.GetValueOrDefault($"{mapped.Name}") ?? 0;
         foreach (var (before, after) in _rows)
@@ -217,6 +220,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     private void Publish(SourceTable table, TableDefinition definition, string?[]? before, string?[]? after)
     {
         if (_origin.Index == 0) capture.Records.AddBoundary(_progress.Batch, _origin, isEnd: false);
+        if (after is not null) capture.Empties.Fill(table, definition, after);
         if (capture.Settings.NullsZeroDates)
         {
             definition.NullZeroDates(before);
@@ -228,10 +232,15 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         for (var i = 0; before is not null && i < after?.Length; i++) keyChanged |= table.Columns[i].IsKey && before[i] != after[i];
         if (keyChanged && !table.IsOutbox)
         {
-            capture.Add(change with { Operation = "d", After = null });
+            Add(change with { Operation = "d", After = null });
             change = new(table, _origin, "c", After: after);
         }
 
-        capture.Add(change);
+        Add(change);
+    }
+
+    private void Add(in Change change)
+    {
+        if (capture.Reading?.TryHold(change) != true) capture.Add(change);
     }
 }

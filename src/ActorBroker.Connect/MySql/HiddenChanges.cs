@@ -19,6 +19,8 @@ internal sealed class HiddenChanges(MySqlCapture capture)
 
     public bool CanAffect(SourceTable table) => _cascading.Contains($"{table}") || _progress[FilterAlarm] is not null;
 
+    public bool HasCascadeAlarm(SourceTable table) => _progress[CascadeAlarm + table] is not null;
+
     /// <param name="cascading">The tables that have a foreign key with an action now.</param>
     public void Update(BinlogFilters filters, List<SourceTable> cascading)
     {

@@ -3,7 +3,18 @@ namespace ActorBroker.Connect.MySql;
 /// <param name="From">Null for a column that is added.</param>
 /// <param name="To">Null for a column that is dropped.</param>
 /// <param name="Type">The first word of its new type, in lower case; null if the type stays.</param>
-internal sealed record ColumnEdit(string? From, string? To, string? Type = null);
+internal sealed record ColumnEdit(string? From, string? To, string? Type = null)
+{
+    /// <summary>Null if the statement has none, or one that may compute values.</summary>
+    public ColumnDeclaration? Declaration { get; init; }
+
+    /// <param name="clause">At the column's type.</param>
+    public static ColumnEdit Declared(string? from, string to, SqlTokens clause)
+    {
+        var type = clause.Name().ToLowerInvariant();
+        return new(from, to, type) { Declaration = ColumnDeclaration.Parse(type, clause) };
+    }
+}
 
 /// <summary>What a statement does to a table, besides its <see cref="ColumnEdit"/>s.</summary>
 [Flags]
@@ -19,16 +30,35 @@ internal enum TableEffects
     Rewritten = 4,
     LostPartition = 8,
 
-    /// <summary>A unique key may have been added or dropped. A table without a primary key is identified by one.</summary>
+    /// <summary>A unique key may have been added. A table without a primary key is identified by one.</summary>
     ChangedIndexes = 16,
 
     /// <summary>It gets a foreign key that changes its rows.</summary>
     AddedCascade = 32,
+
+    /// <summary>An index or a constraint is dropped, which may be such a unique key.</summary>
+    DroppedIndex = 64,
+    TruncatedPartition = 128,
 }
 
 internal sealed record TableEdit(TableName Table, TableEffects Effects)
 {
     public List<ColumnEdit> Columns { get; init; } = [];
+
+    /// <summary>Those that are dropped or truncated.</summary>
+    public List<string> Partitions { get; init; } = [];
+
+    /// <summary>New <c>RANGE</c> and <c>LIST</c> partitions, which have no rows.</summary>
+    public List<string> AddedPartitions { get; init; } = [];
+
+    /// <summary>Whether rows may have moved to other partitions.</summary>
+    public bool MovesRows { get; init; }
+
+    /// <summary>Whether the table may get another default character set.</summary>
+    public bool ChangesCharset { get; init; }
+
+    /// <summary>Whether a clause sets a column's default, which MariaDB also gives the rows of a column that the statement adds.</summary>
+    public bool SetsDefault { get; init; }
 }
 
 /// <summary>The effects on tables of a statement in the binlog.</summary>
@@ -36,6 +66,7 @@ internal sealed record TableEdit(TableName Table, TableEffects Effects)
 /// before, and the changes of rows that have no row events.</remarks>
 internal sealed class LoggedStatement
 {
+    private const long StrictModes = (1 << 21) | (1 << 22);
     private readonly SqlTokens _tokens;
 
     /// <summary>The tables that it may rebuild with the same rows and columns.</summary>
@@ -44,7 +75,7 @@ internal sealed class LoggedStatement
 
     public LoggedStatement(string sql, long sqlMode, string database)
     {
-        _tokens = SqlTokens.Of(sql, sqlMode, database);
+        (_tokens, IsStrict) = (SqlTokens.Of(sql, sqlMode, database), (sqlMode & StrictModes) != 0 && !HasOwnMode());
         while (_tokens.Take("SET", "STATEMENT")) _tokens.TakeThrough("FOR");
         if (_tokens.Take("ALTER")) Alter();
         else if (_tokens.Take("CREATE")) Create();
@@ -53,6 +84,8 @@ internal sealed class LoggedStatement
         else if (_tokens.Take("TRUNCATE")) Truncate();
         else if (_tokens.TakeAny("OPTIMIZE", "REPAIR")) Rebuild();
         else if (!_tokens.IsAtEnd && !_tokens.TakeAny(WithoutRows)) Write();
+
+        bool HasOwnMode() => sql.Contains("sql_mode", StringComparison.OrdinalIgnoreCase);
     }
 
     public List<TableEdit> Edits { get; } = [];
@@ -61,6 +94,14 @@ internal sealed class LoggedStatement
     public List<(TableName From, TableName? To)> Renames { get; } = [];
 
     public string? DroppedDatabase { get; private set; }
+
+    public TableName? Created { get; private set; }
+
+    /// <summary>The table whose rows were exchanged for those of a partition.</summary>
+    public TableName? Exchanged { get; private set; }
+
+    /// <summary>Whether it ran in an SQL mode in which it fails instead of adjusting values.</summary>
+    public bool IsStrict { get; }
 
     public bool OnlyRebuilds => _rebuilt is not [] && Edits is [];
 
@@ -96,7 +137,7 @@ internal sealed class LoggedStatement
         clause.Take("COLUMN");
         clause.Take("IF", "NOT", "EXISTS");
         if (clause.Take("(")) return clause.Clauses().Aggregate(TableEffects.None, (effects, each) => effects | AddClause(each, columns));
-        columns.Add(new(null, clause.Column(), clause.Name().ToLowerInvariant()));
+        columns.Add(ColumnEdit.Declared(null, clause.Column(), clause));
         return TableEffects.None;
 
         static TableEffects UniqueIn(SqlTokens clause) => clause.TakeThrough("UNIQUE") ? TableEffects.ChangedIndexes : TableEffects.None;
@@ -117,7 +158,7 @@ internal sealed class LoggedStatement
     private static TableEffects DropIndex(SqlTokens tokens)
     {
         tokens.Take("IF", "EXISTS");
-        return tokens.Name().Equals("PRIMARY", StringComparison.OrdinalIgnoreCase) ? TableEffects.Rewritten : TableEffects.ChangedIndexes;
+        return tokens.Name().Equals("PRIMARY", StringComparison.OrdinalIgnoreCase) ? TableEffects.Rewritten : TableEffects.DroppedIndex;
     }
 
     private static void SkipWait(SqlTokens tokens)
@@ -137,24 +178,42 @@ internal sealed class LoggedStatement
         _tokens.Take("IF", "EXISTS");
         var (table, columns) = (_tokens.Table(), new List<ColumnEdit>());
         SkipWait(_tokens);
-        foreach (var clause in _tokens.Clauses()) effects |= AlterClause(clause, columns);
+        var (clauses, changesCharset) = (_tokens.Clauses(), false);
+        var partitions = PartitionClauses.Of(clauses.ConvertAll(clause => clause.Copy()));
+        foreach (var clause in clauses)
+        {
+            var count = columns.Count;
+            effects |= AlterClause(clause, columns);
+            changesCharset |= columns.Count == count && (clause.Has("CHARSET") || clause.Has("SET") || clause.Has("COLLATE"))
+                && !clause.Has("SET", "DEFAULT") && !clause.Has("SET", "NULL");
+        }
+
         if (Edits.FindLast(edit => edit.Effects == TableEffects.Replaced) is { } target) Renames.Add((table, target.Table));
 
         // The server refuses to narrow a range, but discards the rows whose values a new list lacks.
         if (_tokens.Has("REORGANIZE", "PARTITION") && _tokens.Has("VALUES", "IN")) effects |= TableEffects.LostPartition;
         if (_tokens.Has("ENGINE") && _tokens.Has("BLACKHOLE")) effects |= TableEffects.Rewritten;
         if (_tokens.Has("REFERENCES") && (_tokens.Has("CASCADE") || _tokens.Has("SET", "NULL"))) effects |= TableEffects.AddedCascade;
-        Edits.Add(new(table, effects) { Columns = columns });
+        Edits.Add(new(table, effects)
+        {
+            Columns = columns,
+            Partitions = partitions.Removed,
+            AddedPartitions = partitions.Added,
+            MovesRows = partitions is { Removed: [], Added: [] } && (_tokens.Has("PARTITION") || _tokens.Has("PARTITIONING")),
+            ChangesCharset = changesCharset,
+            SetsDefault = _tokens.Has("SET", "DEFAULT"),
+        });
     }
 
     private TableEffects AlterClause(SqlTokens clause, List<ColumnEdit> columns)
     {
         if (clause.Take("ADD")) return AddClause(clause, columns);
         if (clause.Take("DROP")) return DropClause(clause, columns);
-        if (clause.Take("TRUNCATE")) return TableEffects.LostPartition;
+        if (clause.Take("TRUNCATE")) return TableEffects.TruncatedPartition;
         if (clause.TakeAny("EXCHANGE", "CONVERT", "IMPORT", "DISCARD"))
         {
             if (clause.TakeThrough("TABLE")) Edits.Add(new(clause.Table(), TableEffects.Rewritten));
+            if (clause.Has("EXCHANGE", "PARTITION")) Exchanged = Edits[^1].Table;
             return TableEffects.Rewritten;
         }
 
@@ -165,7 +224,7 @@ internal sealed class LoggedStatement
             clause.Take("IF", "EXISTS");
             var from = clause.Column();
             var to = changes || (renames && clause.Take("TO")) ? clause.Column() : from;
-            columns.Add(new(from, to, renames ? null : clause.Name().ToLowerInvariant()));
+            columns.Add(renames ? new(from, to) : ColumnEdit.Declared(from, to, clause));
             return TableEffects.None;
         }
 
@@ -183,7 +242,7 @@ internal sealed class LoggedStatement
             var mayExist = _tokens.Take("IF", "NOT", "EXISTS");
             Edits.Add(new(_tokens.Table(), mayExist ? TableEffects.None : TableEffects.Replaced));
             if (replaces) Renames.Add((Edits[0].Table, null));
-            _onlyCreates = !replaces;
+            (_onlyCreates, Created) = (!replaces, Edits[0].Table);
         }
         else if (replaces && _tokens.TakeAny("DATABASE", "SCHEMA"))
         {

@@ -77,6 +77,23 @@ internal sealed record MySqlCapture : ChangeCapture
 
     public PreparedTransactions Prepared => field ??= new(this);
 
+    public DeclaredColumns Declarations => field ??= new(this);
+
+    public EmptyPartitions Empties => field ??= new(this);
+
+    public AbsentTables Absent => field ??= new(this);
+
+    public TableLocks Locks => field ??= new(this);
+
+    /// <summary>The connection for all that may meet a lock while the stream is waiting.</summary>
+    public MySqlDatabase Probe => field ??= NewSession(givesWay: true);
+
+    /// <summary>That of the snapshot with which the stream is catching up, if any.</summary>
+    public SnapshotWindow? Window { get; set; }
+
+    /// <summary>The snapshot that is being read beside the stream, if any.</summary>
+    public ViewSnapshot? Reading { get; set; }
+
     /// <summary>The tables whose changes are published. A table gets its definition when its first snapshot begins.</summary>
     public List<TableName> Defined => [.. _definitions.Values.Select(each => new TableName(each.Database, each.Table))];
 
@@ -92,7 +109,8 @@ internal sealed record MySqlCapture : ChangeCapture
     public static TableDefinition? Parse(string? offset) =>
         offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
 
-    public MySqlDatabase NewSession() => new(Settings.Address) { ServerId = Server.Variables["server_id"] };
+    public MySqlDatabase NewSession(bool givesWay = false) =>
+        new(Settings.Address) { ServerId = Server.Variables["server_id"], GivesWay = givesWay };
 
     public BinlogConnection NewConnection() => new(NewSession(), Clock);
 
@@ -103,6 +121,15 @@ internal sealed record MySqlCapture : ChangeCapture
         var name = new TableName(table.Database, table.Table);
         Progress[TableDefinition.Prefix + name] = JsonSerializer.Serialize(table, JsonText.Options);
         return _definitions[Settings.Fold(name)] = table;
+    }
+
+    /// <summary>Lets a table's shape follow columns that statements have added or moved. If one has values, its statement has scheduled
+    /// the snapshot.</summary>
+    public void AcceptAddedColumns(TableDefinition before, TableDefinition after)
+    {
+        if (before.Columns.SequenceEqual(after.Columns) || before.Columns.Except(after.Columns).Any()) return;
+        var table = after.ToSource(Settings);
+        if (Progress[table].Shape == before.ToSource(Settings).Shape) Progress[table] = Progress[table] with { Shape = table.Shape };
     }
 
     /// <summary>Creates a definition without columns. Its ID also differs from those before a reset of the offsets.</summary>
@@ -124,6 +151,8 @@ internal sealed record MySqlCapture : ChangeCapture
         var table = definition.ToSource(Settings);
         (Progress[TableDefinition.Prefix + table], Progress[PublishedColumns.Prefix + table]) = (null, null);
         Progress[table] = new(Shape: Progress[table].Shape);
+        Declarations.Remove(definition);
+        Empties.Remove(table);
     }
 
     /// <summary>Reports that the binlog lacks changes, which may include alterations of tables.</summary>
@@ -132,6 +161,7 @@ internal sealed record MySqlCapture : ChangeCapture
     {
         Alarms.RaiseForAll(Copied.Where(table => isAffected?.Invoke(TableName.Of(table)) != false), cause, because);
         Stamps.Miss(because, isAffected);
+        foreach (var table in Copied) Empties.Remove(table);
     }
 
     public ChangeOrigin SnapshotAt(BinlogPlace place) =>

@@ -19,6 +19,9 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
     /// <summary>The <c>server_id</c> that a source's other connections have reached; null to accept any server.</summary>
     public string? ServerId { get; init; }
 
+    /// <summary>Whether its statements fail instead of waiting for a table's lock. Such a session may be idle for any time.</summary>
+    public bool GivesWay { get; init; }
+
     /// <summary>Reads a setting that is a MySqlConnector connection string.</summary>
     /// <param name="prefix">Precedes the connection string in the setting.</param>
     public static string AddressOf(ConnectorContext context, string setting, string prefix = "")
@@ -101,11 +104,16 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
         return rows;
     }
 
+    /// <summary>Ends the transaction, unless the connection has ended or is about to.</summary>
+    public Task RollBackAsync(CancellationToken ct) =>
+        _connection is { State: ConnectionState.Open } && !ct.IsCancellationRequested ? QueryAsync("ROLLBACK", ct) : Task.CompletedTask;
+
     public async Task<MySqlConnection> OpenAsync(CancellationToken ct)
     {
         if (_connection is not null) return _connection;
         await (_connection = new MySqlConnection(address)).OpenAsync(ct);
         await QueryAsync("SET time_zone = '+00:00', sql_mode = ?, autocommit = 1, sql_select_limit = 18446744073709551615", ct, SqlMode);
+        if (GivesWay) await QueryAsync($"SET wait_timeout = 2000000, lock_wait_timeout = {(await IsMariaDbAsync(ct) ? 0 : 1)}", ct);
         if (ServerId is not null && await QueryAsync("SELECT @@global.server_id", ct) is [[var id]] && id != ServerId)
         {
             throw new ConnectorException(

@@ -4,6 +4,7 @@ using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
+using MySqlConnector;
 
 namespace ActorBroker.Connect.MySql;
 
@@ -32,29 +33,33 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
     {
         var capture = await OpenAsync(positions, ct);
         using var records = capture.Records;
-        var (progress, plan) = (capture.Progress, new TablePlan(capture));
-        ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted: progress.Gtids is not null);
+        await using var probe = capture.Probe;
+        var progress = capture.Progress;
+        var (plan, isFirstStart) = (new TablePlan(capture) { IsPatient = progress.Gtids is null }, progress.Gtids is null);
+        ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted: !isFirstStart);
         await CheckServerAsync(capture, ct);
+        capture.Waits.Clear();
+        if (isFirstStart) capture.Partitions.OnFirstStart();
         await plan.CheckAsync(ct);
-        if (progress.Gtids is null) await plan.FindDroppedTablesAsync(ct);
+        if (isFirstStart) await plan.FindDroppedTablesAsync(ct);
         plan.AcceptRequests();
-        var snapshots = new TableSnapshots(capture, plan);
-        while (true)
+        var targets = new SnapshotTargets(capture, plan);
+        do
         {
-            while (progress.Gtids is null || plan.AwaitingSnapshot.Any())
-            {
-                await foreach (var batch in snapshots.ReadAsync(ct)) yield return batch;
-                await plan.CheckAsync(ct);
-            }
-
-            yield return progress.TakeBatch();
-            await foreach (var due in new BinlogStream(capture, plan).ReadAsync(ct)) yield return due.TakeBatch();
+            await foreach (var batch in FirstSnapshot.ReadAsync(capture, plan, targets, ct)) yield return batch;
+            plan.IsPatient = targets.IsFirstStart;
+            if (isFirstStart || plan.IsOutdated) await plan.CheckAsync(ct);
         }
+        while (targets.IsFirstStart);
+
+        yield return progress.TakeBatch();
+        await using var snapshots = new IncrementalSnapshots(capture, plan, targets);
+        await foreach (var due in new BinlogStream(capture, plan, snapshots).ReadAsync(ct)) yield return due.TakeBatch();
     }
 
     public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
-        if (BinlogPosition.Read(positions) is not { } position) return null;
+        if (BinlogPosition.Read(positions) is not { } position) return await MeasureFirstStartAsync(ct);
         var server = await ServerInfo.ReadAsync(_database, ct);
         await server.ThrowIfUnloggedAsync(_database, _settings, ct);
         var alarm = await new BinlogHistory(_context.Name, _database, server).ProblemAsync(position, ct)
@@ -62,7 +67,8 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
         var reached = position.Server == server.Id ? position.Reached : BinlogPlace.None;
         var unread = (await ServerInfo.FileEndsAsync(_database, ct)).Where(reached.IsBefore);
         var bytes = unread.Sum(end => end.Offset - (end.File == reached.File ? reached.Offset : 0));
-        return new(bytes, "bytes", alarm.Length == 0 ? null : alarm);
+        var waiting = SnapshotWaits.Read(positions, await TableLocks.BlockedAsync(_context.Name, _database, ct));
+        return new(bytes, "bytes", alarm.Length == 0 ? null : alarm) { Waiting = waiting };
     }
 
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
@@ -77,6 +83,21 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
     internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
 
     protected override ValueTask CloseAsync() => _database.DisposeAsync();
+
+    private async Task<ConnectorLag?> MeasureFirstStartAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await TableLocks.BlockedAsync(_context.Name, _database, ct) is [var wait, ..]
+                ? new(0, KnownLosses.UnknownLag) { Waiting = wait }
+                : null;
+        }
+        catch (MySqlException)
+        {
+            // The run reports why it cannot start.
+            return null;
+        }
+    }
 
     private async Task<MySqlCapture> OpenAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
     {

@@ -15,7 +15,7 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
 
     protected override async Task<SourceTable[]> TablesAsync(CancellationToken ct)
     {
-        var plan = new TablePlan(_capture);
+        var plan = new TablePlan(_capture) { IsPatient = true };
         await plan.CheckAsync(ct);
         return plan.Tables;
     }
@@ -51,10 +51,22 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
 
     protected override async Task<bool> TryReadDatabaseAsync(SourceTable table, VerifiedRows rows, CancellationToken ct)
     {
+        var name = TableName.Of(table);
+        await using var session = _capture.NewSession();
         try
         {
-            await rows.ReadDatabaseAsync(RowsAsync(TableName.Of(table), ct), ct);
-            return true;
+            await session.QueryAsync("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", ct);
+            var id = await session.QueryAsync($"BEGIN; SELECT 1 FROM {name.Sql} LIMIT 0; SELECT CONNECTION_ID()", ct);
+            await using var watch = new LockWatch(_capture, id[0][0]!, [name]);
+            try
+            {
+                await rows.ReadDatabaseAsync(RowsAsync(session, name, ct), ct);
+                return true;
+            }
+            catch (Exception cause) when (watch.Explains(cause))
+            {
+                return false;
+            }
         }
         catch (Exception altered) when (altered is InvalidCastException or MySqlException
         {
@@ -73,11 +85,10 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
             BinlogPosition.Read(offsets) is { } at && at.Server == _capture.Server.Id && !at.Reached.IsBefore(end) && isReady(offsets), ct);
     }
 
-    private async IAsyncEnumerable<DatabaseRow> RowsAsync(TableName name, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<DatabaseRow> RowsAsync(
+        MySqlDatabase session, TableName name, [EnumeratorCancellation] CancellationToken ct)
     {
         var (table, definition) = _stable[name];
-        await using var session = _capture.NewSession();
-        await session.QueryAsync("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", ct);
         await foreach (var row in table.OriginalsAsync(session, ct))
         {
             if (_capture.Settings.NullsZeroDates) definition.NullZeroDates(row);

@@ -13,6 +13,20 @@ internal sealed class PreparedTransactions(MySqlCapture capture)
     private readonly HashSet<string> _searchedFiles = [];
     private long _bytes;
 
+    /// <summary>Whether a commit may have been streamed since the last wait, as by an earlier run.</summary>
+    private bool _hasCommitted = true;
+
+    public void OnCommit() => _hasCommitted = true;
+
+    /// <inheritdoc cref="BinlogHistory.AwaitXaCommitsAsync"/>
+    /// <remarks>A transaction that stays prepared must not delay every chunk. A window has the commits that are not streamed yet.</remarks>
+    public async Task<BinlogPlace> AwaitCommitsAsync(CancellationToken ct)
+    {
+        if (!_hasCommitted) return capture.Progress.Reached;
+        _hasCommitted = capture.Progress.Gtids is null;
+        return await capture.Binlog.AwaitXaCommitsAsync(capture.Clock, ct);
+    }
+
     public void Add(TransactionScan scan, IReadOnlyCollection<BinlogEvent>? events)
     {
         var xid = scan.Xid ?? throw EventReader.Malformed($"transaction {scan.First.Gtid} is prepared without an ID");

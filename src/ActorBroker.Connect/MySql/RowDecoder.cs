@@ -11,7 +11,7 @@ internal sealed record MappedTable(byte[] Bytes, TableMap Map, TableDefinition? 
 }
 
 /// <summary>Follows the table maps of a stream, and reads row events with them.</summary>
-internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotWindow? view)
+internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan)
 {
     /// <summary>The server gives a table a new number whenever it opens it again.</summary>
     private const int MapsMax = 10_000;
@@ -22,6 +22,15 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
     public void ForgetMaps(bool onlyIfMany)
     {
         if (!onlyIfMany || _maps.Count > MapsMax) _maps.Clear();
+    }
+
+    /// <inheritdoc cref="ForgetMaps(bool)"/>
+    public void ForgetMaps(TableName table)
+    {
+        foreach (var (id, map) in _maps)
+        {
+            if (capture.Settings.Fold(map.Name) == capture.Settings.Fold(table)) _maps.Remove(id);
+        }
     }
 
     /// <summary>After a gap, a table map with the same bytes can describe other columns.</summary>
@@ -59,7 +68,8 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
     {
         var map = TableMap.Parse(bytes, capture.Server.IsMariaDb);
         var name = new TableName(map.Database, map.Table);
-        var (definition, awaited) = (capture.DefinitionOf(name), view?.Find(name));
+        var (definition, awaited) = (capture.DefinitionOf(name), capture.Window?.Find(name));
+        if (definition is null) plan.IsOutdated |= capture.Absent.Add(name);
         foreach (var column in map.Columns.Where(_ => definition is not null || awaited is not null))
         {
             column.Charset = await capture.Charsets.FindAsync(column.Collation, ct);
@@ -75,7 +85,8 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan, SnapshotW
 
         var columns = map.Columns.Where(column => !IsHidden(column))
             .Select(column => new RowColumn(column.Name, ColumnFormat.Of(column), column.IsKey));
-        definition = capture.Store(definition.With([.. columns], out var isExpected));
+        (var before, definition) = (definition, capture.Store(definition.With([.. columns], out var isExpected)));
+        if (isExpected) capture.AcceptAddedColumns(before, definition);
         var table = definition.ToSource(capture.Settings);
 
         // The events of an outbox that lacks a column become dead letters.

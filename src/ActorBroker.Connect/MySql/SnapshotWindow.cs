@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.MySql;
 /// and those that were logged later are not. The rows that the few transactions in between have changed are taken from the binlog, so the
 /// snapshot is exactly that of the end of this window.</remarks>
 /// <param name="before">The transactions that are surely in the snapshot. Null for MariaDB, whose window begins with an XA commit.</param>
-internal sealed class SnapshotWindow(MySqlSettings settings, IEnumerable<CatalogTable> tables, GtidSet? before)
+internal sealed class SnapshotWindow(MySqlSettings settings, IEnumerable<CatalogTable> tables, GtidSet? before, BinlogPlace end)
 {
     private const long BytesMax = 64 * ByteSizes.MiB;
     private readonly Dictionary<TableName, CatalogTable> _tables = tables.ToDictionary(table => settings.Fold(table.Name));
@@ -18,6 +18,9 @@ internal sealed class SnapshotWindow(MySqlSettings settings, IEnumerable<Catalog
     private readonly HashSet<TableName> _spoiled = [];
     private bool _isInWindow;
     private long _bytes;
+
+    /// <summary>The place at which the snapshot's rows are written.</summary>
+    public BinlogPlace End => end;
 
     public static string KeyOf(CatalogTable table, string?[] row) => string.Join(Change.Unchanged, table.Key.Select(place => row[place]));
 
@@ -40,6 +43,9 @@ internal sealed class SnapshotWindow(MySqlSettings settings, IEnumerable<Catalog
     {
         if (_isInWindow) _spoiled.UnionWith(name is { } one ? [settings.Fold(one)] : _tables.Keys);
     }
+
+    /// <summary>A statement before the view may have changed the key or the rows from which the snapshot was to continue.</summary>
+    public void OnAltered(TableName name) => _spoiled.Add(settings.Fold(name));
 
     public void Apply(MappedTable mapped, List<(string?[]? Before, string?[]? After)> changes)
     {

@@ -101,6 +101,30 @@ internal sealed class SqlTokens(List<SqlToken> tokens, string database)
     public bool Has(params string[] words) =>
         Enumerable.Range(0, tokens.Count).Any(at => new SqlTokens(tokens, database) { _at = at }.Take(words));
 
+    /// <returns>Null unless the statement has the sequence of words.</returns>
+    public string? NameAfter(params string[] words) => Enumerable.Range(0, tokens.Count)
+        .Select(at => new SqlTokens(tokens, database) { _at = at }).FirstOrDefault(rest => rest.Take(words))?.Name();
+
+    /// <summary>Whether any name in the statement can be that of a table.</summary>
+    public bool Names(TableName table) =>
+        Enumerable.Range(0, tokens.Count).Any(at => new SqlTokens(tokens, database) { _at = at }.Table() == table);
+
+    /// <summary>Another cursor at the same token.</summary>
+    public SqlTokens Copy() => new(tokens, database) { _at = _at };
+
+    /// <summary>The tokens from the cursor on, with nothing between their parentheses.</summary>
+    public SqlTokens RestOutsideParentheses()
+    {
+        var (rest, depth) = (new List<SqlToken>(), 0);
+        foreach (var token in tokens.Skip(_at))
+        {
+            if (depth == 0) rest.Add(token);
+            depth = Math.Max(0, depth + (token.Is("(") ? 1 : token.Is(")") ? -1 : 0));
+        }
+
+        return new(rest, database);
+    }
+
     public string Name()
     {
         var name = Current.Text;

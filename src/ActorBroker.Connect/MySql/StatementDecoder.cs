@@ -4,25 +4,26 @@ using ActorBroker.Connect.Running;
 namespace ActorBroker.Connect.MySql;
 
 /// <summary>Applies a statement of the binlog to the definitions and snapshots of the captured tables.</summary>
-/// <param name="view">The snapshot with which the stream is catching up, if any.</param>
-internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, SnapshotWindow? view)
+internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan)
 {
     /// <summary>The causes of losses. A write to another table is often harmless, so its text must not hide that of a sure loss.</summary>
     public const string Unreadable = "unreadable", OtherTable = "statement";
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
+    private readonly SwappedTables _swaps = new(capture);
 
     /// <summary>Reports a change that the binlog does not spell out.</summary>
     /// <param name="table">Null if any table may have changed.</param>
     /// <exception cref="ConnectorException">The settings say to stop.</exception>
     public void Miss(TableName? table, string why, string cause = Unreadable)
     {
-        view?.Spoil(table);
+        capture.Window?.Spoil(table);
         foreach (var name in table is { } one ? [one] : capture.Defined)
         {
             // A session that logs statements can send thousands a second.
             if (_settings.UnreadableChanges == "alarm" && _progress[KnownLosses.NameOf(cause, $"{name}")] is not null) continue;
             if (capture.DefinitionOf(name)?.ToSource(_settings) is not { } copied) continue;
+            capture.Empties.Remove(copied);
             if (_settings.UnreadableChanges == "snapshot" || _progress[copied] is { IsStale: true, IsDone: false })
             {
                 if (copied.IsOutbox) capture.Alarms.RaiseLostEvents(why);
@@ -47,18 +48,24 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
     public void Apply(LoggedStatement statement, uint beganAt, in ChangeOrigin origin)
     {
         if (statement.WritesRows) MissWrite(statement, ((BinlogOrigin)origin.Details!).Gtid);
+        capture.Declarations.StoreReached();
+        capture.Empties.StoreReached();
         var dropped = capture.Defined.Where(name => statement.DroppedDatabase is { } database
             && _settings.Fold(name) == _settings.Fold(name with { Database = database }));
         foreach (var edit in statement.Edits.Concat(dropped.Select(name => new TableEdit(name, TableEffects.Replaced))))
         {
             if (!_settings.IsSelected(edit.Table)) continue;
             plan.Forget(edit.Table);
-            view?.Spoil(edit.Table);
+            capture.Window?.OnAltered(edit.Table);
             if (edit.Effects.HasFlag(TableEffects.Replaced)) capture.Retire(edit.Table);
-            if (capture.DefinitionOf(edit.Table) is { } definition) Apply(edit, definition, origin);
+            if (capture.DefinitionOf(edit.Table) is { } definition) Apply(edit, definition, statement.IsStrict, origin);
         }
 
-        if (!statement.WritesRows) Follow(statement, beganAt, capture.KnownTables);
+        if (statement.WritesRows) return;
+        Follow(statement, beganAt, capture.KnownTables);
+        _swaps.Follow(statement, StoredNameOf);
+        capture.Absent.Follow(statement);
+        plan.IsOutdated |= statement.DroppedDatabase is not null;
     }
 
     /// <summary>A table that is left out has no definition, and so no column numbers that would show a rename when it returns.</summary>
@@ -107,27 +114,31 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan, Sna
             .Any(name => name.Database.Equals(database, StringComparison.OrdinalIgnoreCase));
     }
 
-    private void Apply(TableEdit edit, TableDefinition definition, in ChangeOrigin origin)
+    private void Apply(TableEdit edit, TableDefinition definition, bool isStrict, in ChangeOrigin origin)
     {
         var table = definition.ToSource(_settings);
-        capture.Store(definition.After(edit.Columns));
+        var changing = capture.Declarations.Apply(edit, definition, capture.Store(definition.After(edit.Columns)), isStrict);
+        var losesNoRow = capture.Empties.Apply(table, edit);
         if (table.IsOutbox) return;
         if (edit.Effects.HasFlag(TableEffects.Truncated)) capture.Add(new(table, origin, "t"));
         if (edit.Effects.HasFlag(TableEffects.AddedCascade)) capture.Hidden.AddCascade(table);
-
-        // A new type can change a column's values, and an added column has values that no record has.
-        if (edit.Columns.Count > 0)
+        if (changing.Count > 0)
         {
             var (at, repeats) = (_progress[table], capture.RepeatsSnapshots(table));
             _progress[table] = at with { After = null, IsDone = at.IsDone && !repeats, IsRepeated = at.IsRepeated || at.IsDone };
         }
 
-        if (edit.Effects.HasFlag(TableEffects.Rewritten) || edit.Columns.Exists(column => definition.IsKey(column.From))
-            || (edit.Effects.HasFlag(TableEffects.ChangedIndexes) && !definition.HasPrimaryKey))
+        // Another collation gives the key another order.
+        if (edit.Columns.Exists(column => definition.IsKey(column.From))) _progress[table] = _progress[table] with { After = null };
+        var mayChangeKey = !definition.HasPrimaryKey
+            && (edit.Effects.HasFlag(TableEffects.ChangedIndexes) || (edit.Effects.HasFlag(TableEffects.DroppedIndex) && table.HasKey));
+        if (edit.Effects.HasFlag(TableEffects.Rewritten) || changing.Exists(column => definition.IsKey(column.From)) || mayChangeKey)
         {
             capture.Invalidate(table);
         }
 
+        if (losesNoRow) return;
         if (edit.Effects.HasFlag(TableEffects.LostPartition)) capture.Partitions.OnDropped(table);
+        if (edit.Effects.HasFlag(TableEffects.TruncatedPartition)) capture.Partitions.OnReloaded(table);
     }
 }

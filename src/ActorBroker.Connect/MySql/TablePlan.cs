@@ -1,20 +1,17 @@
-using System.Text.RegularExpressions;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Running;
-using MySqlConnector;
 
 namespace ActorBroker.Connect.MySql;
 
 /// <summary>Decides from the catalog which tables are captured, and which of them need a snapshot.</summary>
 /// <remarks>The catalog can be ahead of the connector, so only a statement in the binlog ends the capture of a selected table.</remarks>
-internal sealed partial class TablePlan(MySqlCapture capture)
+internal sealed class TablePlan(MySqlCapture capture)
 {
     private const string RequestOffset = "request ";
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
 
-    /// <summary>The tables that have passed the checks since they were last altered.</summary>
-    private readonly Dictionary<TableName, (CatalogTable Table, bool HasCascade)> _checked = [];
+    private readonly CheckedTables _checked = new(capture);
     private List<TableName> _leftOut = [];
 
     public SourceTable[] Tables => capture.Records.Tables;
@@ -22,11 +19,19 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     public IEnumerable<SourceTable> AwaitingSnapshot => Tables.Where(table => !_progress[table].IsDone);
 
     /// <summary>Whether the binlog has shown that <see cref="CheckAsync"/> is due.</summary>
-    public bool IsOutdated { get; set; }
+    public bool IsOutdated { get => field || capture.Absent.IsDue || _checked.IsRetryDue; set; }
+
+    /// <summary>Whether a check waits for a locked table. Otherwise the table stays as it was until the next one.</summary>
+    public bool IsPatient { get => _checked.IsPatient; set => _checked.IsPatient = value; }
+
+    public bool IsBusy(TableName name) => _checked.IsBusy(name);
+
+    /// <inheritdoc cref="CheckedTables.ObservePartitionsAsync"/>
+    public Task ObservePartitionsAsync(IEnumerable<TableName> names, CancellationToken ct) => _checked.ObservePartitionsAsync(names, ct);
 
     public void Forget(TableName name)
     {
-        _checked.Remove(_settings.Fold(name));
+        _checked.Remove(name);
         IsOutdated = true;
     }
 
@@ -42,7 +47,8 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         capture.Gaps.Check(server);
         filters ??= await server.FiltersAsync(capture.Database, ct);
         await capture.Stamps.UpdateAsync(filters, ct);
-        var listed = await ListAsync(ct);
+        var listed = await _checked.ListAsync(ct);
+        listed.AddRange(await UnseenAsync(listed, ct));
         var candidates = await capture.Admission.ExamineAsync(await CandidatesAsync(listed, filters, ct), ct);
         var missing = PublishedNames().Except(listed.Select(each => $"{each.Name}")).Where(IsSelected).ToList();
         var unmatched = Unmatched(listed.ConvertAll(each => each.Name), missing);
@@ -50,12 +56,16 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         capture.Records.Tables = capture.Admission.Decide(candidates, unmatched, hasPosition: _progress.Gtids is not null);
         _leftOut = [.. candidates.Select(each => TableName.Of(each.Table)).Except(Tables.Select(TableName.Of))];
         _leftOut.ForEach(capture.Retire);
-        capture.Alarms.Retain(Tables, missing);
-        var cascading = Tables.Where(table => _checked.GetValueOrDefault(_settings.Fold(TableName.Of(table))).HasCascade);
+        if (await missing.ToAsyncEnumerable().AllAsync(IsSettledAsync, ct)) capture.Alarms.Retain(Tables, missing);
+        var cascading = Tables.Where(table => _checked.Find(TableName.Of(table))?.HasCascade ?? capture.Hidden.HasCascadeAlarm(table));
         capture.Hidden.Update(filters, [.. cascading]);
         Array.ForEach(Tables, ApplyChangedSettings);
         await capture.Restarts.RecordAsync(ct);
         await DetectAddedPartitionsAsync(ct);
+        if (!IsPatient) await _checked.ObservePartitionsAsync(capture.Defined, ct);
+        capture.Declarations.StoreReached();
+
+        async ValueTask<bool> IsSettledAsync(string name, CancellationToken token) => await capture.Absent.IsSettledAsync(name, token);
     }
 
     /// <summary>Finds the tables that have a topic but no longer exist, which after an offset reset only the topic shows.</summary>
@@ -79,7 +89,7 @@ internal sealed partial class TablePlan(MySqlCapture capture)
             _progress[RequestOffset + name] = token;
             if (_progress.Gtids is null) continue;
             var tables = Array.FindAll(Tables, table => _settings.Matches(name, TableName.Of(table)));
-            if (tables.Length == 0 && !_leftOut.Exists(table => _settings.Matches(name, table)))
+            if (tables.Length == 0 && !_leftOut.Concat(_checked.Busy).Any(table => _settings.Matches(name, table)))
             {
                 throw new ConnectorException($"the snapshot of {name} names no captured table: there are {string.Join(", ", Tables)}");
             }
@@ -96,12 +106,24 @@ internal sealed partial class TablePlan(MySqlCapture capture)
     /// <summary>The table with the columns of the catalog, and the ID 0 if it has no definition yet.</summary>
     public SourceTable Describe(CatalogTable table) => table.Redefine(DefinitionOf(table.Name), out _).ToSource(_settings);
 
-    [GeneratedRegex(@"(?m)^  CONSTRAINT .* FOREIGN KEY .* ON (DELETE|UPDATE) (CASCADE|SET NULL)")]
-    private static partial Regex Cascade();
-
     private static void ThrowIfAny(List<string> problems)
     {
         if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
+    }
+
+    /// <returns>The tables that only the binlog shows, each with the privilege that the account lacks.</returns>
+    private async Task<List<(TableName, string?)>> UnseenAsync(List<(TableName Name, string?)> listed, CancellationToken ct)
+    {
+        List<(TableName, string?)> unseen = [];
+        capture.Absent.SetListed(listed.Select(each => each.Name));
+        foreach (var name in capture.Absent.Unlisted)
+        {
+            if (!capture.Admission.LeftOut.Contains($"{name}") && !await capture.Absent.IsSettledAsync($"{name}", ct)) continue;
+            if (await _checked.DenialAsync(name, ct) is { } denial) unseen.Add((name, denial));
+            else capture.Absent.Remove(name);
+        }
+
+        return unseen;
     }
 
     private async Task<List<TableCandidate>> CandidatesAsync(
@@ -114,9 +136,15 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         foreach (var (name, storage) in listed.UnionBy(failed.Select(name => (name, (string?)null)), each => each.Item1))
         {
             var unlogged = filters.ProblemWith(name);
-            var problem = unlogged ?? storage ?? await ExamineAsync(name, ct);
-            if (!_checked.TryGetValue(_settings.Fold(name), out var found) && problem is null && !failed.Contains(name)) continue;
-            var table = found.Table is null ? DefinitionOf(name).ToSource(_settings) : Describe(found.Table);
+            var problem = unlogged ?? storage ?? await _checked.ExamineAsync(name, ct);
+            var table = _checked.Find(name) is { } found ? Describe(found.Table) : DefinitionOf(name).ToSource(_settings);
+            if (IsBusy(name)) problem ??= capture.Admission.StoredProblemOf(table)?.Text;
+            if (_checked.Find(name) is null && problem is null && !failed.Contains(name) && !(IsBusy(name) && table.Id != 0))
+            {
+                if (IsBusy(name)) await capture.Locks.WaitAsync(name, null, ct);
+                continue;
+            }
+
             if (!table.HasKey && capture.Admission.StoredProblemOf(table)?.Cause == TableProblem.Lock)
             {
                 problem ??= (await SnapshotView.LockProblemAsync(capture, name, ct))?.Text;
@@ -143,51 +171,6 @@ internal sealed partial class TablePlan(MySqlCapture capture)
         let scope = MySqlSettings.IsPattern(pattern.Database) ? "*.*"
             : MySqlSettings.IsPattern(selector) ? $"{MySqlDatabase.Quote(pattern.Database)}.*" : pattern.Sql
         select $"there is no table {pattern}, or the user may not see it (GRANT SELECT ON {scope} TO {capture.Server.Account})";
-
-    /// <returns>The selected tables, each with the problem of its storage engine.</returns>
-    private async Task<List<(TableName Name, string? Problem)>> ListAsync(CancellationToken ct)
-    {
-        var databases = _settings.Selectors.Select(selector => _settings.PatternOf(selector).Database).Distinct().ToArray();
-        var isNarrow = !databases.Any(MySqlSettings.IsPattern) && !_settings.IgnoresCase;
-        var rows = await capture.Database.QueryAsync($"""
-            SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE FROM information_schema.TABLES
-            WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')
-            {(isNarrow ? $"AND TABLE_SCHEMA IN ({string.Join(", ", databases.Select(_ => "?"))})" : "")} ORDER BY 1, 2
-            """, ct, isNarrow ? databases : []);
-        _settings.Established.UnionWith(rows.Select(row => new TableName(row[0]!, row[1]!))
-            .Where(name => capture.Admission.IsInherited($"{name}")).Select(_settings.Fold));
-        return
-        [
-            .. from row in rows
-            let name = new TableName(row[0]!, row[1]!)
-            where _settings.IsSelected(name)
-            select (name, row[2] != "BASE TABLE" ? $"{name} is system-versioned (ALTER TABLE {name.Sql} DROP SYSTEM VERSIONING)"
-                : row[3] is "InnoDB" or null ? null
-                : $"{name} is a {row[3]} table, which has no consistent snapshots (ALTER TABLE {name.Sql} ENGINE = InnoDB)"),
-        ];
-    }
-
-    /// <summary>Adds a table to those that are checked, unless it has a problem or has just been dropped.</summary>
-    private async Task<string?> ExamineAsync(TableName name, CancellationToken ct)
-    {
-        if (_checked.ContainsKey(_settings.Fold(name))) return null;
-        try
-        {
-            var shown = await capture.Database.QueryAsync($"SELECT * FROM {name.Sql} LIMIT 0; SHOW CREATE TABLE {name.Sql}", ct);
-            var table = await CatalogTable.ReadAsync(capture.Database, name, ct);
-            if (Array.Find(table.Columns, column => column.Problem is not null) is { } odd) return $"{name}.{odd.Row.Name} {odd.Problem}";
-            if (table.Columns.Length > 0) _checked[_settings.Fold(name)] = (table, Cascade().IsMatch(shown[0][1]!));
-            return null;
-        }
-        catch (MySqlException denied) when (denied.ErrorCode is MySqlErrorCode.TableAccessDenied or MySqlErrorCode.ColumnAccessDenied)
-        {
-            return $"the user may not read {name} (GRANT SELECT ON {name.Sql} TO {capture.Server.Account})";
-        }
-        catch (MySqlException gone) when (gone.ErrorCode is MySqlErrorCode.NoSuchTable or MySqlErrorCode.UnknownDatabase)
-        {
-            return null;
-        }
-    }
 
     /// <summary>An alarm ends when the settings now say what to do about its cause.</summary>
     private void ApplyChangedSettings(SourceTable table)

@@ -127,7 +127,8 @@ internal sealed class TableStamps(MySqlCapture capture)
         {
             var wanted = $"TABLE_SCHEMA = ? AND TABLE_NAME IN ({string.Join(", ", names.Select(_ => "?"))})";
             rows.AddRange(await capture.Database.QueryAsync($"""
-                SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME), UNIX_TIMESTAMP(CREATE_TIME), CREATE_TIME < NOW(), NULL
+                SELECT {TableLocks.Tag(capture.Context.Name)}
+                    CONCAT(TABLE_SCHEMA, '.', TABLE_NAME), UNIX_TIMESTAMP(CREATE_TIME), CREATE_TIME < NOW(), NULL
                 FROM information_schema.TABLES WHERE {wanted}
                 UNION ALL SELECT MIN(CONCAT(TABLE_SCHEMA, '.', TABLE_NAME)), NULL, NULL, SUM(ORDINAL_POSITION * CRC32(COLUMN_NAME))
                 FROM information_schema.COLUMNS WHERE {wanted} GROUP BY HEX(TABLE_NAME)

@@ -16,6 +16,7 @@ internal sealed class TransactionReader(MySqlCapture capture) : IAsyncDisposable
 
     /// <summary>The rest of the XA transaction that is being committed, if it was not in memory.</summary>
     private BinlogConnection? _prepared;
+    private BinlogEvent? _unread;
 
     /// <summary>The outcome of the transaction whose events are being delivered.</summary>
     public TransactionScan Scan { get; private set; } = null!;
@@ -25,11 +26,17 @@ internal sealed class TransactionReader(MySqlCapture capture) : IAsyncDisposable
 
     private bool IsFull => _heldBytes > HeldBytesMax;
 
-    public Task StartAsync(GtidSet after, CancellationToken ct) => _connection.StartAsync(after, ct);
+    public Task StartAsync(GtidSet after, CancellationToken ct) => _connection.StartAsync(after, capture.Progress.Reached, ct);
 
     /// <returns>False if <see cref="WaitAsync"/> is due.</returns>
     public bool TryRead(out BinlogEvent next)
     {
+        if (_unread is { } again)
+        {
+            (next, _unread) = (again, null);
+            return true;
+        }
+
         if (_prepared is not null) return _prepared.TryRead(out next);
         if (!IsScanning)
         {
@@ -51,6 +58,9 @@ internal sealed class TransactionReader(MySqlCapture capture) : IAsyncDisposable
         if (Scan.IsPrepared) capture.Prepared.Add(Scan, _held);
         return _held.TryDequeue(out next);
     }
+
+    /// <summary>Delivers the last event again.</summary>
+    public void Unread(in BinlogEvent last) => _unread = last;
 
     public async Task WaitAsync(CancellationToken ct)
     {

@@ -15,7 +15,7 @@ public sealed class LoggedStatementTests
     [InlineData("ALTER TABLE t ADD CONSTRAINT pk PRIMARY KEY (a)", "db.t Rewritten")]
     [InlineData("ALTER TABLE t CONVERT TO CHARACTER SET ascii", "db.t Rewritten")]
     [InlineData("ALTER TABLE t IMPORT TABLESPACE", "db.t Rewritten")]
-    [InlineData("ALTER TABLE t TRUNCATE PARTITION a, b", "db.t LostPartition")]
+    [InlineData("ALTER TABLE t TRUNCATE PARTITION a, b", "db.t TruncatedPartition")]
     [InlineData("ALTER TABLE t REORGANIZE PARTITION a, b INTO (PARTITION a VALUES IN (1))", "db.t LostPartition")]
     [InlineData("ALTER TABLE t REORGANIZE PARTITION a INTO (PARTITION a VALUES LESS THAN (9))", "db.t None")]
     [InlineData("ALTER TABLE t ENGINE = BLACKHOLE", "db.t Rewritten")]
@@ -37,6 +37,29 @@ public sealed class LoggedStatementTests
         Assert.False(statement.WritesRows);
         Assert.Equal(expected, string.Join("; ", statement.Edits.Select(edit =>
             $"{edit.Table} {edit.Effects}{string.Concat(edit.Columns.Select(column => $" {column.From}>{column.To}"))}")));
+    }
+
+    [Theory]
+    [InlineData("int unsigned NULL CHECK (n IS NOT NULL OR 1)", true), InlineData("varchar(5) DEFAULT NULL UNIQUE KEY", true)]
+    [InlineData("timestamp NULL", true), InlineData("timestamp", false), InlineData("int DEFAULT (1)", false)]
+    [InlineData("int NOT NULL", false), InlineData("int AS (id)", false), InlineData("serial", false), InlineData("int KEY", false)]
+    public void A_new_column_begins_as_null_unless_something_fills_it(string declaration, bool isNull) =>
+        Assert.Equal(isNull, ColumnDeclaration.Parse(declaration)?.BeginsAsNull == true);
+
+    [Theory]
+    [InlineData("int(11) NOT NULL", "integer DEFAULT 5", false, true), InlineData("int", "int unsigned", true, false)]
+    [InlineData("int", "int NOT NULL", true, true), InlineData("int", "int NOT NULL", false, false)]
+    [InlineData("timestamp NULL", "timestamp NOT NULL", true, false), InlineData("int NOT NULL", "int AUTO_INCREMENT", true, false)]
+    [InlineData("varchar(9)", "text", false, true), InlineData("varchar(99)", "tinytext", false, false)]
+    [InlineData("text", "longtext", false, true), InlineData("longtext", "text", true, false), InlineData("text", "blob", true, false)]
+    [InlineData("varchar(9)", "char(9)", true, false), InlineData("varchar(9) CHARSET latin1", "varchar(9)", true, false)]
+    [InlineData("binary(4)", "binary(5)", true, false), InlineData("datetime(6)", "datetime", true, false)]
+    [InlineData("enum('it''s')", "enum('it\\'s', 'b')", false, true), InlineData("enum('a')", "enum('A')", true, false)]
+    public void A_modified_column_keeps_its_values_if_all_of_them_fit(string before, string after, bool isStrict, bool keeps)
+    {
+        var stored = ColumnDeclaration.Parse($"{ColumnDeclaration.Parse(before)!.InTable("utf8mb4")}")!;
+
+        Assert.Equal(keeps, ColumnDeclaration.Parse(after)!.InTable("utf8mb4").KeepsValuesOf(stored, isStrict));
     }
 
     [Theory]

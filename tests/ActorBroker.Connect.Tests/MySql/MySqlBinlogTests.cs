@@ -21,7 +21,7 @@ public sealed class MySqlBinlogTests(MySqlServers servers, SharedHarness shared)
         await using var binlog = new BinlogConnection(capture.Database.Open(), TimeProvider.System);
         await binlog.StartAsync(start, default);
 
-        var (allocated, ends) = (0L, new HashSet<uint>());
+        var (allocated, ends) = (0L, new HashSet<long>());
         for (BinlogEvent next = default; next.Type != EventType.Xid;)
         {
             var before = GC.GetAllocatedBytesForCurrentThread();

@@ -44,6 +44,12 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
         new("text", null, "REPEAT('t#', 2000)"), new("blob", null, "X'00ff'"), new("json", null, "'{\"a\": [1.5, null]}'", "'null'", "'#'"),
     ];
 
+    private static readonly string[] HarmlessStatements =
+    [
+        "ALTER TABLE t COMMENT 'DROP a'", "ALTER TABLE t ADD INDEX i (id)", "DROP INDEX i ON t", "ALTER TABLE t ALTER a SET DEFAULT NULL",
+        "ALTER TABLE t FORCE", "OPTIMIZE TABLE t", "ANALYZE TABLE t", "FLUSH BINARY LOGS", "CREATE TABLE s LIKE t; DROP TABLE s",
+    ];
+
     private readonly MySqlDatabase _session = server.Open();
     private readonly Random _random = seed.Random;
     private readonly Dictionary<string, ModelType> _columns = [];
@@ -70,7 +76,8 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
 
     public Task StepAsync() => _random.Next(100) switch
     {
-        < 24 => InsertAsync(),
+        < 21 => InsertAsync(),
+        < 24 => ReloadPartitionAsync(),
         < 46 => UpdateAsync(Others),
         < 54 => UpdateAsync(_key),
         < 62 => TryAsync($"DELETE FROM t {AnyRow}"),
@@ -85,7 +92,20 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
         _ => ReplaceAsync(),
     };
 
-    public Task HarmlessStepAsync() => StepAsync();
+    /// <summary>An event that must raise no alarm.</summary>
+    public Task HarmlessStepAsync() => _random.Next(100) switch
+    {
+        < 25 => InsertAsync(),
+        < 45 => UpdateAsync(Others),
+        < 50 => UpdateAsync(_key),
+        < 58 => TryAsync($"DELETE FROM t {AnyRow}"),
+        < 66 => AddNullsAsync(),
+        < 72 => WidenAsync(),
+        < 86 => TryAsync(Any(HarmlessStatements)),
+        < 92 => DropEmptyPartitionAsync(),
+        < 96 => ReloadPartitionAsync(),
+        _ => MigrateBesideTransactionAsync(),
+    };
 
     public Task CommitAsync() => TryAsync("COMMIT");
 
@@ -146,6 +166,52 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
         var (name, type) = (Any(Names), Any(Types));
         var (drop, rest) = (Others.Contains(name) ? $"DROP {Quote(name)}, " : "", Any(["", "FIRST", $"DEFAULT ({type.Values[0]})"]));
         if (await TryAsync($"ALTER TABLE t {drop}ADD {Quote(name)} {type.Name} {rest.Replace('#', '7')}")) _columns[name] = type;
+    }
+
+    private async Task AddNullsAsync()
+    {
+        var (name, type) = ($"n{Number}", Any(Types));
+        if (await TryAsync($"ALTER TABLE t ADD {name} {type.Name} {Any(["", "FIRST", "DEFAULT NULL"])}")) _columns[name] = type;
+    }
+
+    private async Task WidenAsync()
+    {
+        foreach (var name in _columns.Keys.Where(name => _columns[name].Name.StartsWith("varchar", StringComparison.Ordinal)).Take(1))
+        {
+            await TryAsync($"ALTER TABLE t MODIFY {Quote(name)} varchar({40 + ++_numbers})");
+        }
+    }
+
+    /// <summary>The database refuses it unless the key is an integer.</summary>
+    private async Task DropEmptyPartitionAsync()
+    {
+        if (_key is not [var key, ..]) return;
+        if (!await TryAsync($"ALTER TABLE t PARTITION BY RANGE ({Quote(key)}) (PARTITION a VALUES LESS THAN (30000))")) return;
+        await TryAsync("ALTER TABLE t ADD PARTITION (PARTITION b VALUES LESS THAN (32000)); ALTER TABLE t DROP PARTITION b");
+        await TryAsync("ALTER TABLE t REMOVE PARTITIONING");
+    }
+
+    /// <summary>A nightly job truncates a partition and loads it again, or exchanges it for a staging table.</summary>
+    private async Task ReloadPartitionAsync()
+    {
+        if (!await TryAsync("ALTER TABLE t PARTITION BY KEY () PARTITIONS 2")) return;
+        await TryAsync(_random.Next(2) == 0 ? "ALTER TABLE t TRUNCATE PARTITION p0" : """
+            CREATE TABLE s LIKE t; ALTER TABLE s REMOVE PARTITIONING; INSERT INTO s SELECT * FROM t PARTITION (p0) LIMIT 1;
+            ALTER TABLE t EXCHANGE PARTITION p0 WITH TABLE s
+            """);
+        await InsertAsync();
+        await TryAsync("DROP TABLE IF EXISTS s; ALTER TABLE t REMOVE PARTITIONING");
+    }
+
+    private async Task MigrateBesideTransactionAsync()
+    {
+        await TryAsync("CREATE TABLE IF NOT EXISTS other (n int)");
+        await using var other = server.Open();
+        await other.QueryAsync($"BEGIN; INSERT INTO {seed.Name}.other VALUES (1)", default);
+        seed.Log.Add("-- a transaction is open during the next statement");
+        await AddNullsAsync();
+        await CdcModel.PauseAsync(_random.Next(500));
+        await other.QueryAsync("COMMIT", default);
     }
 
     private async Task DropAsync()

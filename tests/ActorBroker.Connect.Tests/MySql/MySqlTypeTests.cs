@@ -108,7 +108,8 @@ public sealed class MySqlTypeTests(MySqlServers servers, SharedHarness shared) :
             table.Columns[place] = table.Columns[place] with { Row = table.Columns[place].Row with { Format = new(wrong) } };
         }
 
-        Assert.Equal("0.12345679||1970-01-01 02:00:01+00", string.Join('|', await table.RowsAsync(session, null, default).SingleAsync()));
+        Assert.Equal(
+            "0.12345679||1970-01-01 02:00:01+00", string.Join('|', await table.RowsAsync(session, null, null, default).SingleAsync()));
         Assert.Equal("0.1234567891|2|1970-01-01 00:00:01+00", string.Join('|', await table.OriginalsAsync(session, default).SingleAsync()));
     }
 

@@ -37,10 +37,16 @@ internal sealed class BinlogConnection(MySqlDatabase session, TimeProvider clock
     /// <summary>The packets so far of an event that needs several.</summary>
     private MemoryStream? _parts;
     private TransactionPayload? _payload;
+    private BinlogOffsets _offsets = new(BinlogPlace.None);
+
+    /// <summary>A request has only 32 bits for its offset, so one for a later place begins with the file, and skips up to here.</summary>
+    private long _skippedEnd;
 
     /// <summary>Requests the transactions that are not in a set, and those that will follow.</summary>
-    public async Task StartAsync(GtidSet after, CancellationToken ct)
+    /// <param name="reached">A place before which the set has all transactions.</param>
+    public async Task StartAsync(GtidSet after, BinlogPlace reached, CancellationToken ct)
     {
+        _offsets = new(reached);
         if (after is not MySqlGtidSet set)
         {
             await _database.QueryAsync("SET @slave_connect_state = ?, @slave_gtid_strict_mode = 1", ct, $"{after}");
@@ -59,6 +65,7 @@ internal sealed class BinlogConnection(MySqlDatabase session, TimeProvider clock
     public Task StartAsync(BinlogPlace place, CancellationToken ct)
     {
         const int StopsAtEnd = 1;
+        if (place.Offset > uint.MaxValue) (_skippedEnd, place) = (place.Offset, place with { Offset = FirstEventOffset });
         return SendAsync(
             [DumpCommand, .. Number(place.Offset, 4), .. Number(StopsAtEnd, 2), .. ReplicaId(), .. Encoding.UTF8.GetBytes(place.File)], ct);
     }
@@ -78,24 +85,14 @@ internal sealed class BinlogConnection(MySqlDatabase session, TimeProvider clock
     /// <returns>False if the next event has not arrived yet.</returns>
     public bool TryRead(out BinlogEvent next)
     {
-        while (true)
+        while (TryReadEvent(out next))
         {
-            if (_payload is not null && _payload.TryRead(out next)) return true;
-            next = default;
-            if (_payload is { AwaitsPacket: false })
-            {
-                _payload.Dispose();
-                _payload = null;
-            }
-
-            if (!TryReadPacket(out var message)) return false;
-            var isPart = message.Length == PacketBytesMax || _parts is not null || _payload is not null;
-            if (isPart && !TryJoin(ref message)) continue;
-            if (message.Span is not [0, ..]) throw ErrorOf(message.Span);
-            next = BinlogEvent.Parse(message[1..], ref _hasChecksum);
-            if (next.Type != EventType.TransactionPayload) return true;
-            _payload = new(next);
+            if (_offsets.EndOf(next) is var end && end != next.End) next = next with { End = end };
+            if (next.Type == EventType.Rotate && end != 0) _skippedEnd = 0;
+            if (end == 0 || end > _skippedEnd || next.Type == EventType.FormatDescription) return true;
         }
+
+        return false;
     }
 
     /// <summary>Waits for more bytes after <see cref="TryRead"/> has failed.</summary>
@@ -147,6 +144,28 @@ internal sealed class BinlogConnection(MySqlDatabase session, TimeProvider clock
             """, ct);
         _stream = _database.TakeStream();
         await _stream.WriteAsync((byte[])[.. Number(command.Length, 3), 0, .. command], ct);
+    }
+
+    private bool TryReadEvent(out BinlogEvent next)
+    {
+        while (true)
+        {
+            if (_payload is not null && _payload.TryRead(out next)) return true;
+            next = default;
+            if (_payload is { AwaitsPacket: false })
+            {
+                _payload.Dispose();
+                _payload = null;
+            }
+
+            if (!TryReadPacket(out var message)) return false;
+            var isPart = message.Length == PacketBytesMax || _parts is not null || _payload is not null;
+            if (isPart && !TryJoin(ref message)) continue;
+            if (message.Span is not [0, ..]) throw ErrorOf(message.Span);
+            next = BinlogEvent.Parse(message[1..], ref _hasChecksum);
+            if (next.Type != EventType.TransactionPayload) return true;
+            _payload = new(next);
+        }
     }
 
     /// <summary>Takes a packet of an event that needs several.</summary>

@@ -19,7 +19,7 @@ internal enum EventType : byte
 /// <param name="Seconds">Its Unix time.</param>
 /// <param name="End">The offset of the next event in the file; 0 if the event is not from a file.</param>
 /// <param name="Body">Without header and checksum. Valid until the next event is read.</param>
-internal readonly record struct BinlogEvent(EventType Type, uint Seconds, uint ServerId, uint Size, uint End, int Flags, Memory<byte> Body)
+internal readonly record struct BinlogEvent(EventType Type, uint Seconds, uint ServerId, uint Size, long End, int Flags, Memory<byte> Body)
 {
     public const int HeaderBytes = 19, ChecksumBytes = 4;
 
@@ -38,7 +38,7 @@ internal readonly record struct BinlogEvent(EventType Type, uint Seconds, uint S
         or (>= EventType.WriteRows and <= EventType.DeleteRows)
         or (>= EventType.CompressedWriteRowsV1 and <= EventType.CompressedDeleteRows);
 
-    public uint Start => End - Size;
+    public long Start => End - Size;
 
     /// <summary>Tells the event from one that another history has in its place. The server edits the body of a format
     /// description.</summary>

@@ -15,7 +15,7 @@ internal sealed class TransactionPayload : IDisposable
     private const int ReservedBytes = 64;
     private readonly Decompressor? _decompressor;
     private readonly Crc32? _checksum;
-    private readonly uint _end;
+    private readonly long _end;
     private readonly byte[] _input;
     private byte[] _event = new byte[4 * ByteSizes.KiB];
     private int _inputStart, _inputEnd, _filled;
@@ -34,7 +34,7 @@ internal sealed class TransactionPayload : IDisposable
         if (hasChecksum) (_checksum = new()).Append(first);
     }
 
-    private TransactionPayload(ReadOnlySpan<byte> body, uint end, int capacity)
+    private TransactionPayload(ReadOnlySpan<byte> body, long end, int capacity)
     {
         var reader = new EventReader(body);
         var isCompressed = false;
