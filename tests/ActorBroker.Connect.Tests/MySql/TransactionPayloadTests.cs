@@ -38,6 +38,9 @@ public sealed class TransactionPayloadTests
             {
                 while (payload.TryRead(out var next)) bodies.Add(next.Body.ToArray());
                 if (!payload.AwaitsPacket) return;
+
+                // A packet arrives in many reads, and the connection asks again after each.
+                for (var read = 0; read < 20; read++) Assert.False(payload.TryRead(out _));
                 payload.Add(bytes.AsSpan(at, Math.Min(size, bytes.Length - at)), isLast: bytes.Length - at < size);
             }
         }

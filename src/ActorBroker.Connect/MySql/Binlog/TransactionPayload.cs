@@ -21,6 +21,9 @@ internal sealed class TransactionPayload : IDisposable
     private int _inputStart, _inputEnd, _filled;
     private long _missingBytes;
 
+    /// <summary>Whether the input is used up. zstd fails if it is called 16 times without progress, as on a slow network.</summary>
+    private bool _isStarved;
+
     public TransactionPayload(in BinlogEvent whole)
         : this(whole.Body.Span, whole.End, whole.Body.Length)
     {
@@ -57,7 +60,7 @@ internal sealed class TransactionPayload : IDisposable
     {
         // The CRC-32 of any bytes that their own CRC-32 follows.
         const uint Residue = 0x2144DF1C;
-        var kept = _inputEnd - _inputStart;
+        (var kept, _isStarved) = (_inputEnd - _inputStart, false);
         _input.AsSpan(_inputStart, kept).CopyTo(_input);
         packet.CopyTo(_input.AsSpan(kept));
         _checksum?.Append(packet);
@@ -72,7 +75,7 @@ internal sealed class TransactionPayload : IDisposable
     public bool TryRead(out BinlogEvent next)
     {
         (next, var hasChecksum) = (default, false);
-        if (!TryFill(BinlogEvent.HeaderBytes)) return false;
+        if (_isStarved || !TryFill(BinlogEvent.HeaderBytes)) return false;
         var size = BinaryPrimitives.ReadInt32LittleEndian(_event.AsSpan(SizeAt));
         if (size is < BinlogEvent.HeaderBytes or > BinlogEvent.BytesMax) throw Damaged($"an event has {size} bytes");
         if (!TryFill(size)) return false;
@@ -92,7 +95,8 @@ internal sealed class TransactionPayload : IDisposable
             var output = _event.AsSpan(_filled..Math.Min(size, _event.Length));
             var (read, written) = Expand(input, output);
             (_inputStart, _filled) = (_inputStart + read, _filled + written);
-            if (read + written == 0) return AwaitsPacket || _filled == 0 ? false : throw Damaged("it ends inside an event");
+            _isStarved = read + written == 0;
+            if (_isStarved) return AwaitsPacket || _filled == 0 ? false : throw Damaged("it ends inside an event");
         }
 
         return true;
