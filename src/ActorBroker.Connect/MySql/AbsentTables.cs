@@ -62,7 +62,7 @@ internal sealed class AbsentTables(MySqlCapture capture)
 
     /// <summary>The catalog is ahead of the connector, so the statements that explain an absence may be unread.</summary>
     /// <returns>Whether all those before the absence are read. If not, <see cref="IsDue"/> tells when they are.</returns>
-    public async Task<bool> IsSettledAsync(string table, CancellationToken ct)
+    public async Task<bool> IsFinalAsync(string table, CancellationToken ct)
     {
         if (_progress.Gtids is null) return true;
         if (capture.Settings.IgnoresCase) table = table.ToLowerInvariant();

@@ -56,7 +56,7 @@ internal sealed class TablePlan(MySqlCapture capture)
         capture.Records.Tables = capture.Admission.Decide(candidates, unmatched, hasPosition: _progress.Gtids is not null);
         _leftOut = [.. candidates.Select(each => TableName.Of(each.Table)).Except(Tables.Select(TableName.Of))];
         _leftOut.ForEach(capture.Retire);
-        if (await missing.ToAsyncEnumerable().AllAsync(IsSettledAsync, ct)) capture.Alarms.Retain(Tables, missing);
+        if (await missing.ToAsyncEnumerable().AllAsync(IsFinalAsync, ct)) capture.Alarms.Retain(Tables, missing);
         var cascading = Tables.Where(table => _checked.Find(TableName.Of(table))?.HasCascade ?? capture.Hidden.HasCascadeAlarm(table));
         capture.Hidden.Update(filters, [.. cascading]);
         Array.ForEach(Tables, ApplyChangedSettings);
@@ -65,7 +65,7 @@ internal sealed class TablePlan(MySqlCapture capture)
         if (!IsPatient) await _checked.ObservePartitionsAsync(capture.Defined, ct);
         capture.Declarations.StoreReached();
 
-        async ValueTask<bool> IsSettledAsync(string name, CancellationToken token) => await capture.Absent.IsSettledAsync(name, token);
+        async ValueTask<bool> IsFinalAsync(string name, CancellationToken token) => await capture.Absent.IsFinalAsync(name, token);
     }
 
     /// <summary>Finds the tables that have a topic but no longer exist, which after an offset reset only the topic shows.</summary>
@@ -118,7 +118,7 @@ internal sealed class TablePlan(MySqlCapture capture)
         capture.Absent.SetListed(listed.Select(each => each.Name));
         foreach (var name in capture.Absent.Unlisted)
         {
-            if (!capture.Admission.LeftOut.Contains($"{name}") && !await capture.Absent.IsSettledAsync($"{name}", ct)) continue;
+            if (!capture.Admission.LeftOut.Contains($"{name}") && !await capture.Absent.IsFinalAsync($"{name}", ct)) continue;
             if (await _checked.DenialAsync(name, ct) is { } denial) unseen.Add((name, denial));
             else capture.Absent.Remove(name);
         }

@@ -86,13 +86,14 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         Assert.DoesNotMatch("secret", string.Concat(await capture.ChangesAsync(table, 3)));
     }
 
-    [SkippableFact]
-    public async Task A_hidden_column_is_not_published_when_a_logged_statement_follows_an_unlogged_swap()
+    [SkippableTheory]
+    [InlineData("ADD city text NOT NULL"), InlineData("ADD city text; UPDATE cards SET city = 'a'")]
+    public async Task A_hidden_column_is_not_published_when_a_logged_statement_follows_an_unlogged_swap(string logged)
     {
         await using var capture = await StartAsync(MySqlServers.MariaDb, HiddenColumnScenarios.Cards, "mask=pin");
         await capture.PauseAsync();
 
-        await capture.RunAsync($"SET sql_log_bin = 0; {HiddenColumnScenarios.Swap}; SET sql_log_bin = 1; ALTER TABLE cards ADD city text");
+        await capture.RunAsync($"SET sql_log_bin = 0; {HiddenColumnScenarios.Swap}; SET sql_log_bin = 1; ALTER TABLE cards {logged}");
         await capture.PutAsync();
 
         await capture.User.ExpectAsync("masked values of pin to the column note");
