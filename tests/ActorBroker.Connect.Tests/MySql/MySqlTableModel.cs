@@ -195,12 +195,15 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
     private async Task ReloadPartitionAsync()
     {
         if (!await TryAsync("ALTER TABLE t PARTITION BY KEY () PARTITIONS 2")) return;
+
+        // MariaDB 10.11 never ends an exchange in a session without autocommit.
+        await TryAsync("SET autocommit = 1");
         await TryAsync(_random.Next(2) == 0 ? "ALTER TABLE t TRUNCATE PARTITION p0" : """
             CREATE TABLE s LIKE t; ALTER TABLE s REMOVE PARTITIONING; INSERT INTO s SELECT * FROM t PARTITION (p0) LIMIT 1;
             ALTER TABLE t EXCHANGE PARTITION p0 WITH TABLE s
             """);
         await InsertAsync();
-        await TryAsync("DROP TABLE IF EXISTS s; ALTER TABLE t REMOVE PARTITIONING");
+        await TryAsync("SET autocommit = 0; DROP TABLE IF EXISTS s; ALTER TABLE t REMOVE PARTITIONING");
     }
 
     private async Task MigrateBesideTransactionAsync()
