@@ -1,5 +1,4 @@
 using ActorBroker.Connect.Capture;
-using ActorBroker.Connect.MySql.Binlog;
 using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.MySql;
