@@ -75,18 +75,23 @@ internal static class GroupsResetCommand
                     : $"group {group} would be reset to these offsets; --execute applies them{condition}:");
             }
 
-            var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "NEW");
-            foreach (var step in steps) table.Add(step.Partition.Topic, step.Partition.Partition, step.From, step.To);
-            context.List(
-                table, steps,
-                step => new JsonObject
-                {
-                    ["topic"] = step.Partition.Topic,
-                    ["partition"] = step.Partition.Partition,
-                    ["committed"] = step.From,
-                    ["new"] = step.To,
-                });
+            Print(context, steps);
         });
+    }
+
+    private static void Print(CommandContext context, List<Step> steps)
+    {
+        var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "NEW");
+        foreach (var step in steps) table.Add(step.Partition.Topic, step.Partition.Partition, step.From, step.To);
+        context.List(
+            table, steps,
+            step => new JsonObject
+            {
+                ["topic"] = step.Partition.Topic,
+                ["partition"] = step.Partition.Partition,
+                ["committed"] = step.From,
+                ["new"] = step.To,
+            });
     }
 
     private static async Task<GroupDescription?> DescribeAsync(CommandContext context, string group)
