@@ -93,7 +93,7 @@ internal sealed class DatabaseView(SourceSettings settings, TimeProvider clock) 
             chunk = await _database.TryAsync(() => ReadChunkAsync(table, chunk, reader, ct), ct, Unlock);
             await _database.QueryAsync(Unlock, ct);
             if (chunk is null) return true;
-            if (!await TryHandOverAsync(chunk, ct)) return false;
+            if (!await TryDeliverAsync(chunk, ct)) return false;
         }
 
         return true;
@@ -118,7 +118,7 @@ internal sealed class DatabaseView(SourceSettings settings, TimeProvider clock) 
         AND attname::text IS DISTINCT FROM (pg_identify_object_as_address('pg_class'::regclass, attrelid, attnum)).object_names[3]
         """, ct, $"{table.Id}", $"{table.IsPartitioned}") is [_, ..];
 
-    private async Task<bool> TryHandOverAsync(Chunk chunk, CancellationToken ct)
+    private async Task<bool> TryDeliverAsync(Chunk chunk, CancellationToken ct)
     {
         const string Waiters = "SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))";
         var write = _chunks.Writer.WriteAsync(chunk, ct).AsTask();
