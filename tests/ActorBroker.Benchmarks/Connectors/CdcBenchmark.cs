@@ -41,7 +41,7 @@ internal sealed class CdcBenchmark(CdcDatabase database, BrokerClient client, No
         string Option(string name, string byDefault) => args.SkipWhile(word => word != name).ElementAtOrDefault(1) ?? byDefault;
     }
 
-    private static async Task UntilAsync(Func<Task<bool>> isOver)
+    public static async Task UntilAsync(Func<Task<bool>> isOver)
     {
         using var limit = new CancellationTokenSource(WaitTimeout);
         using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(100));

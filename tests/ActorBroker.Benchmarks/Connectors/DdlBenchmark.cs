@@ -5,6 +5,7 @@ using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using Akka.Actor;
+using static ActorBroker.Benchmarks.Connectors.CdcBenchmark;
 using static ActorBroker.Benchmarks.Connectors.CdcDatabase;
 using static ActorBroker.Benchmarks.Connectors.DatabaseLoad;
 
@@ -20,7 +21,9 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
 
     /// <summary>More than two heartbeats.</summary>
     private static readonly TimeSpan WatchTime = TimeSpan.FromSeconds(25);
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(20), PollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Reading the statuses more often would take the connector's CPU.</summary>
+    private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
     private readonly ConnectorCatalog _catalog = new(client);
     private readonly DatabaseLoad _load = new(database.Source, rows);
     private readonly ResultTable _results = new();
@@ -47,10 +50,11 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
 
     private static string Milliseconds(TimeSpan time) => $"{time.TotalMilliseconds:N0} ms";
 
-    private static async Task UntilAsync(Func<Task<bool>> isOver)
+    /// <summary>The migrations and the measurements follow a schedule, whatever the connector does.</summary>
+    private static async Task ElapseAsync(TimeSpan time)
     {
-        using var limit = new CancellationTokenSource(WaitTimeout);
-        while (!await isOver()) await Task.Delay(PollInterval, TimeProvider.System, limit.Token);
+        using var timer = new PeriodicTimer(time);
+        await timer.WaitForNextTickAsync();
     }
 
     private async Task RunAsync(ConnectorDescription connector)
@@ -91,7 +95,7 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
         async Task<int> MigrateAndWatchAsync()
         {
             var failures = await MigrateAsync(session);
-            await Task.Delay(WatchTime, TimeProvider.System);
+            await ElapseAsync(WatchTime);
             return failures;
         }
     }
@@ -99,7 +103,7 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
     private async Task MeasureNullableColumnAsync(DbConnection session)
     {
         await session.ExecuteAsync($"ALTER TABLE {Table} ADD nickname text");
-        await _load.ReadAndUpdateAsync(Task.Delay(WatchTime, TimeProvider.System));
+        await _load.ReadAndUpdateAsync(ElapseAsync(WatchTime));
         await UntilAsync(async () => await SnapshotRowsAsync() >= rows);
         _results.Add("rows republished after a nullable ADD COLUMN", "none", $"{await SnapshotRowsAsync() - rows:N0}");
     }
@@ -129,7 +133,7 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
         await other.ExecuteAsync($"BEGIN; INSERT INTO {IdleTable} VALUES (1)");
         var before = await SnapshotRowsAsync();
         await session.ExecuteAsync($"ALTER TABLE {Table} ADD region int NOT NULL DEFAULT 0");
-        var end = Task.Delay(WatchTime, TimeProvider.System);
+        var end = ElapseAsync(WatchTime);
 
         // Otherwise a connector that waits for the transaction would never deliver the record that the measurement waits for.
         var rollback = RollBackAsync();
@@ -152,7 +156,7 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
         var failures = 0;
         foreach (var migration in statements.Migrations)
         {
-            await Task.Delay(MigrationPause, TimeProvider.System);
+            await ElapseAsync(MigrationPause);
             try
             {
                 await session.ExecuteAsync(migration);
@@ -172,7 +176,7 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
     {
         const int SnapshotRecordsMin = 5_000;
         var before = await EndAsync();
-        await Task.Delay(2 * PollInterval, TimeProvider.System);
+        await ElapseAsync(TimeSpan.FromSeconds(2));
         return await EndAsync() - before < SnapshotRecordsMin;
     }
 
@@ -185,6 +189,7 @@ internal sealed class DdlBenchmark(CdcDatabase database, DdlStatements statement
     /// <summary>The connector's records that no write explains. The status is up to ten seconds old.</summary>
     private async Task<long> SnapshotRowsAsync()
     {
+        await ElapseAsync(StatusInterval);
         var status = (await _catalog.ReadStatusesAsync()).GetValueOrDefault(Name);
         if (status?.State == ConnectorState.Failing) throw new InvalidOperationException(status.Error);
         return (status?.Records ?? 0) - (_load.Writes - _uncapturedWrites);
