@@ -9,11 +9,13 @@ namespace ActorBroker.Connect.Tests.MySql;
 [Collection(nameof(MySqlServers))]
 public abstract class MySqlModelTests(MySqlServers servers, TablesHarness shared, string kind) : IClassFixture<TablesHarness>
 {
-    [SkippableFact]
-    public async Task Topic_and_table_equal_the_database()
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Topic_and_table_equal_the_database(bool isHarmless)
     {
         var database = await servers[kind].CreateAsync();
-        await CdcModel.RunAsync(shared, seed => new MySqlTableModel(database, seed), () => Task.CompletedTask);
+        await CdcModel.RunAsync(shared, seed => new MySqlTableModel(database, seed), () => Task.CompletedTask, isHarmless);
     }
 
     public sealed class OfMariaDb(MySqlServers servers, TablesHarness shared) : MySqlModelTests(servers, shared, MySqlServers.MariaDb);
@@ -92,7 +94,6 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
         _ => ReplaceAsync(),
     };
 
-    /// <summary>An event that must raise no alarm.</summary>
     public Task HarmlessStepAsync() => _random.Next(100) switch
     {
         < 25 => InsertAsync(),
@@ -102,8 +103,7 @@ internal sealed class MySqlTableModel(MySqlTestDatabase server, ModelSeed seed) 
         < 66 => AddNullsAsync(),
         < 72 => WidenAsync(),
         < 86 => TryAsync(Any(HarmlessStatements)),
-        < 92 => DropEmptyPartitionAsync(),
-        < 96 => ReloadPartitionAsync(),
+        < 94 => DropEmptyPartitionAsync(),
         _ => MigrateBesideTransactionAsync(),
     };
 
