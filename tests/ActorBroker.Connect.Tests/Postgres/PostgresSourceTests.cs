@@ -87,11 +87,8 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await database.RunAsync("UPDATE items SET n = 1 WHERE id = 8; UPDATE items SET n = 1 WHERE id = 10");
 
         Assert.Equal(
-            [
-                " u key {id:8} {id:8,n:1,body:LARGE}", " u key {id:10} {id:10,n:1,body:LARGE}",
-                " r   {id:10,n:1,body:LARGE}", " r   {id:11,n:0,body:LARGE}",
-            ],
-            (await ReadAsync(database, positions, 4, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
+            [" u key {id:8} {id:8,n:1,_unchanged:[body]}", " r   {id:10,n:1,body:LARGE}", " r   {id:11,n:0,body:LARGE}"],
+            (await ReadAsync(database, positions, 3, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
     }
 
     [SkippableFact]
