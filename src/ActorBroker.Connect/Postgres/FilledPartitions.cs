@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Postgres;
 /// <remarks>The catalog shows only what exists at a review. The stream also names a partition that came and went in between.</remarks>
 internal sealed class FilledPartitions(CaptureContext capture)
 {
-    /// <summary>With a table, names the offset that lists the OIDs.</summary>
+    /// <summary>With a table, names the offset that lists the OIDs, each with its bounds if those are known.</summary>
     public const string Prefix = "filled-partitions ";
     private const string None = "none";
     private readonly SourceProgress _progress = capture.Progress;
@@ -16,37 +16,45 @@ internal sealed class FilledPartitions(CaptureContext capture)
 
     /// <summary>Whether the offsets name a partition that is gone, so that a review has yet to judge its loss.</summary>
     public static bool AwaitsReview(IReadOnlyDictionary<string, string> offsets, SourceTable table, TableStorage now) =>
-        offsets.GetValueOrDefault(Prefix + table) is { } list && Parse(list).Except(now.Files.Keys).Any();
+        offsets.GetValueOrDefault(Prefix + table) is { } list && Parse(list).Keys.Except(now.Files.Keys).Any();
 
     public void OnChange(SourceTable table, uint partition)
     {
         _changedAt[partition] = capture.Clock.GetTimestamp();
-        Store(table, Read(table).Append(partition));
+        var filled = Read(table);
+        filled.TryAdd(partition, Reviewed(table)?.Partitions.GetValueOrDefault(partition).Bounds ?? "");
+        Store(table, filled);
     }
 
     /// <summary>The partitions that had rows since the previous review, without those that are too new for this one.</summary>
-    public HashSet<uint> Before(SourceTable table, TableStorage now) =>
-        [.. Read(table).Where(id => !ChangedSince(id, now) || now.Files.ContainsKey(id) || Reviewed(table).Contains(id))];
+    /// <returns>Their bounds by OID.</returns>
+    public Dictionary<uint, string> Before(SourceTable table, TableStorage now)
+    {
+        var known = now.Files.Keys.Concat(Reviewed(table)?.Files.Keys.AsEnumerable() ?? []).ToHashSet();
+        return Read(table).Where(each => known.Contains(each.Key) || !ChangedSince(each.Key, now)).ToDictionary();
+    }
 
     /// <summary>Takes over what a review has found, once it has reported the losses.</summary>
     public void OnReviewed(SourceTable table, TableStorage now)
     {
-        var (all, gone) = (Read(table), Before(table, now).Except(now.Files.Keys));
+        var (all, gone) = (Read(table), Before(table, now).Keys.Except(now.Files.Keys));
         var kept = now.Partitions.Where(each => !each.Value.IsEmpty).Select(each => each.Key)
-            .Concat(all.Where(id => ChangedSince(id, now)).Except(gone)).ToList();
-        Store(table, kept);
-        foreach (var id in all.Except(kept)) _changedAt.Remove(id);
+            .Union(all.Keys.Where(id => ChangedSince(id, now)).Except(gone)).ToList();
+        Store(table, kept.ToDictionary(id => id, id => now.Partitions.GetValueOrDefault(id).Bounds ?? ""));
+        foreach (var id in all.Keys.Except(kept)) _changedAt.Remove(id);
     }
 
-    private static IEnumerable<uint> Parse(string list) => list == None ? [] : list.Split(' ').Select(Database.IdOf);
+    private static Dictionary<uint, string> Parse(string list) => list == None ? []
+        : list.Split(' ').Select(entry => entry.Split(':')).ToDictionary(parts => Database.IdOf(parts[0]), parts => parts[1]);
 
     private bool ChangedSince(uint partition, TableStorage now) => _changedAt.TryGetValue(partition, out var at) && at >= now.ReadAt;
 
-    private IEnumerable<uint> Reviewed(SourceTable table) => _progress[table].Layout?.Edits?.Storage.Files.Keys.AsEnumerable() ?? [];
+    private TableStorage? Reviewed(SourceTable table) => _progress[table].Layout?.Edits?.Storage;
 
     /// <summary>Releases before 1.5.0 stored no list, so any partition may have rows.</summary>
-    private HashSet<uint> Read(SourceTable table) => [.. _progress[Prefix + table] is { } list ? Parse(list) : Reviewed(table)];
+    private Dictionary<uint, string> Read(SourceTable table) => _progress[Prefix + table] is { } list ? Parse(list)
+        : Reviewed(table)?.Files.ToDictionary(each => each.Key, _ => "") ?? [];
 
-    private void Store(SourceTable table, IEnumerable<uint> partitions) =>
-        _progress[Prefix + table] = string.Join(' ', partitions.Distinct().Order()) is [_, ..] list ? list : None;
+    private void Store(SourceTable table, Dictionary<uint, string> partitions) => _progress[Prefix + table] = partitions.Count == 0 ? None
+        : string.Join(' ', partitions.OrderBy(each => each.Key).Select(each => $"{each.Key}:{each.Value}"));
 }

@@ -56,8 +56,7 @@ internal sealed class PartitionChanges(CaptureContext capture)
         var (now, before) = (edits.Storage, earlier.Storage);
         var filled = Filled.Before(table, now);
         var newBounds = now.Files.Keys.Except(before.Files.Keys).Select(id => now.Partitions[id].Bounds).ToHashSet();
-        var isExchanged = filled.Except(now.Files.Keys)
-            .ToLookup(id => before.Partitions.TryGetValue(id, out var old) && newBounds.Contains(old.Bounds));
+        var isExchanged = filled.Keys.Except(now.Files.Keys).ToLookup(id => newBounds.Contains(filled[id]));
         var isReloaded = isExchanged[true].Any() || await HasTruncatedAsync(table, filled, edits, earlier, ct);
         if (isExchanged[false].Any()) capture.Partitions.OnDropped(table);
         else if (isReloaded) capture.Partitions.OnReloaded(table);
@@ -66,14 +65,14 @@ internal sealed class PartitionChanges(CaptureContext capture)
 
     /// <summary>Whether a partition with rows has a new file that neither a rewrite nor a streamed TRUNCATE explains.</summary>
     private async Task<bool> HasTruncatedAsync(
-        SourceTable table, HashSet<uint> filled, TableEdits now, TableEdits before, CancellationToken ct)
+        SourceTable table, Dictionary<uint, string> filled, TableEdits now, TableEdits before, CancellationToken ct)
     {
         var isReplaced = now.Storage.Files.Keys.Intersect(before.Storage.Files.Keys)
             .ToLookup(id => now.Storage.Files[id] != before.Storage.Files[id]);
         var areAllReplaced = !isReplaced[false].Any();
         if (areAllReplaced && _progress[TruncatedPrefix + table] is not null) return false;
         uint[] alterations = areAllReplaced ? [.. now.Columns.Except(before.Columns).Select(column => column.Value)] : [];
-        return await isReplaced[true].Where(filled.Contains).ToAsyncEnumerable()
+        return await isReplaced[true].Where(filled.ContainsKey).ToAsyncEnumerable()
             .AnyAsync(async (id, token) => !await IsRewriteAsync(id, before.Storage, alterations, token), ct);
     }
 

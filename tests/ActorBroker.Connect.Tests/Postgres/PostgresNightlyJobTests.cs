@@ -12,6 +12,11 @@ public sealed class PostgresNightlyJobTests(PostgresServer server, SharedHarness
         """;
 
     private const string Reload = "TRUNCATE t1; INSERT INTO t VALUES (2), (3); ANALYZE t1";
+    private const string Exchange = """
+        CREATE TABLE staging.t1 (LIKE t INCLUDING ALL); INSERT INTO staging.t1 VALUES (3); DROP TABLE t1;
+        ALTER TABLE t ATTACH PARTITION staging.t1 FOR VALUES FROM (0) TO (10)
+        """;
+
     private CaptureHarness? _capture;
 
     private CaptureHarness Capture => _capture!;
@@ -27,10 +32,8 @@ public sealed class PostgresNightlyJobTests(PostgresServer server, SharedHarness
     [InlineData(3, Reload, true)]
     [InlineData(1, "TRUNCATE t1, t2, unused; INSERT INTO t VALUES (2); ANALYZE t")]
     [InlineData(1, "ALTER TABLE t ADD note text; COMMIT; TRUNCATE t1, t2, unused; INSERT INTO t VALUES (2)", true)]
-    [InlineData(2, """
-        CREATE TABLE staging.t1 (LIKE t INCLUDING ALL); INSERT INTO staging.t1 VALUES (3); DROP TABLE t1;
-        ALTER TABLE t ATTACH PARTITION staging.t1 FOR VALUES FROM (0) TO (10)
-        """)]
+    [InlineData(2, Exchange)]
+    [InlineData(2, Exchange, true)]
     public async Task A_reloaded_partition_needs_no_operator(int rows, string job, bool isPaused = false)
     {
         await StartAsync();
