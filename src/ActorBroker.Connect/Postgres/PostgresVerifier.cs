@@ -49,13 +49,17 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
 
     protected override async Task<bool> TryReadDatabaseAsync(SourceTable table, VerifiedRows rows, CancellationToken ct)
     {
+        await using var watcher = new Database(_capture.Settings.Address);
         try
         {
+            var process = (await _database.QueryAsync("SELECT pg_backend_pid()", ct))[0][0]!;
+            await using var watch = new ReadWatch(watcher, process, _capture.Clock, ct);
             await rows.ReadDatabaseAsync(RowsAsync(_database, table, _capture.Settings.IsTyped, ct), ct);
             return true;
         }
         catch (PostgresException altered) when (altered.SqlState is PostgresErrorCodes.UndefinedColumn or PostgresErrorCodes.CannotCoerce
-            or PostgresErrorCodes.UndefinedFunction or PostgresErrorCodes.WrongObjectType or PostgresErrorCodes.DatatypeMismatch)
+            or PostgresErrorCodes.UndefinedFunction or PostgresErrorCodes.WrongObjectType or PostgresErrorCodes.DatatypeMismatch
+            or PostgresErrorCodes.QueryCanceled)
         {
             await _database.QueryAsync("ROLLBACK", ct);
             return false;

@@ -255,6 +255,25 @@ public sealed class PostgresMigrationTests(PostgresServer server, SharedHarness 
         await user.ExpectEqualAsync(1);
     }
 
+    [SkippableFact]
+    public async Task A_comparison_gives_way_to_a_migration()
+    {
+        const int Rows = 300_000;
+        await using var capture = await CreateAsync(server, shared, $"{Keyed} INSERT INTO t SELECT generate_series(1, {Rows})");
+        await capture.StartAsync("tables=t");
+        await using var user = new RemedyDriver(shared.Harness, capture.Name);
+        await user.StatusAsync(status => status.Records == Rows);
+        var comparison = user.VerifyAsync();
+        var reader = await Eventually.GetAsync(
+            () => capture.RunAsync("SELECT pid FROM pg_stat_activity WHERE wait_event = 'ClientWrite' AND query LIKE '%total%'"),
+            pid => pid != "", ConnectHarness.TimeLimit, "the comparison's query");
+
+        await capture.RunAsync("ALTER TABLE t ADD note text");
+
+        Assert.Equal(Rows, Assert.Single(await comparison).Equal);
+        Assert.Contains($"[{reader}] ERROR:  canceling statement", await server.ReadLogAsync(), StringComparison.Ordinal);
+    }
+
     /// <summary>Imitates the Aurora clusters on which that function returns an unrelated position.</summary>
     [SkippableFact]
     public async Task Snapshots_do_not_rely_on_the_result_of_a_heartbeat()

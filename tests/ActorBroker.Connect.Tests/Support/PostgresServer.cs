@@ -74,6 +74,8 @@ public class PostgresServer : IDatabaseServer, IAsyncLifetime
         };
     }
 
+    public Task<string> ReadLogAsync() => File.ReadAllTextAsync($"{_data}/log");
+
     public Task StartAsync() => RunAsync("pg_ctl", "start", "--log", $"{_data}/log", "--options", $"-p {Port}");
 
     public Task ShutDownAsync() => StopAsync("fast");
