@@ -32,13 +32,11 @@ internal static partial class KnownLosses
             .Select(each => each.Value).Distinct().ToList();
         return losses.Count == 0 ? null : string.Join("; ", GroupByRemedy(losses.Take(ListedMax)))
             + (losses.Count > ListedMax ? $"; `actorbroker connect offsets {connector}` shows {losses.Count - ListedMax} more" : "")
-            + $". {AcceptAdvice(connector)}";
+            + $". {AcceptAdvice(connector, offsets.Keys.Where(IsLoss).Order(StringComparer.Ordinal).Select(SubjectOf))}";
     }
 
     /// <summary>The command that reads a table again, quoted for a shell.</summary>
-    public static string SnapshotCommand(string connector, string table) => $"`actorbroker connect snapshot {connector} " + (
-        table.All(each => char.IsLetterOrDigit(each) || each is '.' or '_' or '-') ? $"{table}`"
-        : $"'{table.Replace("'", @"'\''", StringComparison.Ordinal)}'`");
+    public static string SnapshotCommand(string connector, string table) => $"`actorbroker connect snapshot {connector} {Quote(table)}`";
 
     public static string SnapshotCommands(List<(string Connector, string Table)> tables) =>
         string.Join(", ", tables.Take(ListedMax).Select(each => SnapshotCommand(each.Connector, each.Table)))
@@ -46,7 +44,18 @@ internal static partial class KnownLosses
 
     public static string ResetCommand(string connector) => $"`actorbroker connect offsets {connector} --reset`";
 
-    public static string AcceptAdvice(string connector) => $"To keep the copy as it is, run `actorbroker connect accept {connector}`";
+    /// <summary>The command names one subject, because without any it would also accept the losses of the others.</summary>
+    public static string AcceptAdvice(string connector, IEnumerable<string> subjects)
+    {
+        string[] all = [.. subjects.Distinct()];
+        var command = $"`actorbroker connect accept {connector} {Quote(all[0])}`";
+        var others = string.Join(", ", all[1..].Take(ListedMax)) + (all.Length > ListedMax + 1 ? " and others" : "");
+        return all is [_] ? $"To keep the copy as it is, run {command}"
+            : $"To keep a copy as it is, run {command}, or the same for {others}";
+    }
+
+    private static string Quote(string word) => word.All(each => char.IsLetterOrDigit(each) || each is '.' or '_' or '-') ? word
+        : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     private static IEnumerable<string> GroupByRemedy(IEnumerable<string> losses) =>
         from loss in losses

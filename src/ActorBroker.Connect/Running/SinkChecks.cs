@@ -92,8 +92,11 @@ internal sealed class SinkChecks(
         var topics = await TopicsAsync(workerContext.Client.Admin, common, ct);
         _partitions = PartitionsOf(topics, transactions.AssignedTask);
         var age = _checkedAt is { } last ? _clock.GetElapsedTime(last) : TimeSpan.MaxValue;
+
+        // Only a check ends the report of a wait, or turns it into an alarm.
+        var hasWait = _partitions.Select(WaitKeyOf).Any(offsets.All.ContainsKey);
         var isDue = age >= MeasurementsPerCheck * workerContext.Options.MeasureInterval
-            && (!isBusy || age >= WriteTimePerCheckTime * _checkTime);
+            && (!isBusy || hasWait || age >= WriteTimePerCheckTime * _checkTime);
         if (isDue) Stops.Retry();
         Stops.RetryBusy(since => _clock.GetElapsedTime(since) >= workerContext.Options.MeasureInterval / 2);
         var positions = offsets.All;
@@ -167,9 +170,10 @@ internal sealed class SinkChecks(
         {
             try
             {
-                if (partitions.Select(each => positions.GetValueOrDefault(SinkLosses.NameOf(SinkLoss.Replaced, each))).Max() is { } loss)
+                var losses = partitions.Select(each => SinkLosses.NameOf(SinkLoss.Replaced, each)).Where(positions.ContainsKey).ToList();
+                if (losses.Max(name => positions[name]) is { } loss)
                 {
-                    throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice(common.Name)}");
+                    throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice(common.Name, losses.Select(KnownLosses.SubjectOf))}");
                 }
 
                 RowWait? wait = null;

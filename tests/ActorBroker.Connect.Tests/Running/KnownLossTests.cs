@@ -52,6 +52,8 @@ public sealed class KnownLossTests : IAsyncLifetime
 
         Assert.Contains("t differs", await doctor.FollowAsync("connector-alarm", "cdc", "connect status"), StringComparison.Ordinal);
         await User.FollowAsync("t differs");
+        Assert.DoesNotContain("t differs", await doctor.FollowAsync("connector-alarm", "cdc", "connect status"), StringComparison.Ordinal);
+        await User.FollowAsync("u differs");
 
         await doctor.ExpectQuietAsync();
         Assert.Empty(await LossesAsync());

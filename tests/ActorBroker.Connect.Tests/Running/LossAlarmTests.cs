@@ -10,8 +10,18 @@ public sealed class LossAlarmTests
     [InlineData("a. Do x; b", "a. Do x", "b", "b")]
     public void Losses_with_one_remedy_are_followed_by_it_once(string alarm, params string[] losses)
     {
-        var offsets = losses.Index().ToDictionary(each => KnownLosses.NameOf("test", $"{each.Index}"), each => each.Item);
+        var offsets = losses.Index().ToDictionary(each => KnownLosses.NameOf($"{each.Index}", "t"), each => each.Item);
 
-        Assert.Equal($"{alarm}. {KnownLosses.AcceptAdvice("cdc")}", KnownLosses.AlarmOf("cdc", offsets));
+        Assert.Equal($"{alarm}. {KnownLosses.AcceptAdvice("cdc", ["t"])}", KnownLosses.AlarmOf("cdc", offsets));
+    }
+
+    [Fact]
+    public void The_command_that_accepts_a_loss_names_one_table()
+    {
+        Dictionary<string, string> offsets = new() { [KnownLosses.NameOf("a", "my t")] = "x", [KnownLosses.NameOf("b", "u")] = "y" };
+
+        Assert.Equal(
+            "x; y. To keep a copy as it is, run `actorbroker connect accept cdc 'my t'`, or the same for u",
+            KnownLosses.AlarmOf("cdc", offsets));
     }
 }
