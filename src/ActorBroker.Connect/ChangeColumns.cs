@@ -18,7 +18,7 @@ internal sealed record ChangeColumn(int Id, string Name, DataType? Type);
 /// <param name="Version">Grows with each change of the columns, and so orders the events of different partitions.</param>
 internal sealed record ChangeColumns(uint Table, long Version, bool HasKey, IReadOnlyList<ChangeColumn> Columns)
 {
-    public const string Header = "actorbroker.columns";
+    public const string Header = InternalNames.ChangeColumnsHeader;
 
     private static readonly Dictionary<string, DataKind> Scalars = Enum.GetValues<DataKind>()
         .Where(kind => kind is not (DataKind.Array or DataKind.Row)).ToDictionary(kind => $"{DataType.Of(kind)}");

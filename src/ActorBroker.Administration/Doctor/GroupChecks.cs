@@ -124,13 +124,21 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         var isWhole = sample.State.Topics.Where(topic => DeadLetterAdmin.IsDeadLetterTopic(topic.Name))
             .All(topic => topic.Partitions.All(each => reachable.Contains(new TopicPartition(topic.Name, each.Number))));
         if (!isWhole) throw new AdministrationException("not all of their partitions can be reached");
-        return (await admin.ListDeadLetterTopicsAsync(ct))
-            .Where(topic => topic.Count > 0).Select(topic => new Finding(
+        List<Finding> findings = [];
+        foreach (var topic in (await admin.ListDeadLetterTopicsAsync(ct)).Where(topic => topic.Count > 0))
+        {
+            var remedy = await admin.HasDatabaseChangesAsync(topic.Name, ct)
+                ? "these are changes of a database, so do not replay them. Fix the cause, read their table again with `connect snapshot`, "
+                    + $"and run `topics delete {topic.Name}`"
+                : $"fix the cause, and run `dead-letters replay {topic.Name} --all`. Unless they are a consumer group's, name their source "
+                    + "topic with --to";
+            findings.Add(new(
                 "dead-letters", topic.Name,
                 $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
-                $"fix the cause, and run `dead-letters replay {topic.Name} --all`. Unless they are a consumer group's, name their source "
-                    + "topic with --to. The reasons are shown by",
-                "dead-letters", "list", topic.Name, "--by-reason"));
+                $"{remedy}. The reasons are shown by", "dead-letters", "list", topic.Name, "--by-reason"));
+        }
+
+        return findings;
     }
 
     /// <summary>A reset keeps each offset within its log, so a shift by 0 changes only those that are outside.</summary>

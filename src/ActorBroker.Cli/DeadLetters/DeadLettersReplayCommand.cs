@@ -63,6 +63,12 @@ internal sealed class DeadLettersReplayCommand
 
         var topic = await DeadLetterOptions.TopicAsync(context, context.Get(_name));
         var to = await TargetAsync(context, topic);
+        if (ids is [] && await context.Admin.HasDatabaseChangesAsync(topic, context.Cancellation))
+        {
+            throw new CliException($"{topic} has changes of a database, and a replay would undo later changes of their rows: read the "
+                + "table again with `actorbroker connect snapshot NAME TABLE`, or give the IDs of those that are safe to replay");
+        }
+
         foreach (var id in ids)
         {
             var letter = await DeadLettersShowCommand.FindAsync(context, topic, id);

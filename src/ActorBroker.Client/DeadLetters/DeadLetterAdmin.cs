@@ -62,6 +62,13 @@ public static class DeadLetterAdmin
         await admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { Ids = [id], WithReplayed = true }, ct)
             .FirstOrDefaultAsync(ct).ConfigureAwait(false);
 
+    /// <summary>Whether a connector's dead letters begin with a change of a database. Its only target is the table's topic, where it would
+    /// undo the later changes of its row.</summary>
+    internal static async Task<bool> HasDatabaseChangesAsync(this BrokerAdmin admin, string topic, CancellationToken ct) =>
+        topic.EndsWith(InternalNames.DeadLettersSuffix, StringComparison.Ordinal) && ReplayTopicOf(topic) is null
+        && await admin.ReadDeadLettersAsync(topic, ct: ct).FirstOrDefaultAsync(ct).ConfigureAwait(false) is { } first
+        && first.Headers.Any(header => header.Key == InternalNames.ChangeColumnsHeader);
+
     /// <summary>Counts the first <see cref="CountedMax"/> matching dead letters by reason, most frequent first.</summary>
     /// <param name="filter">Null: all that were not replayed.</param>
     public static async Task<IReadOnlyList<DeadLetterReason>> DeadLetterReasonsAsync(

@@ -20,6 +20,9 @@ internal static class InternalNames
     /// <summary>The suffix of a topology's or connector's dead-letter topic. For groups, see <c>RetryTopics</c>.</summary>
     public const string DeadLettersSuffix = "-dead-letters";
 
+    /// <summary>The header in which each record of a database source lists its table's columns.</summary>
+    public const string ChangeColumnsHeader = "actorbroker.columns";
+
     /// <summary>The suffix of the topic that records which dead letters were replayed.</summary>
     public const string ReplayedSuffix = ".replayed";
 

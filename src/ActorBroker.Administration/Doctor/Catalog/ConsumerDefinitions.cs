@@ -51,6 +51,8 @@ internal static class ConsumerDefinitions
             """
             `actorbroker dead-letters list TOPIC --by-reason` shows why. Fix that, and run `actorbroker dead-letters replay TOPIC --all`.
             Unless the records are a consumer group's, name their source topic with `--to`.
+            Do not replay the changes of a database, which would undo later ones: read their table again with `actorbroker connect snapshot
+            NAME TABLE`, and delete the dead-letter topic.
             """),
         new("long-transaction", Warning, "cli.md#groups-and-transactions",
             "A transaction has been open for more than five minutes, and `read_committed` consumers cannot read past it.",
