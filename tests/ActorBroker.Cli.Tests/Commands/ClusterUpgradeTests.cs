@@ -16,7 +16,8 @@ public sealed class ClusterUpgradeTests : IDisposable
 
     [Theory]
     [InlineData("1.3.0", 6, @"remove broker.cluster.auto-finalize.*can return to 1\.3\.0.*the trash.*without a copy.*upgrade finalize")]
-    [InlineData("1.4.0", 7, @"can return to 1\.4\.0\s+waiting: undeleting a topic without a copy\s+next: verify.*upgrade finalize")]
+    [InlineData("1.4.0", 7, @"can return to 1\.4\.0\s+waiting: undeleting a topic without a copy; "
+        + @"the return of a data directory that another one has replaced\s+next: verify.*upgrade finalize")]
     public async Task An_upgrade_waits_and_says_so_until_it_is_finalized(string release, int format, string status)
     {
         await using var node = await StartAsync(release, Hold);
