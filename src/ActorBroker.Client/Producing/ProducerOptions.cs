@@ -50,4 +50,10 @@ public sealed record ProducerOptions<TKey, TValue>
 
     /// <summary>Gives records their timestamps. If null, the client's clock is used.</summary>
     public TimeProvider? Clock { get; init; }
+
+    /// <inheritdoc cref="ProducerSettings.CreatesTopics"/>
+    internal bool CreatesTopics { get; init; } = true;
+
+    /// <inheritdoc cref="ProducerSettings.SplitsRefusedBatches"/>
+    internal bool SplitsRefusedBatches { get; init; }
 }

@@ -32,6 +32,9 @@ internal sealed record ProducerSettings(
     /// <summary>Null: the producer has no transactions.</summary>
     public string? TransactionalId { get; init; }
 
+    /// <summary>Whether a send asks the broker to create its topic if that is missing.</summary>
+    public bool CreatesTopics { get; init; } = true;
+
     /// <summary>Whether records outlast <see cref="DeliveryTimeout"/> while their partition exists.</summary>
     public bool WaitsThroughOutages { get; init; }
 
@@ -87,6 +90,8 @@ internal sealed record ProducerSettings(
             options.TransactionTimeout ?? TransactionTimeout)
         {
             TransactionalId = options.TransactionalId,
+            CreatesTopics = options.CreatesTopics,
+            SplitsRefusedBatches = options.SplitsRefusedBatches,
         };
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.Linger, TimeSpan.Zero, nameof(options.Linger));
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.BatchBytes, BatchBytesMin, nameof(options.BatchBytes));

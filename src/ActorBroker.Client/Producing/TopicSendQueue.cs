@@ -213,7 +213,7 @@ internal sealed class TopicSendQueue<TKey, TValue>(string topic, RecordSender<TK
     {
         var partition = waiting.Record.Partition;
         var newerThan = _shared.Cluster.View.Topics.ContainsKey(topic) ? Volatile.Read(ref _known).ViewNumber : -1;
-        var view = await _shared.Cluster.RefreshAsync([topic], createMissing: true, newerThan, ct).ConfigureAwait(false);
+        var view = await _shared.Cluster.RefreshAsync([topic], _shared.Settings.CreatesTopics, newerThan, ct).ConfigureAwait(false);
         var error = view.Topics.TryGetValue(topic, out var found) ? found.Error : SessionError.UnknownTopicOrPartition;
         var isHere = error == SessionError.None && found!.Partitions.Length > (partition ?? 0);
         var isFailure = error is not (SessionError.None or SessionError.UnknownTopicOrPartition);
