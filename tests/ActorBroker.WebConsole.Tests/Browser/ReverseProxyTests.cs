@@ -18,6 +18,8 @@ public sealed class ReverseProxyTests(ConsoleFixture fixture)
 {
     private const string ClientAddress = "127.0.0.7";
 
+    private static string Site => Manual.Block("reverse-proxy.md", "nginx", "nginx");
+
     /// <summary>All steps run in one test, because starting the cluster takes most of the time.</summary>
     [SkippableFact]
     public async Task The_console_and_all_APIs_work_when_each_request_reaches_another_node()
@@ -40,7 +42,7 @@ public sealed class ReverseProxyTests(ConsoleFixture fixture)
               console { client-id = {{OidcProvider.ConsoleClient}}, client-secret = {{OidcProvider.Secret}} }
             }
             """);
-        await using var nginx = await Nginx.StartAsync(port, cluster.HttpAddresses);
+        await using var nginx = await Nginx.StartAsync(port, Site, cluster.HttpAddresses);
         await using var tab = await browser.OpenAsync(new Uri($"{url}/console/"), "topics");
 
         await UseTheConsoleAsync(tab, nginx);
@@ -58,7 +60,7 @@ public sealed class ReverseProxyTests(ConsoleFixture fixture)
         var url = $"https://{Nginx.Host}:{port}";
         await using var cluster = await StartAsync(
             nodes: 3, isSecured: true, allServeHttp: true, settings: $$"""broker.http { public-url = "{{url}}", proxies = "127.0.0.1" }""");
-        await using var nginx = await Nginx.StartAsync(port, cluster.HttpAddresses);
+        await using var nginx = await Nginx.StartAsync(port, Site, cluster.HttpAddresses);
         await using var tab = await browser.OpenAsync(new Uri($"{url}/console/"), "topics");
 
         await tab.FillAsync("User", Administrator);
@@ -118,7 +120,7 @@ public sealed class ReverseProxyTests(ConsoleFixture fixture)
         await tab.Page.GotoAsync($"{url.Replace(Nginx.Host, "other.example.com", StringComparison.Ordinal)}/console/");
         await tab.SeeAsync("The request came from another site");
 
-        using var client = nginx.ClientFrom(ClientAddress, Administrator);
+        using var client = ClientOf(nginx, Administrator);
         client.Http.DefaultRequestHeaders.Add("Origin", "https://other.example.com");
         Assert.Equal(HttpStatusCode.Forbidden, (await client.TryAsync("POST", "/topics/orders", "{}")).Status);
     }
@@ -127,7 +129,7 @@ public sealed class ReverseProxyTests(ConsoleFixture fixture)
     {
         await cluster.Admin.CreateTopicAsync(new("carts", 1, Configs: new Dictionary<string, string> { ["key.index"] = "true" }));
         await Task.WhenAll(cluster.Nodes.Select(node => node.AwaitTopicAsync("carts", CancellationToken.None)));
-        using var client = nginx.ClientFrom(ClientAddress, Administrator);
+        using var client = ClientOf(nginx, Administrator);
         client.Http.DefaultRequestHeaders.Add("X-Forwarded-For", "192.0.2.1");
 
         await client.SendAsync("PUT", "/topics/carts/keys/a%2Fb", """{"item":"figs"}""");
@@ -158,7 +160,7 @@ public sealed class ReverseProxyTests(ConsoleFixture fixture)
             ["table.commit.interval.ms"] = "200",
         }));
         await cluster.SendAsync(Record("visits", null, """{"page": "/cart"}"""));
-        using var engine = nginx.ClientFrom(ClientAddress);
+        using var engine = ClientOf(nginx);
         using var form = new FormUrlEncodedContent(
             [new("grant_type", "client_credentials"), new("client_id", Administrator), new("client_secret", Password)]);
         using var issued = await engine.Http.PostAsync("/iceberg/v1/oauth/tokens", form);
@@ -172,5 +174,13 @@ public sealed class ReverseProxyTests(ConsoleFixture fixture)
         {
             Assert.NotNull((await engine.GetAsync(Table))["metadata"]!["table-uuid"]);
         }
+    }
+
+    /// <summary>A client that verifies the certificate, and connects from another loopback address than the proxy's.</summary>
+    private static ConsoleClient ClientOf(Nginx nginx, string? user = null)
+    {
+        var handler = ConsoleClient.HandlerFrom(ClientAddress, new IPEndPoint(IPAddress.Loopback, nginx.Port));
+        handler.SslOptions.CertificateChainPolicy = TransportSecurity.TrustOnly(nginx.CertificateFile);
+        return new ConsoleClient($"https://{Nginx.Host}:{nginx.Port}", user, handler: handler);
     }
 }

@@ -11,16 +11,9 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
 
     public static async Task<Chromium> StartAsync()
     {
-        var program = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "chromium")).First(File.Exists);
         var playwright = await Playwright.CreateAsync();
         Assertions.SetDefaultExpectTimeout(TimeoutMs);
-        return new Chromium(playwright, await playwright.Chromium.LaunchAsync(new()
-        {
-            ExecutablePath = program,
-            Args = ["--disable-background-networking", "--disable-gpu", "--no-proxy-server",
-                "--host-resolver-rules=MAP localhost 127.0.0.1, MAP *.example.com 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
-        }));
+        return new Chromium(playwright, await playwright.LaunchOfflineAsync());
     }
 
     /// <param name="page">The path after <c>/console/</c>.</param>

@@ -14,22 +14,22 @@ internal sealed class Nginx : IAsyncDisposable
     private static readonly string Executable = Path.Combine(ClientPrograms.Folder, "nginx/usr/sbin/nginx");
 
     private readonly TemporaryFolder _folder = new();
-    private readonly int _port;
     private readonly ChildProcess _process;
 
-    private Nginx(int port, string[] nodes)
+    private Nginx(int port, string site, string[] nodes)
     {
-        _port = port;
+        Port = port;
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var (request, names) = (new CertificateRequest($"CN={Host}", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
         names.AddDnsName(Host);
+        names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
         using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         File.WriteAllText(PathOf("broker.crt"), certificate.ExportCertificatePem());
         File.WriteAllText(PathOf("broker.key"), key.ExportPkcs8PrivateKeyPem());
 
         var upstreams = new Queue<string>(nodes);
-        var site = Regex.Replace(Manual.Block("reverse-proxy.md", "nginx", "nginx"), @"[\d.]+:9644", _ => upstreams.Dequeue())
+        site = Regex.Replace(site, @"(?<=server )[\d.]+:\d+", _ => upstreams.Dequeue())
             .Replace("listen 443", $"listen 127.0.0.1:{port}", StringComparison.Ordinal)
             .Replace("/etc/nginx", _folder.Path, StringComparison.Ordinal);
         string[] temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
@@ -47,23 +47,20 @@ internal sealed class Nginx : IAsyncDisposable
 
     public static ClientProgram Program { get; } = new("nginx", ".ci/install", () => Task.FromResult(File.Exists(Executable)));
 
+    public int Port { get; }
+
+    public string CertificateFile => PathOf("broker.crt");
+
     /// <summary>The node, status, method and path of each request so far.</summary>
     public string[][] Requests => [.. File.ReadAllLines(PathOf("access.log")).Select(line => line.Split(' '))];
 
-    public static async Task<Nginx> StartAsync(int port, string[] nodes)
+    /// <param name="nodes">They replace the addresses of the site's upstream servers, in order.</param>
+    public static async Task<Nginx> StartAsync(int port, string site, string[] nodes)
     {
-        var nginx = new Nginx(port, nodes);
+        var nginx = new Nginx(port, site, nodes);
         await Eventually.TrueAsync(() => nginx._process.HasExited || File.Exists(nginx.PathOf("nginx.pid")));
         Assert.False(nginx._process.HasExited, nginx._process.Output);
         return nginx;
-    }
-
-    /// <summary>A client that verifies the certificate, and connects from another loopback address than the proxy's.</summary>
-    public ConsoleClient ClientFrom(string address, string? user = null)
-    {
-        var handler = ConsoleClient.HandlerFrom(address, new IPEndPoint(IPAddress.Loopback, _port));
-        handler.SslOptions.CertificateChainPolicy = TransportSecurity.TrustOnly(PathOf("broker.crt"));
-        return new ConsoleClient($"https://{Host}:{_port}", user, handler: handler);
     }
 
     public async ValueTask DisposeAsync()
