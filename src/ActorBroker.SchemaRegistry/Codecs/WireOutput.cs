@@ -14,6 +14,8 @@ internal sealed class WireOutput : IBufferWriter<byte>
 
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
 
+    public ArraySegment<byte> Segment => new(_buffer, 0, Length);
+
     public void Advance(int count) => Length += count;
 
     public Memory<byte> GetMemory(int sizeHint = 0) => Reserve(sizeHint).AsMemory(Length);

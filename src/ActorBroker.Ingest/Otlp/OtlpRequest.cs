@@ -1,0 +1,41 @@
+using ActorBroker.Ingest.Otlp.Messages;
+using Google.Protobuf;
+
+namespace ActorBroker.Ingest.Otlp;
+
+/// <summary>Flattens an export into one record for each log entry, span or data point.</summary>
+internal static class OtlpRequest
+{
+    private const int ResourcesField = 1, OriginField = 1, ChildrenField = 2;
+
+    /// <param name="body">JSON is changed in place.</param>
+    /// <param name="receivedAt">The time of an item that has none.</param>
+    /// <exception cref="IngestException">The request is malformed outside its items, or too large.</exception>
+    public static void Encode(
+        OtlpSignal signal, ArraySegment<byte> body, bool isJson, DateTimeOffset receivedAt, RequestMemory memory, RecordSet records)
+    {
+        var request = isJson ? OtlpJson.ToProtobuf(signal.Request, body, memory, records) : body;
+        using var row = new OtlpRow(records, receivedAt);
+        try
+        {
+            foreach (var resource in WireField.All(request, ResourcesField))
+            {
+                row.SetResource(OtlpRow.Parse(Resource.Parser, WireField.Find(resource, OriginField).Bytes));
+                foreach (var scope in WireField.All(resource, ChildrenField))
+                {
+                    row.SetScope(OtlpRow.Parse(Scope.Parser, WireField.Find(scope, OriginField).Bytes));
+                    foreach (var item in WireField.All(scope, ChildrenField)) row.TryEncode(signal.Encode, item);
+                }
+            }
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            throw IngestException.Malformed(
+                $"The body is not an OTLP export of {signal.Name} in Protobuf. For JSON, send Content-Type: application/json.");
+        }
+        catch (FormatException cause)
+        {
+            throw IngestException.Malformed($"A resource or a scope cannot be stored, because {cause.Message}.");
+        }
+    }
+}
