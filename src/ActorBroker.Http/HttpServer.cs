@@ -13,7 +13,7 @@ using Microsoft.Extensions.Hosting.Internal;
 
 namespace ActorBroker;
 
-/// <summary>Kestrel and endpoint routing, as the node's HTTP port and the query port of a stream topology use them.</summary>
+/// <summary>Kestrel and endpoint routing, as the node's ports and the query port of a stream topology use them.</summary>
 internal static class HttpServer
 {
     public const string BasicChallenge = "Basic realm=\"ActorBroker\", charset=\"UTF-8\"";
@@ -28,9 +28,10 @@ internal static class HttpServer
         new ServiceCollection().AddMetrics().BuildServiceProvider().GetRequiredService<IMeterFactory>();
 
     /// <summary>Creates a server that reads no configuration, writes no log and accepts no body unless a route allows one.</summary>
-    public static WebApplication Create(Action<KestrelServerOptions> configure)
+    public static WebApplication Create(Action<KestrelServerOptions> configure, Action<IServiceCollection>? addServices = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        addServices?.Invoke(builder.Services);
         builder.Services.AddSingleton<IHostLifetime>(new NoSignalLifetime());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 0).ConfigureKestrel(configure);
         return builder.Build();

@@ -34,19 +34,20 @@ internal static class NodeHost
     private static async Task<string?> RunOnceAsync(
         BrokerNodeOptions options, StrongBox<CausalEvent?> outage, FailureBudget failures, TextWriter output, ShutdownSignal end)
     {
-        NodeHttpServer? httpServer = null;
+        var ports = NodePorts.None;
         try
         {
             ConnectSettings? connect = null;
             TraceSettings? traces = null;
             options = options with { ReadMore = config => (connect, traces) = (ConnectSettings.Read(config), TraceSettings.Read(config)) };
-            (var node, httpServer) = await StartAsync(options, end.Token).ConfigureAwait(false);
+            (var node, ports) = await StartAsync(options, end.Token).ConfigureAwait(false);
             using var export = traces is null ? null : TraceExport.Start(traces, node);
             var wasExpelled = false;
             await using (node.ConfigureAwait(false))
             {
-                await using var services = new EmbeddedServices(node, httpServer, connect!);
-                var http = httpServer is null ? "" : $" http={httpServer.Address}{ConsoleOf(node.Settings, httpServer.Address)}";
+                await using var services = new EmbeddedServices(node, ports.Http, connect!, ports.Ingest);
+                var http = ports.Http is { Address: var address } ? $" http={address}{ConsoleOf(node.Settings, address)}" : "";
+                http += ports.Ingest?.Addresses;
                 var addresses = string.Join(',', node.Advertised);
                 var advertised = addresses == node.Bootstrap ? "" : $" advertised={addresses}";
                 await PrintAsync(
@@ -68,10 +69,7 @@ internal static class NodeHost
         }
         finally
         {
-            if (httpServer is not null)
-            {
-                await httpServer.DisposeAsync().ConfigureAwait(false);
-            }
+            await ports.DisposeAsync().ConfigureAwait(false);
         }
     }
 
@@ -88,12 +86,12 @@ internal static class NodeHost
             $"the node failed more than {FailureBudget.RestartsMax} times in {FailureBudget.Window.TotalMinutes} minutes: {failure}"),
     };
 
-    /// <summary>Starts both the broker and its HTTP port, or neither. They start in parallel, because each keeps a core busy with JIT
+    /// <summary>Starts both the broker and its HTTP ports, or neither. They start in parallel, because each keeps a core busy with JIT
     /// compilation.</summary>
-    private static async Task<(BrokerNode Node, NodeHttpServer? Health)> StartAsync(BrokerNodeOptions options, CancellationToken end)
+    private static async Task<(BrokerNode Node, NodePorts Ports)> StartAsync(BrokerNodeOptions options, CancellationToken end)
     {
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(end);
-        var listening = Task.FromResult<NodeHttpServer?>(null);
+        var listening = Task.FromResult(NodePorts.None);
         BrokerNode? node = null;
         try
         {
@@ -108,11 +106,8 @@ internal static class NodeHost
             }
 
             // If both failed, the HTTP port's error is reported.
-            if (await listening.ConfigureAwait(false) is { } httpServer)
-            {
-                await httpServer.DisposeAsync().ConfigureAwait(false);
-            }
-
+            var ports = await listening.ConfigureAwait(false);
+            await ports.DisposeAsync().ConfigureAwait(false);
             throw;
         }
 
@@ -124,11 +119,11 @@ internal static class NodeHost
             return Task.CompletedTask;
         }
 
-        async Task<NodeHttpServer?> ListenAsync(BrokerSettings settings)
+        async Task<NodePorts> ListenAsync(BrokerSettings settings)
         {
             try
             {
-                return await NodeHttpServer.StartAsync(settings).ConfigureAwait(false);
+                return await NodePorts.StartAsync(settings).ConfigureAwait(false);
             }
             catch
             {

@@ -70,6 +70,8 @@ public sealed record BrokerSettings(
 
     internal ProxySettings Proxy { get; init; } = new([], null, null);
 
+    internal IngestSettings Ingest { get; init; } = null!;
+
     internal int EventLoops { get; init; }
 
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
@@ -109,6 +111,7 @@ public sealed record BrokerSettings(
             Cluster: ClusterLimits.Read(at.At("cluster")))
         {
             Proxy = proxy,
+            Ingest = IngestSettings.Read(at.At("ingest")),
             Clock = ClockSettings.Read(at.At("clock")),
             EventLoops = ReadEventLoops(at.At("kafka")),
             Scrub = ScrubSettings.Read(at.At("storage")),
@@ -117,7 +120,7 @@ public sealed record BrokerSettings(
         };
         RequireSeeds(config);
         ValidateThreadCounts(config, at);
-        ValidateSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);
+        ValidateSecurity(settings);
         if (settings.Security.Tls is { Authorities: null } && config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
             throw new SettingsException(
@@ -131,7 +134,8 @@ public sealed record BrokerSettings(
             Described = [.. StaticNodeConfigs.Of(settings)],
             Groups = settings.Groups,
             DescriptorsMax = OpenFileLimit.LeftForConnections(
-                settings.OpenFilesMax + settings.HttpConnectionsMax, OpenFileLimit.Allowed ?? int.MaxValue),
+                settings.OpenFilesMax + settings.HttpConnectionsMax + (settings.Ingest.IsOn ? settings.Ingest.ConnectionsMax : 0),
+                OpenFileLimit.Allowed ?? int.MaxValue),
         };
         return settings with { Kafka = kafka };
     }
@@ -149,8 +153,9 @@ public sealed record BrokerSettings(
     }
 
     /// <summary>Rejects an incomplete security configuration, which would only look secure.</summary>
-    private static void ValidateSecurity(IReadOnlyList<ListenerSettings> listeners, bool httpUsesTls, SecuritySettings security)
+    private static void ValidateSecurity(BrokerSettings settings)
     {
+        var (listeners, security) = (settings.Kafka.Listeners, settings.Security);
         foreach (var listener in listeners)
         {
             var place = listener.Name.Length == 0 ? "broker.kafka" : $"broker.kafka.listeners.{listener.Name}";
@@ -169,8 +174,11 @@ public sealed record BrokerSettings(
         }
 
         Require(
-            !httpUsesTls || security.Tls is not null, "broker.security.certificate",
+            !settings.HttpUsesTls || security.Tls is not null, "broker.security.certificate",
             "is missing, and broker.http.tls is on: name the PEM file with the node's certificate.");
+        Require(
+            !settings.Ingest.UsesTls || security.Tls is not null, "broker.security.certificate",
+            "is missing, and broker.ingest.tls is on: name the PEM file with the node's certificate.");
         Require(
             !security.Access.IsOn || listeners.Any(listener => listener.KnowsUsers),
             "broker.security.authorization",

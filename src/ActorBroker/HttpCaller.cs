@@ -55,6 +55,13 @@ internal sealed class HttpCaller(NodeServices node, string clientId, ClientPermi
         throw new HttpRefusal((int)HttpStatusCode.Unauthorized, $"authentication failed: {verdict.Refusal}");
     }
 
+    /// <summary>Audits a caller whose credentials are verified.</summary>
+    public static HttpCaller Admit(BrokerNode node, string clientId, UserIdentity user, string address, string how)
+    {
+        node.Clients.Audit?.AddRepeatedAuthentication(user.Name, address, clientId, how);
+        return Of(node, clientId, user, address);
+    }
+
     /// <summary>Audits the rejection of an unidentified caller.</summary>
     /// <returns><paramref name="why"/>, for the response.</returns>
     public static string Reject(BrokerNode? node, string clientId, string address, string method, string path, string why)
@@ -107,12 +114,6 @@ internal sealed class HttpCaller(NodeServices node, string clientId, ClientPermi
     /// <summary>The operations allowed on a resource, so that the console offers only those.</summary>
     public AccessOperation[] OperationsOn(ResourceKind resource, string name) =>
         [.. AccessRule.OperationsOn(resource).Where(operation => permissions.Allows(operation, resource, name))];
-
-    private static HttpCaller Admit(BrokerNode node, string clientId, UserIdentity user, string address, string how)
-    {
-        node.Clients.Audit?.AddRepeatedAuthentication(user.Name, address, clientId, how);
-        return Of(node, clientId, user, address);
-    }
 
     private static void ReportFailure(BrokerNode node, string clientId, string claimedUser, string address, string how, string why)
     {

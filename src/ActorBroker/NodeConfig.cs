@@ -29,6 +29,7 @@ internal static class NodeConfig
     /// <summary>Environment variables that a container image sets. Any file overrides them.</summary>
     private const string EnvironmentSettings = """
         broker { data-dir = ${?ACTORBROKER_DATA}, kafka.host = ${?ACTORBROKER_HOST}, http.host = ${?ACTORBROKER_HOST} }
+        broker.ingest.host = ${?ACTORBROKER_HOST}
         akka.remote.dot-netty.tcp.hostname = ${?ACTORBROKER_HOST}
         """;
 

@@ -175,6 +175,13 @@ internal sealed class NodeSecurity
                 : $"Any client that reaches the HTTP port at {settings.HttpHost} is served without authentication: set broker.http.host = "
                     + "127.0.0.1, or broker.security.authorization = on";
         }
+
+        if (!authorizes && settings.Ingest is { IsOn: true, WriteKeys.Count: 0 } ingest && !TransportSecurity.IsLoopback(ingest.Host)
+            && !TransportSecurity.IsLoopback(settings.Kafka.Listeners[0].Host))
+        {
+            yield return $"Any client that reaches the ingest port at {ingest.Host} may send OTLP without a limit: configure "
+                + "broker.ingest.write-keys, or set broker.security.authorization = on";
+        }
     }
 
     /// <inheritdoc cref="SecurityWarnings"/>

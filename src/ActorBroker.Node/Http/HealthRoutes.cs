@@ -15,7 +15,7 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
 {
     private const int BlockersMax = 100;
 
-    private readonly MetricsPage _metrics = new(BrokerNode.MeterName, ConnectWorker.MeterName, "System.Runtime");
+    private readonly MetricsPage _metrics = new(BrokerNode.MeterName, ConnectWorker.MeterName, IngestMetrics.MeterName, "System.Runtime");
     private readonly LogRateLimiter _stopWarnings = new(TimeProvider.System, TimeSpan.FromMinutes(1), linesMax: 1);
     private ReplicaHealth? _replicas;
 

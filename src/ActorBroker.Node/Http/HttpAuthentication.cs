@@ -69,7 +69,7 @@ internal static class HttpAuthentication
     /// <summary>Whether this address may do everything at the Kafka port without credentials.</summary>
     public static bool IsUnsecured(BrokerNode node, string address) => IsAccessibleFrom(node, address) && !node.Clients.Access.IsOn;
 
-    private static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
+    public static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
 
     private static string? WhyNotAnonymous(BrokerNode node, HttpApi api, HttpCaller caller)
     {

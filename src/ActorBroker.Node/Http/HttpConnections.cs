@@ -4,14 +4,19 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Node;
 
-/// <summary>Limits the connections of the HTTP port. At the limit, a new connection evicts the oldest one, so that idle or misbehaving
+/// <summary>Limits the connections of a port. At the limit, a new connection evicts the oldest one, so that idle or misbehaving
 /// clients cannot lock out health checks. A connection with a mutating request in progress is kept, because its client would not learn the
 /// outcome.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class HttpConnections(int max)
 {
+    /// <summary>Keeps an eviction cheap among thousands of connections.</summary>
+    private const int CandidatesMax = 100;
+
     private readonly Lock _gate = new();
     private readonly LinkedList<Entry> _entries = [];
+
+    public int Count => _entries.Count;
 
     /// <summary>Serves a connection, or closes it at once if no older connection can be evicted.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
@@ -54,7 +59,7 @@ internal sealed class HttpConnections(int max)
             if (_entries.Count >= max)
             {
                 // Connections get here on different threads, so an older one may come later. Their IDs increase in the order of acceptance.
-                oldest = _entries.Where(each => each.IsEvictable).Append(entry)
+                oldest = _entries.Where(each => each.IsEvictable).Take(CandidatesMax).Append(entry)
                     .MinBy(each => each.Connection.ConnectionId, StringComparer.Ordinal)!;
                 if (oldest == entry) return false;
                 Remove(oldest);

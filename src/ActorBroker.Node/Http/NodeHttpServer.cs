@@ -93,7 +93,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
     }
 
     /// <summary>A separate method, so that a node without TLS does not load the TLS assemblies.</summary>
-    private static void UseTls(ListenOptions endpoint, NodeCertificates certificates) =>
+    public static void UseTls(ListenOptions endpoint, NodeCertificates certificates) =>
         endpoint.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.ForClients(ClientCertificates.None)) });
 
     private void Map(IEndpointRouteBuilder all)

@@ -84,6 +84,13 @@ internal sealed class TopicsRoute(NodeServices node, BrokerClient client)
         }
     }
 
+    /// <exception cref="HttpRefusal">The caller may not create the topic.</exception>
+    public static void DemandCreate(HttpCaller caller, string topic)
+    {
+        caller.Demand(Action, new RequiredPermission(AccessOperation.Create, ResourceKind.Topic, topic, OrOnCluster: true));
+        caller.Audit("CreateTopics", topic, refusal: null);
+    }
+
     /// <returns>The partition count, or null if the topic will be auto-created.</returns>
     private int? Admit(HttpCaller caller, string topic)
     {
@@ -95,8 +102,7 @@ internal sealed class TopicsRoute(NodeServices node, BrokerClient client)
                 StatusCodes.Status404NotFound, $"There is no topic {topic}. Create it: actorbroker topics create {topic}");
         }
 
-        caller.Demand(Action, new RequiredPermission(AccessOperation.Create, ResourceKind.Topic, topic, OrOnCluster: true));
-        caller.Audit("CreateTopics", topic, refusal: null);
+        DemandCreate(caller, topic);
         return null;
     }
 

@@ -36,7 +36,7 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
     {
         if (known.GetObject() is not { } section)
         {
-            if (!given.IsString())
+            if (known.IsString() ? !given.IsString() : given.IsObject())
             {
                 throw SettingError(document, path, $"takes one value, not a {(given.IsObject() ? "section" : "list")}");
             }

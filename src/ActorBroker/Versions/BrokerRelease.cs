@@ -19,7 +19,9 @@ internal sealed record BrokerRelease(string Name, int Version, int Format, param
 
     /// <summary>The release that introduced this program's metadata version. Later releases that store nothing new share it, so their
     /// nodes can return to this one at any time.</summary>
-    public static readonly BrokerRelease Current = new("1.5.0", 13, Format: 8);
+    public static readonly BrokerRelease Current = new(
+        "1.5.0", 13, Format: 8, "broker.http.proxies", "broker.http.public-url", "broker.http.session-secret", "broker.ingest",
+        "broker.security.oauth.console.session-lifetime");
 
     public static readonly IReadOnlyList<BrokerRelease> All =
         [OldestPeer, new("1.1.0", 9, Format: 4), new("1.2.0", 10, Format: 5), OldestRollbackTarget, Previous, Current];

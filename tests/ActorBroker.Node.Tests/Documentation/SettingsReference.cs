@@ -60,7 +60,7 @@ internal static class SettingsReference
             else if (line.EndsWith('{'))
             {
                 path.Add(name);
-                yield return new Entry(section, name, name == "listeners" ? "{}" : null, text);
+                yield return new Entry(section, name, name is "listeners" or "write-keys" ? "{}" : null, text);
             }
             else if (path[^1] != "\"*\"")
             {

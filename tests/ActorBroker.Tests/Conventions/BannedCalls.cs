@@ -36,6 +36,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Administration/", "compares with the dates of status records"),
             new Allowance("src/ActorBroker.Query/", "compares with the dates of records and cached files"),
             new Allowance(Node + "Http/CatalogTokens.cs", "other nodes check a token's expiry"),
+            new Allowance(Node + "Ingest/", "events are dated"),
             new Allowance("src/ActorBroker.Objects/MemoryObjectStore.cs", "objects are dated"),
             new Allowance(Broker + "Storage/ClockState.cs", "reads the machine's clock, to check it"),
             new Allowance(Broker + "Restore/", "snapshots are dated, and outlive the cluster"),

@@ -1,0 +1,41 @@
+using ActorBroker.Limits;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Node;
+
+/// <summary>Slows down requests that no write key or quota pays for, such as refused ones, once they exceed a rate. A flood of them thus
+/// takes little CPU time from the node's other clients.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class RequestThrottle(int requestsPerSecond, TimeProvider clock)
+{
+    /// <summary>A body of this size takes about as much CPU time as a request.</summary>
+    private const double BytesPerRequest = 8 * ByteSizes.KiB;
+
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(10);
+
+    private readonly RateBudget _budget = new(requestsPerSecond);
+
+    /// <summary>The response leaves at once, and its connection then pauses. A proxy would give that connection to another client, so its
+    /// request pauses instead.</summary>
+    /// <param name="decompressedBytes">The size of the body, if it was read.</param>
+    public void Count(HttpContext http, long decompressedBytes = 0)
+    {
+        var now = clock.GetElapsedTime(0);
+        var pause = TimeSpan.FromTicks(Math.Min(_budget.DebtAt(now).Ticks, PauseMax.Ticks));
+        var bodyBytes = Math.Min(Math.Max(decompressedBytes, http.Request.ContentLength ?? 0), 4 * ByteSizes.MiB);
+        if (pause < PauseMax) _budget.Spend(1 + (bodyBytes / BytesPerRequest), now);
+        if (pause == TimeSpan.Zero) return;
+
+        var aborted = http.RequestAborted;
+        if (ForwardedClients.IsForwarded(http.Request))
+        {
+            http.Response.OnStarting(PauseAsync);
+        }
+        else
+        {
+            http.Response.OnCompleted(PauseAsync);
+        }
+
+        async Task PauseAsync() => await Task.Delay(pause, clock, aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}
