@@ -1,0 +1,142 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.Ingest.Tracking;
+
+namespace ActorBroker.Ingest.Tests;
+
+public sealed class EventEncodingTests : IDisposable
+{
+    private static readonly EventOrigin Origin = new("shop", null, new DateTime(2027, 1, 5, 12, 0, 0, DateTimeKind.Utc));
+    private readonly RequestMemory _memory = new(new MemoryBudget(64 * ByteSizes.MiB));
+
+    public void Dispose() => _memory.Dispose();
+
+    [Fact]
+    public void An_event_keeps_the_fixed_members_and_no_others()
+    {
+        var records = Encode("track", """
+            {"event":"Ordered", "userId":42, "anonymousId":"a", "messageId":"m", "column":1, "writeKey":"other", "ip":"1.2.3.4",
+             "properties":{"n":12345678901234567890.5,
+               "list":[1,{"a":null}]}, "traits":[], "context":null, "name":""}
+            """);
+
+        var (key, value) = Assert.Single(records.All());
+        Assert.Equal("42", Encoding.UTF8.GetString(key.Span));
+        Assert.Equal(
+            """{"type":"track","event":"Ordered","userId":"42","anonymousId":"a","messageId":"m","timestamp":"2027-01-05T12:00:00.000Z","""
+            + """
+                "receivedAt":"2027-01-05T12:00:00.000Z","properties":{"n":12345678901234567890.5,    "list":[1,{"a":null}]},"writeKey":"shop"}
+                """,
+            Encoding.UTF8.GetString(value.Span));
+    }
+
+    [Theory]
+    [InlineData("""{"userId":"J\u00fcrgen \"j\"","anonymousId":"a"}""", "J\u00fcrgen \"j\"")]
+    [InlineData("""{"userId":null,"anonymousId":"a"}""", "a")]
+    [InlineData("""{"userId":"","anonymousId":"a"}""", "a")]
+    [InlineData("{}", "")]
+    public void The_key_is_the_user_or_else_the_visitor(string body, string key) =>
+        Assert.Equal(key, Encoding.UTF8.GetString(Assert.Single(Encode("page", body).All()).Key.Span));
+
+    [Theory]
+    [InlineData("""{"timestamp":"2001-01-01T00:00:00Z","sentAt":"2001-01-01T00:00:02.5Z"}""", "2027-01-05T11:59:57.500Z")]
+    [InlineData("""{"originalTimestamp":"2001-01-01T01:00:00+01:00","sentAt":"2001-01-01T00:01:00"}""", "2027-01-05T11:59:00.000Z")]
+    [InlineData("""{"timestamp":1000,"sentAt":4000}""", "2027-01-05T11:59:57.000Z")]
+    [InlineData("""{"timestamp":"2020-02-02T02:02:02.123456Z"}""", "2020-02-02T02:02:02.123Z")]
+    [InlineData("""{"timestamp":"yesterday","sentAt":{}}""", "2027-01-05T12:00:00.000Z")]
+    [InlineData("""{"timestamp":"0001-01-01T00:00:00Z","sentAt":"9999-01-01T00:00:00Z"}""", "0001-01-01T00:00:00.000Z")]
+    public void The_time_is_corrected_for_the_clients_clock(string body, string corrected) =>
+        Assert.Equal(corrected, (string?)Single(Encode("page", body))["timestamp"]);
+
+    [Fact]
+    public void A_batch_gives_its_events_its_time_and_context()
+    {
+        var events = Encode(null, """
+            {"batch":[{"type":"page","timestamp":1000,"sentAt":1000,"context":{"app":"own"}},{"type":"page","context":{ }},{"type":"page"}],
+             "sentAt":3000,"context":{"app":"shared","os":{"name":"x"}}}
+            """).All().Select(record => JsonNode.Parse(record.Value.Span)!).ToArray();
+
+        Assert.Equal("2027-01-05T11:59:58.000Z", (string?)events[0]["timestamp"]);
+        Assert.Equal(
+            ["""{"app":"own","os":{"name":"x"}}""", """{"app":"shared","os":{"name":"x"}}""", """{"app":"shared","os":{"name":"x"}}"""],
+            events.Select(each => each["context"]!.ToJsonString()));
+        Assert.Equal(3, events.Select(each => (string)each["messageId"]!).Distinct().Count());
+    }
+
+    public static TheoryData<string, string> InvalidEvents => new()
+    {
+        { "7", "not a JSON object" },
+        { "[{}]", "not a JSON object" },
+        { """{"type":"click"}""", "its type is none of track, page" },
+        { """{"type":"track"}""", "needs its name" },
+        { """{"type":"page","userId":{"id":1}}""", "its userId must be a string or a number" },
+        { """{"type":"page","properties":"text"}""", "its properties must be an object" },
+        { Bodies.Event(70_000), "the limit is 65536" },
+        { $$$"""{"type":"page","traits":{"a":{{{new string('[', 5000)}}}{{{new string(']', 5000)}}}}}""", "nested 5001 levels deep" },
+    };
+
+    [Theory]
+    [MemberData(nameof(InvalidEvents), DisableDiscoveryEnumeration = true)]
+    public void An_invalid_event_does_not_cost_its_batch(string invalid, string reason)
+    {
+        var records = Encode(null, Bodies.Batch(Bodies.Event(1), invalid, Bodies.Event(32 * 1024)));
+
+        Assert.Equal((2, 1), (records.Count, records.Rejected));
+        Assert.Contains(reason, records.FirstReason, StringComparison.Ordinal);
+        Assert.Equal(invalid[..Math.Min(invalid.Length, 4096)], Encoding.UTF8.GetString(Assert.Single(records.Samples).Start));
+    }
+
+    [Fact]
+    public void Broken_text_is_mended_so_that_readers_can_parse_it()
+    {
+        byte[] body = [0xef, 0xbb, 0xbf, .. """{"name":"\ud83d \ud83d\ude00 \ude00 \\ud83d """u8, 0xe4, .. "\"}\r\n"u8];
+
+        Assert.Equal("\ufffd \U0001f600 \ufffd \\ud83d ?", (string?)Single(Encode("page", body))["name"]);
+    }
+
+    [Theory]
+    [InlineData("", "empty")]
+    [InlineData("[object Object]", "JSON.stringify")]
+    [InlineData("""{"batch":[{}""", "not valid JSON")]
+    [InlineData("""{"batch":[]} {}""", "not valid JSON at byte 13")]
+    [InlineData("[]", "one JSON object")]
+    [InlineData("""{"type":"page"}""", "no array named batch")]
+    public void A_malformed_body_is_refused_with_its_cause(string body, string cause)
+    {
+        var refusal = Assert.Throws<IngestException>(() => Encode(null, body));
+
+        Assert.Equal(400, refusal.Status);
+        Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Events_allocate_nothing()
+    {
+        const string Event =
+            """{"type":"track","event":"e","userId":"u","messageId":"m","timestamp":"2027-01-01T00:00:00Z","context":{}}""";
+        var (one, many) = (Bodies.Batch(Event), Bodies.Batch(Enumerable.Repeat(Event, 1000)));
+        AllocatedBy(many);
+
+        Assert.InRange(AllocatedBy(many) - AllocatedBy(one), 0, 1000);
+
+        static long AllocatedBy(string batch)
+        {
+            using var memory = new RequestMemory(new MemoryBudget(64 * ByteSizes.MiB));
+            var body = Encoding.UTF8.GetBytes(batch);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            new EventRequest(body, null).Encode(new RecordSet(memory), Origin, Guid.NewGuid);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    private static JsonNode Single(RecordSet records) => JsonNode.Parse(Assert.Single(records.All()).Value.Span)!;
+
+    private RecordSet Encode(string? type, string body) => Encode(type, Encoding.UTF8.GetBytes(body));
+
+    private RecordSet Encode(string? type, byte[] body)
+    {
+        var records = new RecordSet(_memory);
+        new EventRequest(body, type).Encode(records, Origin, Guid.NewGuid);
+        return records;
+    }
+}
