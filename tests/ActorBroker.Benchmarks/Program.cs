@@ -5,6 +5,7 @@ using ActorBroker.Benchmarks.Core;
 using ActorBroker.Benchmarks.Delays;
 using ActorBroker.Benchmarks.Fleet;
 using ActorBroker.Benchmarks.Floor;
+using ActorBroker.Benchmarks.Ingest;
 using ActorBroker.Benchmarks.Keys;
 using ActorBroker.Benchmarks.Kill;
 using ActorBroker.Benchmarks.Links;
@@ -65,6 +66,8 @@ return args switch
     ["abuse", .. var rest] => await AbuseBenchmark.RunAsync(rest),
     ["console", .. var rest] => await ConsoleBenchmark.RunAsync(rest),
     ["tokens"] => await TokenBenchmark.RunAsync(),
+    ["ingest", .. var rest] => await IngestBenchmark.RunAsync(rest),
+    ["ingest-flood"] => await IngestFlood.RunPeerAsync(),
     ["tiering", .. var rest] => await TieringBenchmark.RunAsync(rest),
     ["tiering-node"] => await TieringBenchmark.RunNodeAsync(),
     ["tiering-reader"] => await TieringBenchmark.RunReaderAsync(),
@@ -102,6 +105,7 @@ static int Usage()
           metadata
           console [--topics N] [--groups N] [--millions N]
           tokens
+          ingest [rates | flood | startup EARLIER_NODE_FOLDER]
           cluster [--partitions N] [--logs DIR] [--set path=value]
           failover [--kills N] [--logs DIR] [--set path=value] [--client name=value]
           fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value]

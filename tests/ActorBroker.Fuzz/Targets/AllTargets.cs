@@ -26,6 +26,7 @@ internal static class AllTargets
         ["closed-port"] = () => new SecuredPortTarget(),
         ["akka-port"] = () => new AkkaPortTarget(),
         ["http-port"] = () => new HttpPortTarget(),
+        ["ingest"] = () => new IngestTarget(),
         ["metadata"] = () => new MetadataTarget(),
         ["binlog"] = () => new BinlogTarget(),
     };
