@@ -42,6 +42,24 @@ public static class ActorBrokerBuilderExtensions
         return builder;
     }
 
+    /// <summary>Opens the ports for tracking events and OTLP, as the endpoints <c>ingest</c> and <c>ingest-grpc</c>. Add a write key with
+    /// <see cref="WithSetting"/>.</summary>
+    /// <param name="port">The port for HTTP, 1 to 65535. Null: any free one.</param>
+    /// <param name="grpcPort">The port for OTLP over gRPC. Null: any free one.</param>
+    public static IResourceBuilder<ActorBrokerResource> WithIngest(
+        this IResourceBuilder<ActorBrokerResource> builder, int? port = null, int? grpcPort = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        return WithPort(WithPort(builder, "ingest", "port", port), "ingest-grpc", "grpc-port", grpcPort);
+
+        static IResourceBuilder<ActorBrokerResource> WithPort(
+            IResourceBuilder<ActorBrokerResource> node, string endpoint, string setting, int? port)
+        {
+            var target = node.WithHttpEndpoint(port: port, name: endpoint).GetEndpoint(endpoint).Property(EndpointProperty.TargetPort);
+            return node.WithArgs("--set", ReferenceExpression.Create($"broker.ingest.{setting}={target}"));
+        }
+    }
+
     /// <summary>Sets a node setting. An unknown key or an invalid value stops the node, whose log names it.</summary>
     /// <param name="key">Such as <c>broker.topics.default-partitions</c>.</param>
     public static IResourceBuilder<ActorBrokerResource> WithSetting(

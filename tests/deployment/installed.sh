@@ -56,5 +56,7 @@ env -C apphost PATH="$(dirname "$(realpath "$(command -v dotnet)")")" TMPDIR="$P
 grep -x 'writer exited with 0' aspire.log
 grep -x '/console/ is text/html' aspire.log
 grep pears aspire.log
+grep '"event":"plums"' aspire.log
+grep -x 'grpc-status: 0' aspire.log
 [ -f apphost/kept/node.properties ]
 [ -z "$(find apphost/temporary -name node.properties)" ]

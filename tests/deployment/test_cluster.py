@@ -78,6 +78,20 @@ class ClusterTests(unittest.TestCase):
         self.assertIn(f"broker 0 at {GATEWAY}:{port}", run("kcat", "-b", f"{pod.address}:9094", "-L", "-m", "60"))
         self.assertEqual([0], [node["node"] for node in self.tool("cluster nodes")])
 
+    def test_a_write_key_of_the_chart_takes_events_over_tls(self):
+        keys = {"shop": {"topic": "clicks", "origins": ["https://shop.test"], "bytes-per-second": 2000000, "store-address": True}}
+        self.cluster.objects = render(replicas=1, tls=SECURED["tls"], ingest={"enabled": True, "writeKeys": keys})
+        self.cluster.start(0)
+        self.tool("topics create clicks")
+
+        def post(port, path, *options, body):
+            return run("curl", "-si", "--noproxy", "*", "--cacert", SCRATCH / "ca.crt", "--data-binary", "@-", *options, "--resolve",
+                       f"kafka.{SUFFIX}:{port}:{self.cluster.pods[0].address}", f"https://kafka.{SUFFIX}:{port}{path}", stdin=body)
+
+        self.assertIn('{"success":true}', post(4318, "/v1/page?writeKey=shop", "-H", "Origin: https://shop.test", body="{}"))
+        self.assertIn("grpc-status: 16", post(4317, "/opentelemetry.proto.collector.logs.v1.LogsService/Export",
+                                              "-H", "Content-Type: application/grpc", body="\0" * 5))
+
     def test_a_read_only_folder_is_refused_as_the_object_store(self):
         self.cluster.objects = render(replicas=1, config='broker.object-store.url = "/etc/actorbroker/config"')
         pod = self.cluster.create(0)

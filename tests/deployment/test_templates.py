@@ -4,11 +4,12 @@ import unittest
 from chart import SECURED, helm, render
 
 INGRESS = {"enabled": True, "host": "kafka.outside.test", "proxies": ["10.0.7.0/24"], "sessionSecret": "sessions"}
+INGEST = {"enabled": True, "host": "events.outside.test", "writeKeys": {"shop": {"topic": "clicks", "origins": ["https://shop.test"]}}}
 
 
 class TemplateTests(unittest.TestCase):
     def test_lint_passes(self):
-        for values in {}, SECURED, {**SECURED, "ingress": INGRESS}:
+        for values in {}, SECURED, {**SECURED, "ingress": INGRESS, "ingest": INGEST}:
             self.assertIn("0 chart(s) failed", helm("lint", "--strict", **values))
 
     def test_unsafe_or_incomplete_values_are_refused_by_name(self):
@@ -26,6 +27,9 @@ class TemplateTests(unittest.TestCase):
             "ingress.host": {**SECURED, "ingress": {**INGRESS, "host": ""}},
             "ingress.proxies": {**SECURED, "ingress": {**INGRESS, "proxies": []}},
             "ingress.sessionSecret": {**SECURED, "ingress": {**INGRESS, "sessionSecret": ""}},
+            "ingest.host would let anyone": {"ingest": {**INGEST, "writeKeys": {}}},
+            "ingest.host needs it": {"ingest": INGEST},
+            "origin": {"ingest": {"writeKeys": {"shop": {"origin": "misspelled"}}}},
         }.items():
             with self.subTest(name), self.assertRaisesRegex(RuntimeError, name):
                 render(**values)
@@ -59,6 +63,16 @@ class TemplateTests(unittest.TestCase):
         pod = objects["StatefulSet/kafka"]["spec"]["template"]["spec"]
         self.assertIn("SESSION_SECRET", [each["name"] for each in pod["containers"][0]["env"]])
         self.assertIn("ADMIN_SALT", [each["name"] for each in pod["initContainers"][0]["env"]])
+
+    def test_an_ingress_for_ingest_leads_to_no_other_port(self):
+        objects = render(ingest=INGEST, ingress={"proxies": INGRESS["proxies"]})
+        self.assertEqual({"Ingress/kafka-ingest", "Service/kafka-ingest"}, objects.keys() - render(ingest=None).keys())
+        service = objects["Ingress/kafka-ingest"]["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]
+        targets = {port["name"]: port["targetPort"] for port in objects[f"Service/{service['name']}"]["spec"]["ports"]}
+        node, = objects["StatefulSet/kafka"]["spec"]["template"]["spec"]["containers"]
+        self.assertIn({"name": targets[service["port"]["name"]], "containerPort": 4318}, node["ports"])
+        self.assertIn({"port": 4318}, objects["NetworkPolicy/kafka"]["spec"]["ingress"][0]["ports"])
+        self.assertIn('proxies = "10.0.7.0/24"', objects["ConfigMap/kafka"]["data"]["broker.hocon"])
 
     def test_the_upgrade_check_can_be_skipped(self):
         self.assertEqual({"Job/kafka-check"}, render().keys() - render(skipUpgradeCheck=True).keys())

@@ -125,3 +125,14 @@ ingress:
   # Empty: the default ingress class.
   className: ""
   annotations: {}
+
+# The ports for tracking events and OTLP, 4318 (HTTP) and 4317 (gRPC), on the Service RELEASE-ingest. With tls.secret, they use TLS.
+ingest:
+  enabled: false
+  # The settings of each key, as in broker.ingest.write-keys: { shop-web: { topic: clicks, origins: ["https://shop.example"] } }
+  writeKeys: {}
+  # A host name under which an Ingress serves port 4318 to the internet. It takes proxies and className from `ingress`. Empty: none.
+  host: ""
+  # A secret with that host's certificate. Empty: the controller's own.
+  tlsSecret: ""
+  annotations: {}

@@ -42,6 +42,18 @@ broker.http {
   session-secret = ${SESSION_SECRET}
 }
 {{- end }}
+{{- if (.Values.ingest).enabled }}
+broker.ingest {
+  host = ${broker.http.host}
+  port = 4318
+  grpc-port = 4317
+  tls = {{ empty .Values.tls.secret | ternary "off" "on" }}
+  write-keys = {{ .Values.ingest.writeKeys | default dict | toJson }}
+}
+{{- if .Values.ingest.host }}
+broker.http.proxies = {{ join ", " (.Values.ingress).proxies | quote }}
+{{- end }}
+{{- end }}
 {{- if .Values.bucket.url }}
 broker.object-store {
   {{- range $key, $value := pick .Values.bucket "url" "endpoint" "region" }}

@@ -28,7 +28,7 @@ spec:
     matchLabels: {{- include "actorbroker.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: 9092 }, { port: 9094 }, { port: 9644 }]
+    - ports: [{ port: 9092 }, { port: 9094 }, { port: 9644 }{{ if (.Values.ingest).enabled }}, { port: 4318 }, { port: 4317 }{{ end }}]
     - from:
         - podSelector:
             matchLabels: {{- include "actorbroker.selector" . | nindent 14 }}

@@ -71,6 +71,10 @@ spec:
             {{- if .Values.external.enabled }}
             - { name: external, containerPort: 9094 }
             {{- end }}
+            {{- if (.Values.ingest).enabled }}
+            - { name: ingest, containerPort: 4318 }
+            - { name: ingest-grpc, containerPort: 4317 }
+            {{- end }}
           {{- if $stopWait }}
           # A rollout ignores the disruption budget, and deletes the highest pod even while another is down.
           lifecycle:
