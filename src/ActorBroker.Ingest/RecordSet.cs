@@ -24,6 +24,9 @@ internal sealed class RecordSet(RequestMemory memory)
     private readonly List<ArraySegment<byte>> _chunks = [];
     private readonly List<(string Reason, byte[] Start)> _samples = [];
 
+    /// <summary>The topic is compacted, and so refuses a record without a key.</summary>
+    public bool RequiresKeys { get; set; }
+
     public int Count { get; private set; }
 
     /// <summary>The size of all keys and values.</summary>
@@ -41,10 +44,12 @@ internal sealed class RecordSet(RequestMemory memory)
     /// <exception cref="IngestException">There is no memory for it.</exception>
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (key.Length + value.Length > RecordBytesMax)
+        if (key.Length + value.Length > RecordBytesMax || (key.IsEmpty && RequiresKeys))
         {
             memory.Reserve(key.Length + value.Length);    // bounds the work for many small items of one huge resource
-            Reject($"its record has {key.Length + value.Length} bytes, and the limit is {RecordBytesMax}");
+            Reject(key.IsEmpty && RequiresKeys
+                ? "its record has no key, which a topic with cleanup.policy=compact needs"
+                : $"its record has {key.Length + value.Length} bytes, and the limit is {RecordBytesMax}");
             return;
         }
 
@@ -57,7 +62,7 @@ internal sealed class RecordSet(RequestMemory memory)
     }
 
     /// <param name="reason">A clause about the item, such as "its type is missing".</param>
-    /// <param name="item">Its text, if that should become a dead letter.</param>
+    /// <param name="item">Its text, if a sample of it should be kept.</param>
     /// <exception cref="IngestException">Too many items are rejected.</exception>
     public void Reject(string reason, ReadOnlySpan<byte> item = default)
     {

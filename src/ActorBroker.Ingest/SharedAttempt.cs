@@ -12,10 +12,17 @@ internal sealed class SharedAttempt(Func<Task> run, TimeProvider clock)
         var latest = Volatile.Read(ref _latest);
         if (latest is null || (latest.Run.Value.IsCompleted && clock.GetElapsedTime(latest.StartedAt) >= ageMax))
         {
-            Interlocked.CompareExchange(ref _latest, new(new(run), clock.GetTimestamp()), latest);
+            Interlocked.CompareExchange(ref _latest, new(new(RunAsync), clock.GetTimestamp()), latest);
         }
 
         return _latest!.Run.Value;
+    }
+
+    /// <summary>Returns at once, because other requests block on the <see cref="Lazy{T}"/> until then.</summary>
+    private async Task RunAsync()
+    {
+        await Task.Yield();
+        await run().ConfigureAwait(false);
     }
 
     private sealed record Attempt(Lazy<Task> Run, long StartedAt);

@@ -53,7 +53,7 @@ internal sealed record IngestSettings(
             throw new SettingsException(WriteKey.Path, $"{path} is not a valid key. Use up to {KeyLengthMax} letters, digits, - and _.");
         }
 
-        var (topic, prefix) = (ReadTopic(at, "topic", InternalNames.DeadLettersSuffix), ReadTopic(at, "otlp-prefix", ".metrics"));
+        var (topic, prefix) = (ReadTopic(at, "topic", InternalNames.RejectedSuffix), ReadTopic(at, "otlp-prefix", ".metrics"));
         if (topic is null && prefix is null)
         {
             throw new SettingsException(path, $"{path} allows nothing. Give it a topic for tracking events, or an otlp-prefix.");

@@ -41,10 +41,14 @@ public sealed class EventEncodingTests : IDisposable
     [Theory]
     [InlineData("""{"timestamp":"2001-01-01T00:00:00Z","sentAt":"2001-01-01T00:00:02.5Z"}""", "2027-01-05T11:59:57.500Z")]
     [InlineData("""{"originalTimestamp":"2001-01-01T01:00:00+01:00","sentAt":"2001-01-01T00:01:00"}""", "2027-01-05T11:59:00.000Z")]
-    [InlineData("""{"timestamp":1000,"sentAt":4000}""", "2027-01-05T11:59:57.000Z")]
+    [InlineData("""{"timestamp":1799164800000,"sentAt":1799164803}""", "2027-01-05T11:59:57.000Z")]
+    [InlineData("""{"timestamp":"2026-01-05T10:00:00+0200"}""", "2026-01-05T08:00:00.000Z")]
+    [InlineData("""{"timestamp":"2026-01-05 10:00:00","sentAt":"0001-01-01T00:00:00Z"}""", "2026-01-05T10:00:00.000Z")]
+    [InlineData("""{"timestamp":"2030-01-01T00:00:00Z","sentAt":"2020-01-01T00:00:00Z"}""", "2027-01-05T12:00:00.000Z")]
+    [InlineData("""{"timestamp":1e999}""", "2027-01-05T12:00:00.000Z")]
     [InlineData("""{"timestamp":"2020-02-02T02:02:02.123456Z"}""", "2020-02-02T02:02:02.123Z")]
     [InlineData("""{"timestamp":"yesterday","sentAt":{}}""", "2027-01-05T12:00:00.000Z")]
-    [InlineData("""{"timestamp":"0001-01-01T00:00:00Z","sentAt":"9999-01-01T00:00:00Z"}""", "0001-01-01T00:00:00.000Z")]
+    [InlineData("""{"timestamp":"1971-01-01T00:00:00Z","sentAt":"9999-01-01T00:00:00Z"}""", "0001-01-01T00:00:00.000Z")]
     public void The_time_is_corrected_for_the_clients_clock(string body, string corrected) =>
         Assert.Equal(corrected, (string?)Single(Encode("page", body))["timestamp"]);
 
@@ -53,7 +57,7 @@ public sealed class EventEncodingTests : IDisposable
     {
         var events = Encode(null, """
             {"batch":[{"type":"page","timestamp":1000,"sentAt":1000,"context":{"app":"own"}},{"type":"page","context":{ }},{"type":"page"}],
-             "sentAt":3000,"context":{"app":"shared","os":{"name":"x"}}}
+             "sentAt":1002,"context":{"app":"shared","os":{"name":"x"}}}
             """).All().Select(record => JsonNode.Parse(record.Value.Span)!).ToArray();
 
         Assert.Equal("2027-01-05T11:59:58.000Z", (string?)events[0]["timestamp"]);

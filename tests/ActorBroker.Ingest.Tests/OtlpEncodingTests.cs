@@ -24,7 +24,7 @@ public sealed class OtlpEncodingTests : IDisposable
                  "traceId":"{{{{Trace.ToUpperInvariant()}}}}",
                  "spanId":"","unknown":[{}],"eventName":null,"body":{"kvlistValue":{"values":[{"key":"a","value":{"boolValue":true}}]}},
                  "attributes":[{"key":"long","value":{"intValue":"-9223372036854775808"}},{"key":"nan","value":{"doubleValue":"NaN"}},
-                   {"key":"bytes","value":{"bytesValue":"AP8="}},{"key":"\u00e4\"","value":{"arrayValue":{"values":[{"doubleValue":0.5},{}]}}}]},
+                   {"key":"bytes","value":{"bytesValue":"AP8="}},{"key":"\u00e4\"","value":{"arrayValue":{"values":[{"intValue":1e300},{}]}}}]},
                 {"body":{"stringValue":"no time"}}],
               "scope":{"name":"library","version":"1.0"}}],
               "resource":{"attributes":[{"key":"service.name","value":{"stringValue":"shop"}}]}}]}
@@ -33,7 +33,7 @@ public sealed class OtlpEncodingTests : IDisposable
         var rows = RowsOf(OtlpSignal.Logs, records);
         rows[0].Has(
             "time=2018-12-13 14:51:00.300001", "service=shop", "severity=WARN", "severity_text=Warning", $"trace_id={Trace}", "span_id=",
-            """body={"a":true}""", """attributes={"long":-9223372036854775808,"nan":"NaN","bytes":"AP8=","ä\"":[0.5,null]}""",
+            """body={"a":true}""", """attributes={"long":-9223372036854775808,"nan":"NaN","bytes":"AP8=","ä\"":[1E+300,null]}""",
             "scope=library", "scope_version=1.0", """resource={"service.name":"shop"}""");
         rows[1].Has("time=2027-01-05 12:00:00", "body=no time", "severity=", "attributes={}");
         Assert.All(records.All(), record => Assert.True(record.Key.IsEmpty));
@@ -92,7 +92,7 @@ public sealed class OtlpEncodingTests : IDisposable
         { "{}", "needs a trace ID of 16 bytes" },
         { "[1,[2]]", "must be an object" },
         { """{"traceId":"W47/95gDgQPSabYzgT/GDA==","events":[{"name":"later"}]}""", "its traceId must be hexadecimal" },
-        { """{"kind":"SPAN_KIND_SERVER"}""", "its kind must be a number" },
+        { """{"kind":"SPAN_KIND_SERVER"}""", "its kind must be a whole number" },
         { """{"events":[{"attributes":{"a":{"b":1}}}],"name":"x"}""", "its attributes must be an array" },
         { WithValue(Nested(32)), "nested more than 32 levels" },
         { WithValue(Nested(2000)), "nested more than 32 levels" },

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using ActorBroker.Ingest.Tests.Sdks;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Node.Tests;
@@ -26,6 +28,23 @@ public sealed class OutageTests
         files.DiskSpace = (Size, Size / 2);
 
         await Eventually.GetAsync(() => node.PostAsync(Track, Click), response => response.Status == 200);
+    }
+
+    [Fact]
+    public async Task A_node_whose_first_requests_come_all_at_once_stores_them()
+    {
+        using var terminal = new Terminal();
+        var address = IPEndPoint.Parse((await terminal.StartNodesAsync(1, $"{Key}\nbroker.ingest.port = 0"))[0]["ingest"]);
+        await terminal.RunAsync("actorbroker topics create clicks");
+        var pages = Enumerable.Range(0, 2000).Select(_ => new Socket(SocketType.Stream, ProtocolType.Tcp)).ToList();
+        foreach (var page in pages) await page.ConnectAsync(address);
+        var request = Encoding.ASCII.GetBytes($"POST {Track} HTTP/1.1\r\nHost: a\r\nContent-Length: {Click.Length}\r\n\r\n{Click}");
+
+        pages.ForEach(page => page.Send(request));
+        await Task.WhenAll(pages.Select(page => page.ReceiveAsync(new byte[1]))).WaitAsync(Terminal.TimeLimit);
+
+        pages.ForEach(page => page.Dispose());
+        await terminal.ExpectOutputAsync("actorbroker consume clicks | wc -l", "2000");
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using System.Net.Sockets;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Ingest.Tracking;
+using Microsoft.Extensions.Time.Testing;
 using static ActorBroker.Ingest.Tests.Support.Bodies;
 
 namespace ActorBroker.Ingest.Tests;
@@ -105,9 +107,9 @@ public sealed class TrackingTests : IAsyncLifetime
         (await _node.PostAsync(Track, "{}")).Is(400, "needs its name");
 
         Assert.Equal(2, (await _node.EventsAsync("clicks")).Length);
-        await _node.Broker.AwaitTopicAsync("clicks-dead-letters", CancellationToken.None);
-        var letters = await Eventually.GetAsync(() => _node.Broker.ReadAsync("clicks-dead-letters"), all => all.Count == 11);
-        Assert.Contains(letters[0].Headers, header => header.Name == "dead-letter.reason");
+        await _node.Broker.AwaitTopicAsync("clicks-rejected", CancellationToken.None);
+        var samples = await Eventually.GetAsync(() => _node.EventsAsync("clicks-rejected"), all => all.Length == 11);
+        Assert.Single(samples, sample => $"{sample["text"]} {sample["reason"]}" == "{} a track event needs its name in the member event");
     }
 
     [Fact]
@@ -139,13 +141,43 @@ public sealed class TrackingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_topic_that_refuses_the_records_gives_a_status_that_is_retried()
+    public async Task An_event_without_an_ID_does_not_cost_its_batch_on_a_compacted_topic()
     {
         await _node.Admin.DeleteTopicAsync("clicks");
         await Eventually.TrueAsync(() => _node.Broker.Metadata.Current.Topic("clicks") is null);
         await _node.CreateAsync("clicks", ("cleanup.policy", "compact"));
 
-        (await _node.PostAsync("/v1/page?writeKey=shop", "{}")).Is(503, "Send them again");
+        (await _node.PostAsync("/v1/batch?writeKey=shop", Batch("""{"type":"page","userId":"u"}""", Event(1)))).Is(200, "has no key");
+
+        Assert.Equal(["u"], await _node.KeysAsync("clicks"));
+    }
+
+    [Fact]
+    public async Task Another_schema_under_the_subject_gives_a_status_that_is_retried_until_it_is_deleted()
+    {
+        var subject = $"http://{_node.Ports.Http!.Address}/subjects/clicks-value";
+        var other = new StringContent("""{"schema":"\"long\""}""");
+        (await _node.SendAsync(new(HttpMethod.Post, $"{subject}/versions") { Content = other })).Is(200);
+
+        (await _node.PostAsync(Track, Click)).Is(503, "Send them again");
+        (await _node.SendAsync(new(HttpMethod.Delete, subject))).Is(200);
+
+        await Eventually.GetAsync(() => _node.PostAsync(Track, Click), response => response.Status == 200);
+    }
+
+    [Fact]
+    public async Task A_deleted_subject_is_registered_again_after_a_minute()
+    {
+        using var memory = new RequestMemory(new MemoryBudget(ByteSizes.MiB));
+        var (clock, none) = (new FakeTimeProvider(), new RecordSet(memory));
+        var writer = new TopicWriter(_node.Client, new(_node.Client.System), "clicks", EventEncoder.Schema, clock);
+        await writer.WriteAsync(none, createsTopic: false);
+        (await _node.SendAsync(new(HttpMethod.Delete, $"http://{_node.Ports.Http!.Address}/subjects/clicks-value"))).Is(200);
+
+        clock.Advance(TimeSpan.FromMinutes(1));
+        await writer.WriteAsync(none, createsTopic: false);
+
+        await Eventually.GetAsync(() => _node.GetAsync("/subjects/clicks-value/versions"), response => response.Status == 200);
     }
 
     [Fact]

@@ -28,6 +28,9 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
     private static readonly FrozenDictionary<MessageDescriptor, (byte[] Name, FieldDescriptor Field)[]> Fields =
         OtlpReflection.Descriptor.MessageTypes.ToFrozenDictionary(message => message, NamesOf);
 
+    private static readonly FieldDescriptor IntValue = AnyValue.Descriptor.Fields[AnyValue.IntValueFieldNumber];
+    private static readonly FieldDescriptor DoubleValue = AnyValue.Descriptor.Fields[AnyValue.DoubleValueFieldNumber];
+
     private readonly WireOutput _output = new();
     private int _reserved;
 
@@ -84,12 +87,12 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
         reader.TokenType is JsonTokenType.Number or JsonTokenType.String
         && T.TryParse(reader.ValueSpan, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw Wrong(field, $"a number that fits {typeof(T).Name}");
+            : throw Wrong(field, typeof(T) == typeof(double) ? "a number" : "a whole number within its range");
 
     /// <returns>Whether it has ignored a member, which the protocol demands for unknown ones.</returns>
     private bool WriteMembers(ref Utf8JsonReader reader, MessageDescriptor message, int depth)
     {
-        if (reader.TokenType != JsonTokenType.StartObject) throw new FormatException($"a {message.Name} must be an object");
+        if (reader.TokenType != JsonTokenType.StartObject) throw new FormatException($"each {message.Name} must be an object");
         if (depth > MessageDepthMax) throw OtlpRow.TooDeep();
 
         var hasIgnored = false;
@@ -183,6 +186,9 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
 
     private void WriteScalar(ref Utf8JsonReader reader, FieldDescriptor field)
     {
+        // JavaScript's exporter calls any whole number an integer, even 1e300.
+        if (field == IntValue && reader.TokenType == JsonTokenType.Number && !reader.TryGetInt64(out _)) field = DoubleValue;
+
         WriteTag(field, field.FieldType switch
         {
             FieldType.Double or FieldType.Fixed64 or FieldType.SFixed64 => WireFormat.WireType.Fixed64,

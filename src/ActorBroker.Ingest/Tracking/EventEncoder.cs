@@ -116,7 +116,7 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
         var sent = batchSentAt ?? fields.TimeOf(EventField.SentAt);
         var corrected = original is null ? origin.ReceivedAt
             : sent is null ? original.Value
-            : new DateTime(Math.Clamp(origin.ReceivedAt.Ticks - (sent - original).Value.Ticks, 0, DateTime.MaxValue.Ticks));
+            : new DateTime(Math.Clamp(origin.ReceivedAt.Ticks - (sent - original).Value.Ticks, 0, origin.ReceivedAt.Ticks));
         WriteTime("timestamp"u8, corrected);
         WriteTime("originalTimestamp"u8, original);
         WriteTime("sentAt"u8, sent);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -77,22 +78,17 @@ internal readonly ref struct EventFields
     /// <returns>Null unless the member is a string.</returns>
     public string? StringOf(EventField field) => this[field] is [(byte)'"', ..] ? TokenOf(field).GetString() : null;
 
-    /// <summary>Reads ISO 8601, which is UTC without an offset, or Unix milliseconds, as from <c>Date.now()</c>.</summary>
-    /// <returns>Null if the member is absent, or is neither.</returns>
+    /// <summary>Reads a date and time, which is UTC without an offset, or Unix seconds or milliseconds.</summary>
+    /// <returns>Null if the member is absent, is neither, or is the zero of its client's language.</returns>
     public DateTime? TimeOf(EventField field)
     {
-        if (this[field].IsEmpty) return null;
-
-        var token = TokenOf(field);
-        if (token.TokenType == JsonTokenType.Number)
+        var time = this[field] switch
         {
-            var isValid = token.TryGetInt64(out var ms) && ms >= 0 && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
-            return isValid ? DateTimeOffset.FromUnixTimeMilliseconds(ms).UtcDateTime : null;
-        }
-
-        return token.TokenType != JsonTokenType.String || !token.TryGetDateTime(out var time) ? null
-            : time.Kind == DateTimeKind.Local ? time.ToUniversalTime()
-            : DateTime.SpecifyKind(time, DateTimeKind.Utc);
+            [(byte)'"', ..] => ParseTime(TokenOf(field)),
+            [>= (byte)'1' and <= (byte)'9', ..] => TokenOf(field).TryGetDouble(out var number) ? UnixTime(number) : default,
+            _ => default,
+        };
+        return time > DateTime.UnixEpoch ? time : null;
     }
 
     /// <summary>A reader at the first token of a member that is present.</summary>
@@ -104,6 +100,22 @@ internal readonly ref struct EventFields
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
         reader.Read();
         return reader;
+    }
+
+    private static DateTime ParseTime(Utf8JsonReader text)
+    {
+        if (text.ValueSpan is [.., (byte)'Z'] && text.TryGetDateTime(out var usual)) return usual;
+
+        const DateTimeStyles AsUtc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
+        var beginsWithYear = text.ValueSpan is [_, _, _, _, (byte)'-', ..];
+        return beginsWithYear && DateTime.TryParse(text.GetString(), CultureInfo.InvariantCulture, AsUtc, out var time) ? time : default;
+    }
+
+    private static DateTime UnixTime(double number)
+    {
+        // As milliseconds, a smaller number would be before 1974.
+        var milliseconds = number < 1e11 ? number * 1000 : number;
+        return milliseconds < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTime.UnixEpoch.AddMilliseconds(milliseconds) : default;
     }
 
     private static int IndexOfName(ref Utf8JsonReader reader)

@@ -57,11 +57,12 @@ internal sealed class IngestRequest(HttpContext http, IngestServices services, R
 
     /// <summary>Charges the body to the key, runs <paramref name="encode"/>, and charges whatever that has cost beyond the body.</summary>
     /// <param name="rate">Null: the sender has no write key, and its quota applies.</param>
-    public void Encode(WriteKeyRate? rate, HttpCaller caller, Action encode)
+    public void Encode(WriteKeyRate? rate, IngestTarget target, Action encode)
     {
+        Records.RequiresKeys = services.IsCompacted(target.Topic);
         if (rate is null)
         {
-            caller.Produce(services.Node.Services, BodyBytes);
+            target.Caller.Produce(services.Node.Services, BodyBytes);
             encode();
             return;
         }

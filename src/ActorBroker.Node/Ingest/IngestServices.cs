@@ -13,8 +13,8 @@ internal readonly record struct IngestTarget(string Topic, RecordSchema Schema, 
 /// <remarks>Thread-safe. The settings name all topics, so the writers are few.</remarks>
 internal sealed class IngestServices(BrokerNode node, InternalClient client, DataRoutes data, IngestMetrics metrics)
 {
-    private readonly ConcurrentDictionary<(string Topic, string SchemaType), Lazy<TopicWriter>> _writers = new();
-    private readonly ConcurrentDictionary<string, Lazy<DeadLetterWriter>> _deadLetters = new();
+    private readonly ConcurrentDictionary<(string Topic, string SchemaType), Lazy<Task<TopicWriter>>> _writers = new();
+    private readonly ConcurrentDictionary<string, Lazy<Task<SampleWriter>>> _samples = new();
 
     public BrokerNode Node => node;
 
@@ -27,10 +27,15 @@ internal sealed class IngestServices(BrokerNode node, InternalClient client, Dat
 
     public bool HasTopic(string topic) => node.Metadata.Current.Topic(topic) is not null;
 
+    public bool IsCompacted(string topic) =>
+        node.Metadata.Current.Topic(topic)?.Configs.GetValueOrDefault("cleanup.policy") is { } policy
+        && policy.Contains("compact", StringComparison.Ordinal);
+
     /// <summary>The refusal can be retried, because an operator may be about to create or undelete the topic.</summary>
     public HttpRefusal MissingTopic(string topic)
     {
-        var message = $"There is no topic {topic}. Create it: actorbroker topics create {topic}";
+        var message = $"There is no topic {topic}. Create it: actorbroker topics create {topic}. "
+            + "If it was deleted by mistake, see actorbroker trash list.";
         Log.NotStored(topic, message);
         return new(Microsoft.AspNetCore.Http.StatusCodes.Status503ServiceUnavailable, message);
     }
@@ -38,11 +43,11 @@ internal sealed class IngestServices(BrokerNode node, InternalClient client, Dat
     /// <returns>Whether the records are committed. If not, some may be, and the log has the cause.</returns>
     public async Task<bool> TryWriteAsync(IngestTarget target, RecordSet records)
     {
-        // A dead letter is only a sample, so no response waits for it.
-        if (records.Samples.Count > 0) _ = WriteDeadLettersAsync(target.Topic, records);
+        // No response waits for samples.
+        if (records.Samples.Count > 0) _ = WriteSamplesAsync(target.Topic + InternalNames.RejectedSuffix, records);
         try
         {
-            if (records.Count > 0) await WriterOf(target).WriteAsync(records, target.CreatesTopic);
+            if (records.Count > 0) await (await WriterOf(target)).WriteAsync(records, target.CreatesTopic);
         }
         catch (Exception cause) when (cause is BrokerException or RegistryException)
         {
@@ -57,23 +62,32 @@ internal sealed class IngestServices(BrokerNode node, InternalClient client, Dat
         return true;
     }
 
-    private TopicWriter WriterOf(IngestTarget target) => _writers.GetOrAdd(
+    /// <summary>Creating the node's client waits for the thread pool. If requests blocked their threads meanwhile, a node that starts under
+    /// load would have none left.</summary>
+    private static Lazy<Task<T>> WithoutBlocking<T>(Func<T> create) => new(async () =>
+    {
+        await Task.Yield();
+        return create();
+    });
+
+    private Task<TopicWriter> WriterOf(IngestTarget target) => _writers.GetOrAdd(
         (target.Topic, target.Schema.Type), static (_, state) => state.Services.NewWriter(state.Target), (Services: this, Target: target))
         .Value;
 
-    private Lazy<TopicWriter> NewWriter(IngestTarget target) =>
-        new(() => new TopicWriter(client.Client, data.Registry, target.Topic, target.Schema, TimeProvider.System));
+    private Lazy<Task<TopicWriter>> NewWriter(IngestTarget target) =>
+        WithoutBlocking(() => new TopicWriter(client.Client, data.Registry, target.Topic, target.Schema, TimeProvider.System));
 
-    private async Task WriteDeadLettersAsync(string topic, RecordSet records)
+    private async Task WriteSamplesAsync(string topic, RecordSet records)
     {
         try
         {
-            var writer = _deadLetters.GetOrAdd(topic, _ => new(() => new(client.Client, topic, TimeProvider.System))).Value;
-            await writer.WriteAsync(records.Samples, createsTopic: !HasTopic(writer.Topic), Clock.GetUtcNow());
+            var lazy = _samples.GetOrAdd(topic, _ => WithoutBlocking(() => new SampleWriter(client.Client, topic, TimeProvider.System)));
+            var writer = await lazy.Value;
+            await writer.WriteAsync(records.Samples, createsTopic: !HasTopic(topic));
         }
         catch (BrokerException cause)
         {
-            if (cause is not ClientClosedException) Log.NotStored(topic + InternalNames.DeadLettersSuffix, cause.Message);
+            if (cause is not ClientClosedException) Log.NotStored(topic, cause.Message);
         }
     }
 }

@@ -15,7 +15,7 @@ internal static class OtlpHandler
         var target = rate is null ? await AdmitUserAsync(request, signal) : AdmitKey(request, signal, rate.Key);
         var body = await readBody();
         var now = services.Clock.GetUtcNow();
-        request.Encode(rate, target.Caller, () => OtlpRequest.Encode(signal, body, isJson, now, request.Memory, request.Records));
+        request.Encode(rate, target, () => OtlpRequest.Encode(signal, body, isJson, now, request.Memory, request.Records));
         await request.StoreAsync(target);
     }
 

@@ -25,9 +25,9 @@ internal static class TrackingHandler
             StatusCodes.Status403Forbidden, $"This write key takes no tracking events. Set {WriteKey.Path}.{key.Name}.topic.");
         if (!services.HasTopic(topic)) throw services.MissingTopic(topic);
 
-        var caller = services.Access.AnonymousCaller(http, ClientId);
-        var origin = new EventOrigin(key.Name, key.StoresAddress ? caller.Address : null, services.Clock.GetUtcNow().UtcDateTime);
-        request.Encode(rate, caller, () => events.Encode(request.Records, origin, Guid.NewGuid));
-        await request.StoreAsync(new(topic, EventEncoder.Schema, caller));
+        var target = new IngestTarget(topic, EventEncoder.Schema, services.Access.AnonymousCaller(http, ClientId));
+        var origin = new EventOrigin(key.Name, key.StoresAddress ? target.Caller.Address : null, services.Clock.GetUtcNow().UtcDateTime);
+        request.Encode(rate, target, () => events.Encode(request.Records, origin, Guid.NewGuid));
+        await request.StoreAsync(target);
     }
 }

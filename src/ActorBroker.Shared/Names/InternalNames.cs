@@ -23,6 +23,9 @@ internal static class InternalNames
     /// <summary>The header in which each record of a database source lists its table's columns.</summary>
     public const string ChangeColumnsHeader = "actorbroker.columns";
 
+    /// <summary>The suffix of the topic with samples of the tracking events that the ingest port has rejected.</summary>
+    public const string RejectedSuffix = "-rejected";
+
     /// <summary>The suffix of the topic that records which dead letters were replayed.</summary>
     public const string ReplayedSuffix = ".replayed";
 

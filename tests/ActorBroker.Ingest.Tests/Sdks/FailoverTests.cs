@@ -79,7 +79,7 @@ public sealed class FailoverTests(ShopApplication shop, ITestOutputHelper output
             """);
         await _terminal.Nodes[0].AwaitLineAsync("membership is now 1,2,3");
         await _terminal.RunAsync(
-            $"{Manual.Block(Tracking, "1. Open the ingest port", "sh")}echo PASSWORD | actorbroker users set shop\n{SecuredRecipe}");
+            $"{Manual.Block(Tracking, "1. Open the ingest port", "sh")}{SecuredRecipe}");
         return await Nginx.StartAsync(
             FreePorts.Take(), Manual.Block("ingest.md", "On the internet", "nginx"),
             [.. nodes.Select(node => node["ingest"]), .. nodes.Select(node => node["ingest-grpc"])]);
@@ -91,7 +91,7 @@ public sealed class FailoverTests(ShopApplication shop, ITestOutputHelper output
     {
         var address = $"127.0.0.1:{nginx.Port}";
         _started.Add(await shop.StartAsync($"https://{address}", $"""
-            {SecuredRecipe.Split('\n')[1]}
+            {SecuredRecipe.Split('\n')[2]}
             export SSL_CERT_FILE={nginx.CertificateFile} OTEL_BSP_SCHEDULE_DELAY=100 OTEL_BLRP_SCHEDULE_DELAY=100
             export Logging__OpenTelemetry__LogLevel__Default=Information
             """));

@@ -41,12 +41,13 @@ public sealed class GuideTests(ShopApplication shop)
         await terminal.ExpectAsync(Tracking, "4. Follow the funnel");
         await terminal.ExpectOutputAsync("actorbroker query \"select count(properties->>'item') as n from clicks\"", "n\n3");
 
-        var identity = $$"""{"userId":"alice","anonymousId":"{{visitor}}"}""";
-        await terminal.RunAsync($"curl -sf '{node["ingest"]}/v1/identify?writeKey=shop-web' -d '{identity}'");
+        var identity = $$"""{"userId":"alice","previousId":"{{visitor}}"}""";
+        await terminal.RunAsync($"curl -sf '{node["ingest"]}/v1/alias?writeKey=shop-web' -d '{identity}'");
         var erasure = Manual.Block(Tracking, "Remove a person's data", "sh").Replace("VISITOR_ID", visitor, StringComparison.Ordinal);
-        Assert.Contains($"anonymousId\n{visitor}", await terminal.RunAsync(erasure), StringComparison.Ordinal);
+        Assert.Contains($"id\n{visitor}", await terminal.RunAsync(erasure), StringComparison.Ordinal);
         await terminal.ExpectOutputAsync($"actorbroker consume clicks | grep -c -e alice -e {visitor} || true", "0");
         await terminal.ExpectOutputAsync("actorbroker consume clicks | wc -l", "4");
+        await terminal.ExpectOutputAsync("actorbroker doctor | grep -ci replay || true", "0");
 
         async Task MistakeIsLoggedAsync(string path, string text)
         {

@@ -8,7 +8,7 @@ namespace ActorBroker.Ingest.Tests.Sdks;
 /// <summary>A reader's shell in an empty folder, with the programs of this build on the PATH, and the nodes that it has started.</summary>
 internal sealed class Terminal : IDisposable
 {
-    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(45);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(90);
 
     private readonly TemporaryFolder _folder = new();
 

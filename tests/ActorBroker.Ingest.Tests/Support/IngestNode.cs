@@ -27,7 +27,9 @@ internal sealed class IngestNode : IAsyncDisposable
 
     public NodePorts Ports { get; private set; } = null!;
 
-    public BrokerAdmin Admin => _client.Client.Admin;
+    public BrokerClient Client => _client.Client;
+
+    public BrokerAdmin Admin => Client.Admin;
 
     public string Url => $"http://{Ports.Ingest!.HttpAddress}";
 

@@ -1,10 +1,12 @@
+using System.Text;
 using ActorBroker.Client;
 
 namespace ActorBroker.Ingest;
 
-/// <summary>Keeps samples of a topic's rejected events in <c>TOPIC-dead-letters</c>.</summary>
+/// <summary>Keeps samples of a topic's rejected events in <c>TOPIC-rejected</c>. That is no dead-letter topic, because a sample cannot be
+/// replayed, and any visitor could otherwise raise an alarm.</summary>
 /// <remarks>Thread-safe. The producer is closed with the client.</remarks>
-internal sealed class DeadLetterWriter
+internal sealed class SampleWriter
 {
     private const int WritesMax = 100;
 
@@ -15,15 +17,16 @@ internal sealed class DeadLetterWriter
         ["segment.bytes"] = $"{16 * ByteSizes.MiB}",
     };
 
-    private readonly Producer<byte[], byte[]> _producer;
+    private readonly string _topic;
+    private readonly Producer<byte[], Sample> _producer;
     private readonly SharedAttempt _creation;
     private int _writes;
 
-    public DeadLetterWriter(BrokerClient client, string eventTopic, TimeProvider clock)
+    public SampleWriter(BrokerClient client, string topic, TimeProvider clock)
     {
-        Topic = eventTopic + InternalNames.DeadLettersSuffix;
-        _creation = new(() => client.Admin.EnsureTopicAsync(new NewTopic(Topic, Partitions: 1, Configs: Settings)), clock);
-        _producer = client.CreateProducer<byte[], byte[]>(new()
+        _topic = topic;
+        _creation = new(() => client.Admin.EnsureTopicAsync(new NewTopic(topic, Partitions: 1, Configs: Settings)), clock);
+        _producer = client.CreateProducer<byte[], Sample>(new()
         {
             MaxBlock = TopicWriter.DeliveryTimeout,
             DeliveryTimeout = TopicWriter.DeliveryTimeout,
@@ -32,11 +35,9 @@ internal sealed class DeadLetterWriter
         });
     }
 
-    public string Topic { get; }
-
     /// <summary>Drops the samples if many are being written already.</summary>
     /// <exception cref="BrokerException">Some may not be stored.</exception>
-    public async Task WriteAsync(IReadOnlyList<(string Reason, byte[] Start)> samples, bool createsTopic, DateTimeOffset now)
+    public async Task WriteAsync(IReadOnlyList<(string Reason, byte[] Start)> samples, bool createsTopic)
     {
         try
         {
@@ -50,6 +51,8 @@ internal sealed class DeadLetterWriter
         }
 
         Task SendAsync((string Reason, byte[] Start) sample) =>
-            _producer.SendAsync(new(Topic, null, sample.Start) { Headers = DeadLetter.HeadersFor([], sample.Reason, "ingest", now) });
+            _producer.SendAsync(new(_topic, null, new Sample(sample.Reason, Encoding.UTF8.GetString(sample.Start))));
     }
+
+    private sealed record Sample(string Reason, string Text);
 }
