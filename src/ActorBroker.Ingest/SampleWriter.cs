@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using ActorBroker.Client;
 
 namespace ActorBroker.Ingest;
@@ -17,8 +19,10 @@ internal sealed class SampleWriter
         ["segment.bytes"] = $"{16 * ByteSizes.MiB}",
     };
 
+    private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     private readonly string _topic;
-    private readonly Producer<byte[], Sample> _producer;
+    private readonly Producer<byte[], byte[]> _producer;
     private readonly SharedAttempt _creation;
     private int _writes;
 
@@ -26,7 +30,7 @@ internal sealed class SampleWriter
     {
         _topic = topic;
         _creation = new(() => client.Admin.EnsureTopicAsync(new NewTopic(topic, Partitions: 1, Configs: Settings)), clock);
-        _producer = client.CreateProducer<byte[], Sample>(new()
+        _producer = client.CreateProducer<byte[], byte[]>(new()
         {
             MaxBlock = TopicWriter.DeliveryTimeout,
             DeliveryTimeout = TopicWriter.DeliveryTimeout,
@@ -50,9 +54,10 @@ internal sealed class SampleWriter
             Interlocked.Decrement(ref _writes);
         }
 
-        Task SendAsync((string Reason, byte[] Start) sample) =>
-            _producer.SendAsync(new(_topic, null, new Sample(sample.Reason, Encoding.UTF8.GetString(sample.Start))));
+        Task SendAsync((string Reason, byte[] Start) sample)
+        {
+            var value = new { reason = sample.Reason, text = Encoding.UTF8.GetString(sample.Start) };
+            return _producer.SendAsync(new(_topic, null, JsonSerializer.SerializeToUtf8Bytes(value, Readable)));
+        }
     }
-
-    private sealed record Sample(string Reason, string Text);
 }

@@ -74,7 +74,7 @@ internal static class NodeConfig
 
     /// <summary>Those of <see cref="BrokerRelease.NewSettings"/> that the user has set, even to their defaults.</summary>
     public static string[] NewSettingsIn(BrokerNodeOptions options) =>
-        [.. Read(options)
+        [.. ReadGiven(options)
             .SelectMany(document => BrokerRelease.All.SelectMany(release => release.NewSettings).Where(document.Config.HasPath))];
 
     /// <summary>Builds the error for an invalid setting, with its source location.</summary>
@@ -123,13 +123,12 @@ internal static class NodeConfig
     }
 
     /// <summary>All configuration sources, in ascending precedence.</summary>
-    private static IEnumerable<HoconDocument> Read(BrokerNodeOptions options)
-    {
-        if (!options.IsEmbedded)
-        {
-            yield return Parse(new HoconSource("environment", EnvironmentSettings));
-        }
+    private static IEnumerable<HoconDocument> Read(BrokerNodeOptions options) =>
+        options.IsEmbedded ? ReadGiven(options) : ReadGiven(options).Prepend(Parse(new HoconSource("environment", EnvironmentSettings)));
 
+    /// <summary>The sources in which the user names settings.</summary>
+    private static IEnumerable<HoconDocument> ReadGiven(BrokerNodeOptions options)
+    {
         if (options.ConfigFile is { } file)
         {
             yield return ReadFile(OrStartError(() => HoconSource.Read(file, file)), isAlone: !options.IsEmbedded);

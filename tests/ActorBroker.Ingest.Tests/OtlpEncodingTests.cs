@@ -121,6 +121,15 @@ public sealed class OtlpEncodingTests : IDisposable
         Assert.Equal(1, records.Rejected);
     }
 
+    [Fact]
+    public void A_length_that_overflows_is_a_damaged_item()
+    {
+        var body = Bodies.Logs("second");
+        ((byte[])[0x2a, 0xff, 0xff, 0xff, 0xff, 0x07]).CopyTo(body, body.AsSpan().IndexOf("second"u8) - 2);
+
+        Assert.Equal(1, Encode(OtlpSignal.Logs, body, isJson: false).Rejected);
+    }
+
     [Theory]
     [InlineData(Bodies.JsonLog, true, "it has no resourceSpans")]
     [InlineData("""{"resourceSpans":[""", true, "not valid JSON")]

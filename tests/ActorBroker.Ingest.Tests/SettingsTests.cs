@@ -27,6 +27,28 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void A_rollback_needs_the_section_removed_only_if_the_user_has_written_it()
+    {
+        var options = new BrokerNodeOptions { IsEmbedded = false };
+
+        Assert.Empty(NodeConfig.NewSettingsIn(options));
+        Assert.Equal(["broker.ingest"], NodeConfig.NewSettingsIn(options with { Set = ["broker.ingest.port=4318"] }));
+    }
+
+    [Theory]
+    [InlineData("broker.ingest.host = \"0.0.0.0\"", true)]
+    [InlineData("broker.ingest { host = \"0.0.0.0\", write-keys.shop.topic = clicks }", false)]
+    [InlineData("", false)]
+    public void A_port_that_takes_OTLP_from_any_client_is_a_warning(string settings, bool warns)
+    {
+        var config = NodeConfig.Build(new() { Config = $"broker {{ kafka.host = \"0.0.0.0\", ingest.port = 4318 }}\n{settings}" });
+
+        var warnings = NodeSecurity.SecurityWarnings(BrokerSettings.Read(config), config);
+
+        Assert.Equal(warns, warnings.Any(warning => warning.Contains("ingest port", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task A_node_loads_nothing_for_a_port_that_is_off_and_names_a_port_that_is_taken()
     {

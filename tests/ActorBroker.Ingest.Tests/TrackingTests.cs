@@ -183,13 +183,16 @@ public sealed class TrackingTests : IAsyncLifetime
     [Fact]
     public async Task Events_are_stored_when_the_page_closes_before_the_response()
     {
-        using (var page = new TcpClient())
+        var request = Encoding.ASCII.GetBytes($"POST {Track} HTTP/1.1\r\nHost: a\r\nContent-Length: {Click.Length}\r\n\r\n{Click}");
+
+        // The shorter requests end within their body or their headers, and must not keep their connections.
+        foreach (var length in Enumerable.Repeat(request.Length, 200).Concat([request.Length - 1, 30]))
         {
-            await page.ConnectAsync("127.0.0.1", new Uri(_node.Url).Port);
-            await page.Client.SendAsync(
-                Encoding.ASCII.GetBytes($"POST {Track} HTTP/1.1\r\nHost: a\r\nContent-Length: {Click.Length}\r\n\r\n{Click}"));
+            using var page = new TcpClient("127.0.0.1", new Uri(_node.Url).Port);
+            page.Client.Send(request.AsSpan(0, length));
         }
 
-        await Eventually.GetAsync(() => _node.EventsAsync("clicks"), events => events.Length == 1);
+        await Eventually.GetAsync(async () => (await _node.EventsAsync("clicks")).Length, count => count == 200);
+        await Eventually.TrueAsync(() => _node.Ports.Ingest!.Connections == 0);
     }
 }

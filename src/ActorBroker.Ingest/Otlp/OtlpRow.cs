@@ -38,7 +38,18 @@ internal sealed class OtlpRow : IDisposable
 
     /// <summary>The limit bounds the parsed objects, which can be fifty times larger.</summary>
     public static T Parse<T>(MessageParser<T> parser, ReadOnlySpan<byte> message)
-        where T : IMessage<T> => parser.ParseFrom(Bounded(message));
+        where T : IMessage<T>
+    {
+        try
+        {
+            return parser.ParseFrom(Bounded(message));
+        }
+        catch (Exception cause) when (cause is IndexOutOfRangeException or ArgumentOutOfRangeException)
+        {
+            // The library's position overflows at a length near int.MaxValue.
+            throw new FormatException("it is not valid Protobuf", cause);
+        }
+    }
 
     public static ReadOnlySpan<byte> Bounded(ReadOnlySpan<byte> part) => part.Length <= RecordSet.RecordBytesMax
         ? part

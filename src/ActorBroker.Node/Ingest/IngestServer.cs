@@ -32,6 +32,8 @@ internal sealed class IngestServer : IAsyncDisposable
     /// <inheritdoc cref="HttpAddress"/>
     public string? GrpcAddress { get; private set; }
 
+    public int Connections => _connections.Count;
+
     /// <summary>The fields of the node's ready line.</summary>
     public string Addresses =>
         (HttpAddress is null ? "" : $" ingest={HttpAddress}") + (GrpcAddress is null ? "" : $" ingest-grpc={GrpcAddress}");
@@ -114,6 +116,7 @@ internal sealed class IngestServer : IAsyncDisposable
                 endpoint.Protocols = protocol;
                 endpoint.Use(serve => connection => _connections.ServeAsync(connection, serve));
                 if (certificates is not null) NodeHttpServer.UseTls(endpoint, certificates);
+                if (protocol == HttpProtocols.Http1) endpoint.Use(LingeringInput.Before);
             });
         }
     }
