@@ -111,7 +111,7 @@ public class RepairTests
 
         await Eventually.TrueAsync(() => trio[1].Storage.Damage.Open.Count > 0);
         Assert.Equal(new Offset(Values.Length), Assert.Single(trio[1].Storage.Damage.Open).Range.From);
-        Assert.Equal(["later"], await trio.ReadAsync(1, from: Values.Length + 1));
+        Assert.Equal(["later"], await trio.ReadAsync(await trio.LeaderAsync(0, 1), from: Values.Length + 1));
     }
 
     [Fact]
