@@ -5,7 +5,7 @@ namespace ActorBroker.Tests.Conventions;
 /// <summary>The diagram and the table under "Source layout" in the architecture page, with which the project files must agree.</summary>
 internal sealed class ProjectLayers
 {
-    public const string Page = "docs/architecture.md";
+    public const string Page = "docs/development/architecture.md";
     private readonly ILookup<string, string> _arrows;
     private readonly Dictionary<string, string> _opensTo;
 

@@ -3,7 +3,7 @@ using ActorBroker.Tests.Conventions;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>The table under "Recovery of each actor" in docs/architecture.md.</summary>
+/// <summary>The table under "Recovery of each actor" in docs/development/architecture.md.</summary>
 internal static class DocumentedRecoveries
 {
     public const string Restarts = "it restarts";
@@ -11,7 +11,7 @@ internal static class DocumentedRecoveries
     /// <summary>What happens after an exception, by the name of the actor's class.</summary>
     public static ILookup<string, string> Read()
     {
-        var page = File.ReadAllLines(Path.Combine(Repository.Root, "docs", "architecture.md"));
+        var page = File.ReadAllLines(Path.Combine(Repository.Root, "docs", "development", "architecture.md"));
         var rows = page.SkipWhile(line => line != "## Recovery of each actor").Skip(1).TakeWhile(line => !line.StartsWith('#'))
             .Where(line => line.StartsWith('|')).Select(line => line.Split('|', StringSplitOptions.TrimEntries));
         return rows.SelectMany(cells => Regex.Matches(cells[1], @"`(\w+)`"), (cells, name) => (Class: name.Groups[1].Value, cells[2]))
