@@ -13,20 +13,29 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     private readonly SortedSet<string> _known = new(StringComparer.Ordinal);
     private readonly HashSet<string> _secrets = [];
 
+    /// <summary>Sees each read, so that the manual's reference can be generated from the connectors. One setting may be reported several
+    /// times, with and without its rule.</summary>
+    internal Action<SettingRule>? Observer { get; init; }
+
     public string? OptionalText(string name)
     {
+        Observer?.Invoke(new(name));
         _known.Add(name);
         return given.GetValueOrDefault(name) is { Length: > 0 } text ? Resolve(text) : null;
     }
 
     /// <param name="meaning">Description for the error if the setting is missing.</param>
-    public string Text(string name, string meaning) =>
-        OptionalText(name) ?? throw new ConnectorException($"the setting {name} is missing: {meaning}");
+    public string Text(string name, string meaning)
+    {
+        Observer?.Invoke(new(name) { IsRequired = true });
+        return OptionalText(name) ?? throw new ConnectorException($"the setting {name} is missing: {meaning}");
+    }
 
     /// <summary>Reads a comma-separated list.</summary>
     /// <param name="meaning">Description for the error if the setting is missing; null makes it optional.</param>
     public IReadOnlyList<string> List(string name, string? meaning = null)
     {
+        Observer?.Invoke(new(name) { IsList = true, IsRequired = meaning is not null });
         string[] items =
             [.. (OptionalText(name) ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct()];
         return items.Length > 0 || meaning is null ? items : throw new ConnectorException($"the setting {name} is missing: {meaning}");
@@ -35,19 +44,25 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     /// <summary>All settings <c>name.KEY</c>, by key.</summary>
     public IReadOnlyDictionary<string, string> Section(string name)
     {
+        Observer?.Invoke(new($"{name}.*"));
         _known.Add($"{name}.*");
         return given.Keys.Where(key => key.StartsWith($"{name}.", StringComparison.Ordinal))
             .ToDictionary(key => key[(name.Length + 1)..], key => Text(key, "it has no value"));
     }
 
     /// <param name="choices">The allowed values. The first is the default.</param>
-    public string Choice(string name, params string[] choices) =>
-        (OptionalText(name) ?? choices[0]) is var text && choices.Contains(text)
-            ? text
-            : throw Wrong(name, $"is none of {string.Join(", ", choices)}");
+    public string Choice(string name, params string[] choices)
+    {
+        Observer?.Invoke(new(name, choices[0]) { Choices = choices });
+        var text = OptionalText(name) ?? choices[0];
+        return choices.Contains(text) ? text : throw Wrong(name, $"is none of {string.Join(", ", choices)}");
+    }
 
-    public bool Flag(string name, bool byDefault = false) =>
-        OptionalText(name) is null ? byDefault : Choice(name, "on", "off", "true", "false") is "on" or "true";
+    public bool Flag(string name, bool byDefault = false)
+    {
+        Observer?.Invoke(new(name, byDefault) { Choices = ["on", "off"] });
+        return OptionalText(name) is null ? byDefault : Choice(name, "on", "off", "true", "false") is "on" or "true";
+    }
 
     public int Count(string name, int byDefault, int min, int max) =>
         Bounded(name, byDefault, min, max, "a number", value => int.Parse(value.GetString(), CultureInfo.InvariantCulture));
@@ -140,8 +155,9 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     };
 
     private T Bounded<T>(string name, T byDefault, T min, T max, string what, Func<HoconValue, T> read)
-        where T : IComparable<T>
+        where T : IComparable
     {
+        Observer?.Invoke(new(name, byDefault) { Range = (min, max) });
         if (OptionalText(name) is not { } text) return byDefault;
         var literal = new HoconValue();
         literal.AppendValue(new HoconLiteral { Value = text });

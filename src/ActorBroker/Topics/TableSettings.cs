@@ -35,33 +35,41 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
     {
         yield return new TopicSetting(
             TableNames.Enable, TopicSettingType.Boolean, "it must be true or false",
-            "Writes the topic to an Iceberg table. Retention keeps the records that are not in the table yet.",
+            "Writes the topic to an Iceberg table, for which retention waits. After false, the table stays readable, shows as "
+                + "disabled, and continues when it is enabled again.",
             (s, v) => bool.TryParse(v, out var isEnabled) ? s with { Table = s.Table with { IsEnabled = isEnabled } } : null,
             s => s.Table.IsEnabled ? "true" : "false");
         yield return new TopicSetting(
             TableNames.Offsets, TopicSettingType.Text, "it must be the value that the table's writer has set",
-            "Set by the table's writer: the offsets up to which retention may delete. Do not change it.",
+            "Set by the table's writer: the offsets up to which retention may delete. Do not change it, and exclude it from drift "
+                + "detection.",
             (s, v) => v.Length == 0 || AreOffsets(v) ? s with { Table = s.Table with { Offsets = v } } : null, s => s.Table.Offsets);
         yield return Choice(
             TableNames.Mode, "append: a row for each record. upsert: a row for each key. auto: upsert for compacted and CDC topics.",
             "auto", "append", "upsert");
-        yield return Choice(TableNames.Partitioning, "Partitions the table by the day or hour of the record timestamp.", "day", "hour");
+        yield return Choice(
+            TableNames.Partitioning, "Partitions the table by the day or hour of the record timestamp, in UTC.", "day", "hour");
         yield return new TopicSetting(
             TableNames.PartitionBy, TopicSettingType.Text, "it must be COLUMN, or year(COLUMN), month(COLUMN), day(COLUMN) or hour(COLUMN)",
-            "Partitions the table's new files by a column instead of the record timestamp, as in region or day(paid).",
+            "Partitions the table's new files by a column instead of the record timestamp, as in day(paid), or region for each value of a "
+                + "string, integer, boolean or date.",
             (s, v) => v.Length == 0 || TableNames.ParsePartitionBy(v) is not null ? s : null, _ => "")
         { Since = ClusterFeature.PartitionedTables.Version };
         yield return Choice(
-            TableNames.Format, "columns: a column for each field of the value. bytes: the value as one binary column.", "columns", "bytes");
+            TableNames.Format, "columns: a column for each field of the value. bytes: the undecoded value, in the binary column _value.",
+            "columns", "bytes");
         yield return new TopicSetting(
             TableNames.Columns, TopicSettingType.Text,
             "it must be NAME:TYPE;NAME:TYPE in at most 4000 characters, with each name once. "
             + $"The types are {string.Join(", ", TableNames.ColumnTypes)} and decimal(P,S) with P up to {TableNames.PrecisionMax}",
-            "Types of columns, as in amount:decimal(12,2);paid:timestamptz. An existing column is converted.",
+            "Types of columns, as in amount:decimal(12,2);paid:timestamptz. An existing column is converted with the next record.",
             (s, v) => AreColumns(v) ? s : null, _ => "");
-        yield return Duration(TableNames.CommitInterval, 60_000, 100, DayMs, "Longest time between two commits of new records.");
         yield return Duration(
-            TableNames.SnapshotRetention, DayMs, 0, 3650 * DayMs, "How long a replaced table snapshot is kept for time travel.");
+            TableNames.CommitInterval, 60_000, 100, DayMs,
+            "Longest time between two commits of new records. A commit comes earlier when about 32 MiB of rows are waiting.");
+        yield return Duration(
+            TableNames.SnapshotRetention, DayMs, 0, 3650 * DayMs,
+            "How long a replaced table snapshot is kept for time travel. Beyond 2,000 snapshots, older ones are thinned out evenly.");
         yield return Duration(
             TableNames.CleanupDelay, DayMs / 24, 100, 30 * DayMs, "How long running queries can still read files that left the table.");
     }

@@ -40,15 +40,17 @@ internal sealed record TieringSettings
     {
         yield return Flag(Enable, "Uploads the topic to the object store, including the records that it already has.",
             (t, v) => t with { IsEnabled = v }, t => t.IsEnabled);
-        yield return Flag("remote.log.copy.disable", "Stops uploads. Uploaded records stay readable until retention deletes them.",
+        yield return Flag("remote.log.copy.disable",
+            "Stops uploads. Uploaded records stay readable until retention deletes them. Local retention must be -2, or equal the topic's.",
             (t, v) => t with { IsCopyDisabled = v }, t => t.IsCopyDisabled);
         yield return Flag(DeleteOnDisable, $"Allows {Enable}=false, which deletes the uploaded records.",
             (t, v) => t with { DeletesOnDisable = v }, t => t.DeletesOnDisable);
         yield return TopicSetting.Number("local.retention.ms", TopicSettingType.Long, SameAsTotalRetention, long.MaxValue,
-            "Uploaded segments older than this leave the local disks; -2: as retention.ms; -1: never.",
+            "Uploaded segments older than this leave the local disks; -2: as retention.ms, which it cannot exceed; -1: never.",
             (s, v) => s with { Tiering = s.Tiering with { LocalMs = v } }, s => s.Tiering.LocalMs);
         yield return TopicSetting.Number("local.retention.bytes", TopicSettingType.Long, SameAsTotalRetention, long.MaxValue,
-            "Uploaded segments beyond this size per partition leave the local disks; -2: as retention.bytes; -1: no limit.",
+            "Uploaded segments beyond this size per partition leave the local disks; -2: as retention.bytes, which it cannot exceed; "
+                + "-1: no limit.",
             (s, v) => s with { Tiering = s.Tiering with { LocalBytes = v } }, s => s.Tiering.LocalBytes);
 
         var interval = TopicSetting.Number("remote.log.upload.interval.ms", TopicSettingType.Long, 100, int.MaxValue,

@@ -96,7 +96,7 @@ public sealed record TopicSetting(
             "Largest record batch that is accepted. Values above 100 MiB act as 100 MiB.",
             (s, v) => s with { BatchBytesMax = (int)Math.Clamp(v, Log.BatchView.HeaderBytes, BatchBytesMax) }, s => s.BatchBytesMax);
         yield return Number("retention.bytes", TopicSettingType.Long, long.MinValue, long.MaxValue,
-            "A partition larger than this loses its oldest records; negative: no limit.",
+            "A partition larger than this loses its oldest records; negative: no limit. A record that is also uploaded counts once.",
             (s, v) => s with { RetentionBytes = v < 0 ? null : v }, s => s.RetentionBytes ?? -1);
     }
 

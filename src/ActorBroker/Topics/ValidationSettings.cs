@@ -67,7 +67,8 @@ internal sealed record ValidationSettings(FieldValidation Key, FieldValidation V
         var (field, own) = isKey ? ("key", ValidationNames.Key) : ("value", ValidationNames.Value);
         yield return new(
             own, TopicSettingType.Text, "it must be one of off, id, full",
-            $"Schema validation of each {field}: off; id, which checks that its subject has its schema; or full, which also decodes it.",
+            $"Schema validation of each {field}. id: it names a version of its subject that is not deleted. full: its data also matches "
+                + "that schema, to the last byte.",
             (s, v) => v is "off" or "id" or "full" ? With(s, Of(s) with { Chosen = v }) : null, s => Of(s).Mode);
         yield return new(
             isKey ? ValidationNames.ConfluentKey : ValidationNames.ConfluentValue, TopicSettingType.Boolean, "it must be true or false",
@@ -77,7 +78,8 @@ internal sealed record ValidationSettings(FieldValidation Key, FieldValidation V
         yield return new(
             isKey ? ValidationNames.KeyStrategy : ValidationNames.ValueStrategy, TopicSettingType.Text,
             $"it must be one of {string.Join(", ", Strategies)}, with or without the prefix {FieldValidation.StrategyPackage}",
-            $"The subject that must have a {field}'s schema: TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy.",
+            $"The subject that must have a {field}'s schema: TOPIC-{field} with TopicNameStrategy, else the record's name, alone or after "
+                + "the topic's. A JSON Schema's record name is its title.",
             (s, v) => Array.Find(Strategies, name => v == name || v == FieldValidation.StrategyPackage + name) is { } strategy
                 ? With(s, Of(s) with { Strategy = FieldValidation.StrategyPackage + strategy })
                 : null,

@@ -1,6 +1,7 @@
 using ActorBroker.Administration.Doctor;
 using ActorBroker.Kafka;
 using ActorBroker.Tests.Conventions;
+using ActorBroker.Topics;
 
 namespace ActorBroker.Node.Tests.Documentation;
 
@@ -8,11 +9,29 @@ namespace ActorBroker.Node.Tests.Documentation;
 public sealed class GeneratedPagesTests
 {
     private const string Marker = "<!-- generated -->\n";
+    private const int CellWordsMax = 30;
 
     [Theory]
     [InlineData("docs/reference/settings.md", "src/ActorBroker/reference.conf")]
     [InlineData("docs/reference/client-settings.md", "src/ActorBroker.Client/reference.conf")]
     public void Settings_are_current(string page, string conf) => AssertCurrent(page, SettingsReference.Render(Repository.Read(conf).Text));
+
+    [Fact]
+    public void Topic_settings_are_current() => AssertCurrent("docs/reference/topic-settings.md", TopicSettingsReference.Render());
+
+    [Fact]
+    public void Each_topic_setting_has_a_short_description() =>
+        Assert.All(TopicSetting.All.Values, setting => Assert.InRange(Markdown.WordCount(setting.Documentation), 1, CellWordsMax));
+
+    [Fact]
+    public async Task Connector_settings_are_current_and_each_has_one_short_description()
+    {
+        var reference = await ConnectorSettingsReference.ReadAsync();
+
+        Assert.True(!reference.Mismatches.Any(), $"{ConnectorSection.File}:\n{string.Join('\n', reference.Mismatches)}");
+        Assert.All(reference.Descriptions, description => Assert.InRange(Markdown.WordCount(description), 1, CellWordsMax));
+        AssertCurrent("docs/reference/connector-settings.md", reference.Render());
+    }
 
     [Fact]
     public void Commands_are_current() => AssertCurrent("docs/reference/commands.md",

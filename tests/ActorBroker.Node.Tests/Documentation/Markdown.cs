@@ -22,6 +22,9 @@ internal static class Markdown
         from heading in Regex.Matches(Regex.Replace(text, "(?ms)^```.*?^```", ""), "(?m)^#+ (.+)")
         select Regex.Replace(heading.Groups[1].Value.ToLowerInvariant(), @"[^\w -]", "").Replace(' ', '-');
 
+    /// <summary>Counts as <c>wc -w</c> does.</summary>
+    public static int WordCount(string text) => Regex.Count(text, @"\S+");
+
     /// <summary>Escapes plain text, which may have code spans, for a table cell.</summary>
     public static string Cell(string? text) =>
         Regex.Replace(text ?? "", @"`[^`]*`|[\\*<]", match => match.Length == 1 ? $@"\{match.Value}" : match.Value)
