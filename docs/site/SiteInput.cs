@@ -19,13 +19,18 @@ internal sealed class SiteInput(string folder, string[] tracked)
     {
         Add("README.md");
         File.WriteAllText(Destination("toc.md"), $"# [Manual]({Index})\n# [API reference](api/ActorBroker.Client.yml)\n");
-        File.WriteAllLines(Destination("docs/toc.md"), Navigation().Prepend("# [All pages](README.md)"));
+        File.WriteAllLines(Destination("docs/toc.md"), Navigation().Prepend("# [Overview](README.md)"));
     }
 
-    /// <summary>Each heading of the index is a group, with the first link of each table row below it.</summary>
-    private static IEnumerable<string> Navigation() =>
-        from line in Regex.Matches(File.ReadAllText(Index), @"(?m)^## (?<group>.+)|^\| (?<page>\[.+?\))")
-        select line.Groups["group"].Success ? $"# {line.Groups["group"]}" : $"## {line.Groups["page"]}";
+    /// <summary>Each entry of the index is a group, with the pages that its entry page lists.</summary>
+    private static IEnumerable<string> Navigation() => ListedOn("README.md").SelectMany(
+        entry => ListedOn(entry.Path).Select(page => $"## [{page.Title}]({page.Path})").Prepend($"# [{entry.Title}]({entry.Path})"));
+
+    /// <summary>The list under a page's last heading, "Pages". Paths are relative to docs.</summary>
+    private static IEnumerable<(string Title, string Path)> ListedOn(string page) =>
+        from item in Regex.Matches(Regex.Split(File.ReadAllText($"docs/{page}"), @"(?m)^## Pages\r?$")[1], @"(?m)^\* \[(.+?)\]\((.+?)\)")
+        let path = Path.GetRelativePath("docs", Path.Join("docs", Path.GetDirectoryName(page), item.Groups[2].Value))
+        select (item.Groups[1].Value, path.Replace('\\', '/'));
 
     /// <returns>The path in DocFX's input.</returns>
     private string Add(string path)

@@ -1,12 +1,19 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Configuration;
 using ActorBroker.Tests.Conventions;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Node.Tests.Documentation;
 
-/// <summary>The headings, commands and settings that the manual names exist.</summary>
+/// <summary>The manual keeps its shape, and the headings, commands and settings that it names exist.</summary>
 public sealed class ManualTests
 {
+    private const string Index = "docs/README.md", UpgradeNotes = "docs/upgrade-notes.md";
+    private const int GuideWordsMax = 55_000;
+
+    private static IEnumerable<SourceFile> Guides =>
+        Markdown.Pages.Where(page => !page.IsIn("src/") && !page.IsIn("docs/reference/") && !page.IsIn("docs/development/"));
+
     [Fact]
     public void Links_lead_to_headings() => AssertEach(
         from page in Markdown.Pages
@@ -15,15 +22,31 @@ public sealed class ManualTests
         select (page.Path, Target: file == "" ? page.Path : Path.Combine(Path.GetDirectoryName(page.Path)!, file), link.Groups[2].Value),
         link => Assert.Contains(link.Value, Markdown.Anchors(Repository.Read(link.Target).Text)));
 
-    /// <summary>The site's navigation is generated from these rows.</summary>
+    /// <summary>The site's navigation is generated from these lists.</summary>
     [Fact]
-    public void Each_page_has_one_row_in_the_index()
+    public void Each_page_is_listed_once_in_the_index_or_on_one_of_its_entry_pages()
     {
-        var index = Repository.Read("docs/README.md");
-        string[] listed = [.. Regex.Matches(index.Text, @"(?m)^\| \[.+?\]\((.+?)\)").Select(row => $"docs/{row.Groups[1]}")];
+        string[] entries = [.. ListedOn(Index)], listed = [Index, .. entries, .. entries.SelectMany(ListedOn)];
+
+        AssertEach(entries, entry => Assert.NotEmpty(ListedOn(entry)));
+        AssertEach(Markdown.Pages.Where(page => page.IsIn("docs/")), page => Assert.Single(listed, page.Path));
+    }
+
+    [Fact]
+    public void The_guides_stay_within_their_budget_of_words() =>
+        Assert.InRange(Guides.Sum(page => Markdown.WordCount(page.Text)), 1, GuideWordsMax);
+
+    [Fact]
+    public void Only_the_upgrade_notes_name_old_releases()
+    {
+        var names = BrokerRelease.All.Where(release => release != BrokerRelease.Current).Select(release => Regex.Escape(release.Name));
+        var commits = Regex.Match(Repository.Read(".ci/environment").Text, @"(?m)^releases=\((.+)\)").Groups[1].Value.Split(' ');
+        var oldRelease = new Regex($@"(?<![\d.])({string.Join('|', names.Concat(commits))})(?!\.?\d)");
+
+        Assert.Matches(oldRelease, Repository.Read(UpgradeNotes).Text);
         AssertEach(
-            Markdown.Pages.Where(page => page.IsIn("docs/") && page.Path != index.Path).Select(page => page.Path),
-            page => Assert.Single(listed, page));
+            Guides.Where(page => page.Path != UpgradeNotes).Select(page => (page.Path, Release: oldRelease.Match(page.Text).Value)),
+            page => Assert.Empty(page.Release));
     }
 
     [Fact]
@@ -49,6 +72,12 @@ public sealed class ManualTests
         from name in Regex.Matches(page.Text, @"(?<=`)broker(\.[a-z-]+){2}(?=[`. ])")
         select (page.Path, Key: string.Join('.', SettingAliases.ToReleased(name.Value.Split('.')))),
         setting => Assert.True(NodeConfig.Defaults.HasPath(setting.Key) || RemovedSettings.Keys.Contains(setting.Key)));
+
+    /// <summary>The paths of the pages in the list that ends a page.</summary>
+    private static IEnumerable<string> ListedOn(string page) =>
+        from list in Repository.Read(page).Text.Split("\n## Pages\n").Skip(1)
+        from item in Regex.Matches(list, @"(?m)^\* \[.+?\]\((.+?)\)")
+        select Path.Join(Path.GetDirectoryName(page), item.Groups[1].Value).Replace('\\', '/');
 
     /// <summary>The parser knows only double quotes. Single quotes inside them, as in SQL, are text.</summary>
     private static string WithDoubleQuotes(string arguments) =>

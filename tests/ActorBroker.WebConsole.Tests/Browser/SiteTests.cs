@@ -64,7 +64,8 @@ public sealed class SiteTests
         await page.GotoAsync("index.html");
         await SeeAsync("home", "article", "Five minutes");
         await page.Locator("#navbar").GetByText("Manual").ClickAsync();
-        await page.Locator("#toc").GetByText("Operate", new() { Exact = true }).ClickAsync();
+        await page.Locator("#toc").GetByText("Deploy and operate").ClickAsync();
+        await SeeAsync("entry", "h1", "Deploy and operate");
         await page.Locator("#toc").GetByText("Monitoring").ClickAsync();
         await SeeAsync("page", "h1", "Monitoring");
         await tab.FollowAsync("config/prometheus");
