@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorBroker.Ingest.Tests.Sdks;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Node.Tests;
 using static ActorBroker.Ingest.Tests.Support.Bodies;

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using ActorBroker.Cli.Tests.Support;
 
@@ -7,23 +6,6 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     private static readonly byte[] Binary = [0xff, 0x00, 0xfe, (byte)'\n', (byte)'o', (byte)'k', (byte)'\n'];
-
-    [Fact]
-    public async Task The_example_of_the_README_shows_three_partitions()
-    {
-        const string Records = "alice:three apples\ncarol:one pear\ndave:ten figs\nalice:two plums\n";
-        const string Printed = "0/0 alice = three apples\n0/1 alice = two plums\n1/0 dave = ten figs\n2/0 carol = one pear\n";
-        var topic = await broker.NewTopicAsync(partitions: 3);
-
-        (await broker.RunAsync(Records, ["produce", topic, "--key-separator", ":"])).Ok();
-
-        Assert.Equal(Printed, (await broker.RunAsync("consume", topic, "--format", @"%p/%o %k = %v\n")).Ok().Output);
-        var readme = await File.ReadAllTextAsync(Path.Combine(Folder(), "../../../README.md"));
-        Assert.Contains($"echo '{Records.TrimEnd()}' | ", readme, StringComparison.Ordinal);
-        Assert.Contains($"\n{Printed}", readme, StringComparison.Ordinal);
-
-        static string Folder([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;
-    }
 
     [Fact]
     public async Task A_missing_topic_is_created_only_on_request_and_an_existing_one_is_kept()

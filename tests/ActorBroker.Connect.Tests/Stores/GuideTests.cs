@@ -1,77 +1,34 @@
-using System.Text.RegularExpressions;
-using ActorBroker.Clients.Acceptance.Programs;
-using ActorBroker.MultiNode.Support;
-
 namespace ActorBroker.Connect.Tests.Stores;
 
-/// <summary>Runs the commands of docs/connect-your-stores.md, with the ports of the test's servers. A comment after a command is a text
-/// that
-/// its output must come to contain.</summary>
+/// <summary>Runs the commands of docs/connect-your-stores.md, with the ports of the test's servers.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 [Collection(nameof(SinkServers))]
 public sealed class GuideTests(SinkServers sinks, StoreServers stores) : IClassFixture<StoreServers>
 {
-    private static readonly (string Name, string Project, string Assembly)[] Programs =
-    [
-        ("actorbroker", "ActorBroker.Cli", "ActorBroker.Cli"), ("actorbroker-node", "ActorBroker.Node", "actorbroker-node"),
-        ("actorbroker-query", "ActorBroker.Query", "actorbroker-query"),
-    ];
-
     [SkippableFact]
     public async Task The_guide_takes_two_databases_to_three_targets()
     {
-        using var folder = new TemporaryFolder();
+        using var terminal = new Terminal();
         await using var mariaDb = new MySqlServer(MySqlServers.MariaDb);
         var search = sinks.SearchAsync();
         await Task.WhenAll(search, stores.Redis.StartAsync(), FillAsync(mariaDb));
-        var (kafka, http) = (FreePorts.Take(), FreePorts.Take());
-        var script = Manual.BlocksOf("connect-your-stores.md", "sh").Replace("\\\n", "", StringComparison.Ordinal);
-        var ports = new Dictionary<string, int>
-        {
-            ["3306"] = mariaDb.Port,
-            ["27017"] = stores.Mongo.Port,
-            ["6379"] = stores.Redis.Port,
-            ["9200"] = new Uri(await search).Port,
-        };
-        var commands = Regex.Replace(script, $@"\b({string.Join('|', ports.Keys)})\b", port => $"{ports[port.Value]}").Trim().Split('\n');
-        var environment = await InstallAsync(folder.Path, kafka, http);
+        terminal.Replacements["3306"] = $"{mariaDb.Port}";
+        terminal.Replacements["27017"] = $"{stores.Mongo.Port}";
+        terminal.Replacements["6379"] = $"{stores.Redis.Port}";
+        terminal.Replacements["9200"] = $"{new Uri(await search).Port}";
+        var recipe = new Recipe("connect-your-stores.md");
 
-        await using var node = ChildProcess.Start(
-            "bash", ["-c", $"{commands[0]} --kafka-port {kafka} --http-port {http} --akka-port 0"], null, null, environment, folder.Path);
-        await Eventually.TrueAsync(
-            () => node.HasExited || node.Output.Contains("ready ", StringComparison.Ordinal), ConnectHarness.TimeLimit);
-        Assert.False(node.HasExited, node.Output);
-
-        foreach (var command in commands[1..])
+        await using var node = await terminal.StartNodeAsync(recipe.Next("actorbroker-node"));
+        foreach (var step in (string[])["connect mysql", "connect mongodb", "connect redis", "connect opensearch", "UPDATE orders"])
         {
-            var expected = command.Split("    # ") is [_, var text] ? text : null;
-            var (exitCode, output) = await Eventually.GetAsync(
-                () => ChildProcess.RunAsync("bash", ["-ec", command], ConnectHarness.TimeLimit, environment),
-                run => expected is null || (run.ExitCode == 0 && run.Output.Contains(expected, StringComparison.Ordinal)),
-                ConnectHarness.TimeLimit, command);
-            Assert.True(exitCode == 0, $"{command}: {output}");
-        }
-    }
-
-    /// <summary>Puts the programs of this build on the PATH.</summary>
-    private static async Task<Dictionary<string, string>> InstallAsync(string folder, int kafka, int http)
-    {
-        foreach (var (name, project, assembly) in Programs)
-        {
-            var path = $"{Directory.CreateDirectory($"{folder}/bin")}/{name}";
-            var built = AppContext.BaseDirectory.Replace("ActorBroker.Connect.Tests", project, StringComparison.Ordinal);
-            await File.WriteAllTextAsync(path, $"#!/bin/sh\nexec dotnet '{built}{assembly}.dll' \"$@\"\n");
-            if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+            await terminal.RunAsync(recipe.Next(step));
         }
 
-        await File.WriteAllTextAsync(
-            $"{folder}/client.properties", $"bootstrap.servers=127.0.0.1:{kafka}\nschema.registry.url=http://127.0.0.1:{http}\n");
-        return new()
-        {
-            ["PATH"] = $"{folder}/bin:{Environment.GetEnvironmentVariable("PATH")}",
-            ["ACTORBROKER_CLIENT_CONFIG"] = $"{folder}/client.properties",
-            ["no_proxy"] = "127.0.0.1",
-        };
+        await terminal.RetryAsync(recipe.Next("redis-cli"), "^5$");
+        await terminal.RetryAsync(recipe.Next("curl"), "Red apples");
+        await terminal.RetryAsync(recipe.Next("query"), "Red apples,5");
+        await terminal.RetryAsync(recipe.Next("connect verify"), "equal");
+        recipe.AssertFinished();
     }
 
     private async Task FillAsync(MySqlServer mariaDb)

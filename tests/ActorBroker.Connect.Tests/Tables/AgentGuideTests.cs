@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Connect.Tests.Catalogs;
-using ActorBroker.Connect.Tests.Stores;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Node.Tests;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Clients.Acceptance.Programs;
-using ActorBroker.WebConsole.Tests.Support;
 
 namespace ActorBroker.Ingest.Tests.Sdks;
 
@@ -16,6 +15,7 @@ internal static class JavaScript
     /// <returns>The bundle's path.</returns>
     public static async Task<string> BundleAsync(Terminal terminal, string heading, string address)
     {
+        terminal.Variables["NODE_PATH"] = Modules;
         var setup = Manual.Block("user-tracking.md", heading, "js").Replace("127.0.0.1:4318", address, StringComparison.Ordinal)
             .Replace("'http", "'https", StringComparison.Ordinal);
         var name = heading.Replace(' ', '-');

@@ -9,7 +9,7 @@ public sealed class OtlpExporterTests
     {
         await JavaScript.Packages.RequireAsync();
         await using var node = await IngestNode.StartAsync();
-        using var terminal = new Terminal();
+        using var terminal = new Terminal { Variables = { ["NODE_PATH"] = JavaScript.Modules } };
 
         await terminal.RunAsync($"node '{JavaScript.PathOf("exporters.js")}' {node.Url} {node.GrpcUrl}");
 

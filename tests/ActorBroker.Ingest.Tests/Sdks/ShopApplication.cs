@@ -1,6 +1,5 @@
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.MultiNode.Support;
-using ActorBroker.WebConsole.Tests.Support;
 
 namespace ActorBroker.Ingest.Tests.Sdks;
 
@@ -23,11 +22,7 @@ public sealed class ShopApplication : IDisposable, ICollectionFixture<ShopApplic
         _port = FreePorts.Take();
         var run = Manual.Block(Page, "3. Run it", "sh").Replace("http://127.0.0.1:4317", endpoint, StringComparison.Ordinal)
             .Replace(":5000", $":{_port}", StringComparison.Ordinal);
-        var process = _terminal.Start($"{before}\n{run}");
-        await Eventually.TrueAsync(
-            () => process.HasExited || process.Output.Contains("Now listening", StringComparison.Ordinal), Terminal.TimeLimit);
-        Assert.False(process.HasExited, process.Output);
-        return process;
+        return await _terminal.StartAsync($"{before}\n{run}", "Now listening");
     }
 
     public Task RequestAsync(int order) => _http.GetStringAsync($"http://127.0.0.1:{_port}/orders/{order}");
