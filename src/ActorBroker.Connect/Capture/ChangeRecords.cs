@@ -7,7 +7,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Connect.Capture;
 
-/// <summary>Turns changes into the records that docs/connectors/postgres.md describes.</summary>
+/// <summary>Turns changes into the records that docs/connectors/change-events.md describes.</summary>
 internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings settings, SourceDialect dialect) : IDisposable
 {
     /// <summary>Gives the topic to which a table is routed. Schemas are named after that topic, so that tables that are routed to one topic
