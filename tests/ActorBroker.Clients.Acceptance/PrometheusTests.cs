@@ -76,7 +76,7 @@ public sealed class PrometheusTests
     public async Task The_manuals_equivalents_of_JMX_alerts_have_results_and_fire_as_nodes_fail()
     {
         await ClientPrograms.Prometheus.RequireAsync();
-        var page = await File.ReadAllTextAsync(Path.GetFullPath("../../docs/monitoring.md", ClientPrograms.Folder));
+        var page = await File.ReadAllTextAsync(Path.GetFullPath("../../docs/reference/metrics.md", ClientPrograms.Folder));
         var section = page.Split("\n## ").Single(text => text.StartsWith("From Kafka's JMX", StringComparison.Ordinal));
         var rows = Regex.Matches(section, @"(?m)^\| `(?<mbean>.+?)`[^|]*\| `(?<query>(?<value>.+?)(?<condition> [>=]+ 0)?)`");
         var rules = await File.ReadAllTextAsync(Path.Combine(Rules, "alerts.yml"));
