@@ -66,7 +66,8 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    /// <summary>Performs the TLS handshake and SASL authentication, if configured. Call it first.</summary>
+    /// <summary>Performs the TLS handshake and SASL authentication, if configured. Call it first.
+    /// The connection never re-authenticates, so a run must end before its token expires.</summary>
     /// <exception cref="ConnectionException">The handshake or the authentication fails.</exception>
     public async Task AuthenticateAsync(ClientSecurity security, CancellationToken cancellationToken)
     {

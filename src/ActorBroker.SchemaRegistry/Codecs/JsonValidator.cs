@@ -7,6 +7,7 @@ using ActorBroker.Connect.Schemas.Formats;
 namespace ActorBroker.Connect.Codecs;
 
 /// <summary>Checks one value against a JSON Schema: types, properties, items, bounds, patterns and combinations.</summary>
+/// <remarks>It does not check format, multipleOf, uniqueItems, contains, propertyNames, dependencies or the unevaluated keywords.</remarks>
 internal sealed class JsonValidator(JsonSchema root, Budget budget)
 {
     private static readonly TimeSpan PatternTimeout = TimeSpan.FromSeconds(10);

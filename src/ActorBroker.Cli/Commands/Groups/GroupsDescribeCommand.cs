@@ -127,6 +127,7 @@ internal static class GroupsDescribeCommand
             }),
         ["unread"] = PartitionProgress.UnreadOf(rows.Select(row => row.Progress)),
         ["offsets"] = rows.Where(row => row.HasCommitOrMember).ToJson(ToJson),
+        // The partitions of the group's topics that have neither a commit nor a member.
         ["otherPartitions"] = rows.Where(row => !row.HasCommitOrMember).ToJson(ToJson),
     };
 
