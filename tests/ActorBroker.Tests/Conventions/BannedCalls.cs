@@ -133,7 +133,7 @@ public static class BannedCalls
             new Allowance(Broker + "Replication/ReplicatedLog.cs", "RecordDisposal gets the segments"),
             new Allowance(Broker + "Controller/Replication/", "the metadata log holds no client's records")),
         new("log without RecordDisposal's hook", @"\bPartitionLog\.Open\(", "the replica's log",
-            new Allowance(Broker + "Partitions/Recovery/LogInspection.cs", "sets the hook"),
+            new Allowance(Broker + "Partitions/Recovery/RecoveringLog.cs", "sets the hook"),
             new Allowance(Broker + "Undo/", "opens logs that are in the trash already"),
             new Allowance(Broker + "Controller/Replication/", "the metadata log holds no client's records")),
         new("removal of a directory", @"[fF]iles\.DeleteFolder\(", "RecordDisposal",

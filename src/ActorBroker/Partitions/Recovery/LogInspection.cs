@@ -1,53 +1,29 @@
 using ActorBroker.Log;
-using ActorBroker.Log.Files;
-using ActorBroker.Partitions.Disk;
-using ActorBroker.Partitions.Hosting;
-using ActorBroker.Partitions.Passivation;
-using ActorBroker.Partitions.Repair;
-using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
-using ActorBroker.Replication;
-using ActorBroker.Storage.Disposal;
-using ActorBroker.Topics;
-using ActorBroker.Versions;
-using Akka.Event;
 
 namespace ActorBroker.Partitions.Recovery;
 
-/// <summary>Opens the log of a starting replica, and compares it with the journal. It collects evidence, and decides nothing.</summary>
-/// <remarks>Owner: <see cref="States.RecoveringState"/>. The log stays open while the replica waits, because recovery reports some findings
-/// only once.</remarks>
-/// <param name="stored">The recovered hard state; null if there is none.</param>
-/// <param name="summary">Set if that state is of a passivated replica.</param>
-internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, ReplicaSummary? summary)
+/// <summary>Compares a starting replica's log with its journal, for the <see cref="RecoveryTable"/>. Pure.</summary>
+internal static class LogInspection
 {
-    public PartitionLog? Log { get; private set; }
+    /// <returns>Null if the log is to be opened nevertheless, because its files need not exist.</returns>
+    public static LogEvidence? OfEmptyFolder(EmptyFolder folder)
+    {
+        if (folder is { HasPeers: true, MayBeUnflushed: true }) return null;
+        if (folder.HasNote) return LogEvidence.Missing;    // before the journal, which may be older than the log
+        if (folder is { HasPeers: true, WasPassivatedEmpty: true }) return null;
+        return JournalShowsLog(folder) ? LogEvidence.Missing : LogEvidence.Absent;
+    }
 
-    /// <summary>The fsyncs that an activation has put off.</summary>
-    public DeferredFlush? Deferred { get; private set; }
-
-    /// <summary>Why the log cannot be opened.</summary>
-    public LogCorruptException? Failure { get; private set; }
-
-    /// <summary>A folder that was emptied counts as missing, because nothing in it tells what the log had.</summary>
-    public bool HasFiles => Files.FolderExists(Context.Folder) && Files.ListFiles(Context.Folder).Count > 0;
-
-    /// <summary>Whether unflushed writes were interrupted. On a system without boot IDs, any crash may have been a power failure.</summary>
-    public bool WasInterrupted => Log is { Recovery: { WasClean: false } report } && AcknowledgedUnflushed
-        && (report.HadFailedFlush || Files.Boot is null || (stored?.Boot is not null && MayHaveRebooted));
-
-    /// <summary>The log is judged by the flush policy under which it was written. Until the journal has that, the current one is all
-    /// that is known.</summary>
-    public bool AcknowledgedUnflushed { get; } =
-        actor.Stored.Facts is { } facts ? facts.Flushing != Flushing.BeforeAck : actor.Topic.FlushPolicy != FlushPolicy.BeforeAck;
-
-    private PartitionContext Context => actor.PartitionContext;
-
-    private ILogFiles Files => Context.Storage.Files;
-
-    private WrittenEnds Notes => new(Files, Context.Storage.DataFolder);
-
-    private bool MayHaveRebooted => stored?.Boot is null || stored.Boot != Files.Boot;
+    public static LogEvidence OfOpenedLog(OpenedLog log)
+    {
+        Check.That(log.HasPeers || !log.IsSuperseded);
+        if (log.HasPeers && ContradictsState(log)) return LogEvidence.Unusable;
+        if (log.Report.End < log.ClosedEnd) return LogEvidence.Shortened;
+        if (HasBadTail(log)) return LogEvidence.BadTail;
+        if (MayLackUnflushed(log)) return LogEvidence.Unflushed;
+        return log.IsSuperseded ? LogEvidence.Superseded : LogEvidence.Intact;
+    }
 
     /// <summary>After a power failure, recovery cannot tell a flushed batch that the disk has lost from a write that was interrupted. The
     /// hard state is always flushed, and can show that the log went further.</summary>
@@ -57,163 +33,66 @@ internal sealed class LogInspection(PartitionActor actor, ReplicaState? stored, 
         && (log.End.Value < state.Controls.StartOffset || state.CommitHint > state.Controls.RecordIndexAt(log.End.Value)
             || (log.CutBytes > 0 && state.Controls.Entries is [.., var last] && last.Offset > log.End.Value));
 
-    public LogEvidence Inspect(ReplicaIdentity identity, ReplicaAssignment assigned, bool hasFiles)
+    /// <summary>Among peers, only a replica that begins passivated creates its log before it stores its first state, so any other may
+    /// have crashed in between.</summary>
+    private static bool JournalShowsLog(EmptyFolder folder) => folder.Stored is { } state
+        && (!folder.HasPeers || state.CommitHint > 0 || (folder.BeginsPassivated && !state.Power.MayLackTail));
+
+    /// <summary>Whether Raft could not use the log with its state. Only an empty log may end before the state's first entry.</summary>
+    private static bool ContradictsState(OpenedLog log)
     {
-        if (identity.IsAdded)
-        {
-            return LogEvidence.Absent;
-        }
-
-        var isFolderUnflushed = actor.HasPeers && actor.Stored.Unflushed == UnflushedLog.Folder && MayHaveRebooted;
-        if (Log is null && !hasFiles && !isFolderUnflushed)
-        {
-            // The note decides first, because the journal may be older than the log.
-            if (Notes.Exists(Context.TopicId, Context.Name.Partition)) return LogEvidence.Missing;
-            if (!(actor.HasPeers && summary is { IsEmpty: true }))
-            {
-                return identity.IsStored && (!actor.HasPeers || ShowsLog(identity.State!)) ? LogEvidence.Missing : LogEvidence.Absent;
-            }
-        }
-
-        try
-        {
-            var closed = actor.HasPeers ? summary?.Log : assigned.Passivated;
-            var log = identity.State is null ? LogEvidence.Unusable : Compare(identity, Log ?? Open(identity, closed?.Start), closed?.End);
-            return log == LogEvidence.Intact && IsSuperseded(identity, assigned) ? LogEvidence.Superseded : log;
-        }
-        catch (LogCorruptException damage) when (Log is null)
-        {
-            Failure = damage;
-            return damage.IsWholeLog ? LogEvidence.Worthless : LogEvidence.Unusable;
-        }
+        var endsBeforeState = log.State.PendingReset is null && log.End.Value < log.State.Controls.StartOffset;
+        return log.HasWrongEpochs || (endsBeforeState && (log.End > Offset.Zero || !log.State.KnowsFirstMembers));
     }
 
-    /// <summary>Whether the state claims a complete log that the metadata lists as lost, as when a volume returns after a late mount.
-    /// A replica that this process has passivated has caught up, even if the metadata does not show that yet.</summary>
-    public bool IsSuperseded(ReplicaIdentity identity, ReplicaAssignment assigned) => actor.HasPeers && Log is not null
-        && assigned is { HasLostLog: true, Suspended: null } && identity is { IsStored: true, State.Power.MayLackTail: false };
-
-    /// <summary>Begins an empty log.</summary>
-    public PartitionLog Create()
+    private static bool HasBadTail(OpenedLog log)
     {
-        Deferred = null;
-        return Open(new RecoveryOptions(), isKnown: false);
+        var hasGrownSinceClose = log.Report.End > log.ClosedEnd;
+        return (log.HasPeers && hasGrownSinceClose) || log.Report.MayLackTail || ReachesPast(log.State, log.Report);
     }
 
-    /// <summary>Whether Raft could not use the log with this state. Only an empty log may end before the state's first entry.</summary>
-    private static bool Contradicts(HardState state, PartitionLog log) => GuessedEpochs.Contradict(state, log)
-        || (state.PendingReset is null && log.Offsets.End.Value < state.Controls.StartOffset
-            && (log.Offsets.End > Offset.Zero || !state.KnowsFirstMembers));
-
-    private LogEvidence Compare(ReplicaIdentity identity, PartitionLog log, Offset? closedEnd) => log.Recovery switch
+    private static bool MayLackUnflushed(OpenedLog log)
     {
-        _ when actor.HasPeers && Contradicts(identity.State!, log) => LogEvidence.Unusable,
-        { End: var end } when end < closedEnd => LogEvidence.Shortened,
-        { End: var end } when end > closedEnd && actor.HasPeers => LogEvidence.BadTail,
-        var report when report.MayLackTail || ReachesPast(identity.State!, report) => LogEvidence.BadTail,
-        { End: var end } when end == closedEnd || (end == Offset.Zero && stored is null) => LogEvidence.Intact,
-        { WasClean: false } report when AcknowledgedUnflushed && (MayHaveRebooted || report.HadFailedFlush) => LogEvidence.Unflushed,
-        _ => LogEvidence.Intact,
-    };
-
-    /// <summary>Only a replica that begins passivated creates its log before it stores its first state, so any other may have crashed in
-    /// between.</summary>
-    private bool ShowsLog(HardState state) => state.CommitHint > 0
-        || (!state.Power.MayLackTail && Context.Settings.IdleTimeout is not null && !TopicNames.IsInternal(Context.Name.Topic));
-
-    /// <summary>The journal's write, which all activations share, is the only fsync that an activation's first records wait for. With
-    /// <c>before-ack</c>, they need those of the log anyway.</summary>
-    private PartitionLog Open(ReplicaIdentity identity, Offset? closedStart)
-    {
-        var isActivation = actor.HasPeers && summary is not null;
-        Deferred = isActivation && actor.Topic.FlushPolicy != FlushPolicy.BeforeAck ? new DeferredFlush(Files) : null;
-
-        // The state of a replica that is still catching up says nothing about its log.
-        var isCurrent = stored is { IsLost: false, Power: not { MayLackTail: true } };
-
-        // After a rollback, a batch of a later epoch is newer than the journal, and not damaged.
-        var epochMax = isCurrent && actor.HasPeers && !Context.Storage.Disposal.IsSuspended ? identity.State!.Epoch : int.MaxValue;
-        var options = new RecoveryOptions(isCurrent && !MayHaveRebooted, epochMax)
-        {
-            Deferred = Deferred,
-            KeepsLostOffsets = !actor.HasPeers,
-            NeedsEarlierProducers = actor.Topic.Tiering.IsEnabled && identity.State!.Memberships is [.., { Membership.Voters.Length: > 2 }],
-            Facts = actor.Stored.Facts?.Log,
-            KnownStart = closedStart is { } start ? (start, new Offset(summary?.RaftLog.Start ?? start.Value)) : default,
-        };
-        return Open(options, isKnown: HasFiles);
+        var hadNothingToLose = log.Report.End == log.ClosedEnd || (log.Report.End == Offset.Zero && !log.HasStoredState);
+        var mayHaveLostWrites = !log.Report.WasClean && (log.MayHaveRebooted || log.Report.HadFailedFlush);
+        return log.AcknowledgedUnflushed && mayHaveLostWrites && !hadNothingToLose;
     }
+}
 
-    /// <param name="isKnown">False if a note of the log's end can only be that of an earlier log.</param>
-    private PartitionLog Open(RecoveryOptions options, bool isKnown)
-    {
-        var (notes, number) = (Notes, Context.Name.Partition);
-        if (!isKnown)
-        {
-            notes.Delete(Context.TopicId, number);
-        }
+/// <summary>What is known of a log whose directory is missing or empty.</summary>
+internal readonly record struct EmptyFolder
+{
+    public required bool HasPeers { get; init; }
 
-        ClaimFolder();
-        var settings = actor.Topic.ToLogSettings() with { TracksWrittenEnd = true };
-        Log = PartitionLog.Open(Files, Context.Folder, settings, Context.Storage.Clock, options with
-        {
-            DistrustsCleanClose = actor.Stored.Unflushed != UnflushedLog.None,
-            BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId, TieredLog.UploadedOffsetsIn),
-            WrittenEndPath = NotePath(),
-            LaterWrittenEndPath = NotePath,    // a busy log stays open when an upgrade is finalized
-        });
-        Report(Log, Log.Recovery);
-        Context.Storage.Disposal.KeepCutFiles(Log);
-        return Log;
+    /// <summary>An activation has put off the directory's flush, and the machine may have rebooted since.</summary>
+    public required bool MayBeUnflushed { get; init; }
 
-        string? NotePath() => Context.Peers.Supports(ClusterFeature.ReplicaFacts) ? notes.Prepare(Context.TopicId, number) : null;
-    }
+    /// <summary>The log's end is noted outside the directory.</summary>
+    public required bool HasNote { get; init; }
 
-    private void ClaimFolder()
-    {
-        // An earlier activation may have created the folder without flushing it.
-        var mayBeUnflushed = summary is { IsEmpty: true } || actor.Stored.Unflushed == UnflushedLog.Folder;
-        var flush = mayBeUnflushed ? Deferred ?? new DeferredFlush(Files) : null;
-        var hasState = stored is not null || actor.Stored.DurableTerm > 0;
-        if (FolderIdentity.Claim(Context.Storage, Context.Folder, Context.TopicId, hasState, flush))
-        {
-            actor.Logger.Warning("{0}: the file that names its topic was damaged, and is written again", Context.Name);
-        }
+    public required bool WasPassivatedEmpty { get; init; }
 
-        if (Deferred is null)
-        {
-            flush?.Run();
-        }
-    }
+    /// <summary>Null unless <see cref="ReplicaIdentity.IsStored"/>.</summary>
+    public required HardState? Stored { get; init; }
 
-    private void Report(PartitionLog log, RecoveryReport report)
-    {
-        if (report.HasCutDamage)
-        {
-            CutTailAlarm.ReportFound(Context, report);
-        }
+    public required bool BeginsPassivated { get; init; }
+}
 
-        if (report.LostEnd is { } lostEnd)
-        {
-            actor.Logger.Warning(
-                "{0}: the end of the log is damaged or missing: it had reached offset {1}, and now ends at {2}",
-                Context.Name, lostEnd, report.End);
-        }
-        else if (report.CutBytes > 0)
-        {
-            actor.Logger.Warning("{0}: cut {1} bytes from offset {2} on, in {3} at byte {4}: {5}. Every batch before it is whole.",
-                Context.Name, report.CutBytes, report.End, report.File, report.Position, report.Reason);
-        }
-        else if (report is { SetAside.Count: > 0, Reason: null })
-        {
-            actor.Logger.Warning(
-                "{0}: set aside {1} leftover segments that compaction had replaced, as after a copy that deletes no files",
-                Context.Name, report.SetAside.Count);
-        }
-        else if (!report.WasClean && report.BytesScanned > 0 && log.Damage.Ranges.Count == 0)
-        {
-            actor.Logger.Info("{0}: was not closed cleanly; checked {1} bytes and found no damage, log end {2}",
-                Context.Name, report.BytesScanned, report.End);
-        }
-    }
+/// <summary>What is known of a log that could be opened.</summary>
+/// <param name="ClosedEnd">Its end when it was passivated; otherwise null.</param>
+internal readonly record struct OpenedLog(HardState State, RecoveryReport Report, Offset End, Offset? ClosedEnd)
+{
+    public required bool HasPeers { get; init; }
+
+    /// <summary>See <see cref="GuessedEpochs.Contradict"/>.</summary>
+    public required bool HasWrongEpochs { get; init; }
+
+    public required bool HasStoredState { get; init; }
+
+    public required bool AcknowledgedUnflushed { get; init; }
+
+    public required bool MayHaveRebooted { get; init; }
+
+    /// <summary>See <see cref="RecoveringLog.IsSuperseded"/>.</summary>
+    public required bool IsSuperseded { get; init; }
 }

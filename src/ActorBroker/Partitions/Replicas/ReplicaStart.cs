@@ -22,6 +22,6 @@ internal sealed record ReplicaStart(ReplicaId Id, HardState State)
     /// <summary>See <see cref="Recovery.Origin.Blank"/>.</summary>
     public bool IsBlank { get; init; }
 
-    /// <summary>See <see cref="Recovery.LogInspection.IsSuperseded"/>.</summary>
+    /// <summary>See <see cref="Recovery.RecoveringLog.IsSuperseded"/>.</summary>
     public bool IsSuperseded { get; init; }
 }

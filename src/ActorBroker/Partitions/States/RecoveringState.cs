@@ -22,7 +22,7 @@ namespace ActorBroker.Partitions.States;
 /// <param name="summary">Set if that state is of a passivated replica.</param>
 internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored, ReplicaSummary? summary = null) : IPartitionState
 {
-    private readonly LogInspection _inspection = new(actor, stored, summary);
+    private readonly RecoveringLog _recovering = new(actor, stored, summary);
     private ReplicaAssignment? _afterCleaner;
     private ReplicaLost? _loss;
     private string? _logged;
@@ -60,7 +60,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         }
     }
 
-    public void Abandon(AppendError append, FetchError fetch) => _inspection.Log?.Dispose();
+    public void Abandon(AppendError append, FetchError fetch) => _recovering.Log?.Dispose();
 
     /// <summary>Opening a log deletes unfinished compaction files, so the cleaner has to stop writing them first.</summary>
     public void Restart(ReplicaAssignment assignment, bool wasCompacting)
@@ -99,16 +99,16 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     private void Decide(ReplicaAssignment assignment)
     {
-        var hasFiles = _inspection.HasFiles;
+        var hasFiles = _recovering.HasFiles;
         var identity = actor.HasPeers
             ? ReplicaIdentity.Of(assignment, PartitionContext.Node, stored, hasFiles)
             : ReplicaIdentity.OfSoleVoter(assignment, PartitionContext.Node, actor.Stored.DurableTerm);
         var found = new RecoveryCase(
-            identity.Origin, _inspection.Inspect(identity, assignment, hasFiles), VotersOf(identity), LossRecordOf(assignment));
+            identity.Origin, _recovering.Inspect(identity, assignment, hasFiles), VotersOf(identity), LossRecordOf(assignment));
         var verdict = RecoveryTable.Decide(found);
         if (found is { Voters: Voters.One, Log: >= LogEvidence.Worthless })
         {
-            throw _inspection.Failure!;    // a failed replica tries again, and so notices when the operator has restored its files
+            throw _recovering.Failure!;    // a failed replica tries again, and so notices when the operator has restored its files
         }
 
         Explain(found, assignment);
@@ -141,7 +141,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     private void Explain(RecoveryCase found, ReplicaAssignment assignment)
     {
         if (!ReplicaIdentity.IsLeaving(assignment, PartitionContext.Node)
-            && RecoveryMessages.Of(found, PartitionContext.TopicForCommands, _inspection.Failure) is var (level, text) && text != _logged)
+            && RecoveryMessages.Of(found, PartitionContext.TopicForCommands, _recovering.Failure) is var (level, text) && text != _logged)
         {
             actor.Logger.Log(level, null, "{0}: {1}", PartitionContext.Name, _logged = text);
         }
@@ -157,22 +157,23 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     private void Resume(ReplicaAssignment assignment, ReplicaIdentity identity, RecoveryCase found, RecoveryVerdict verdict)
     {
-        var log = identity.IsAdded ? null : _inspection.Log;
+        var log = identity.IsAdded ? null : _recovering.Log;
+        Check.That(identity.State is not null);
         Check.That(log is null == (found.Log is LogEvidence.Absent or LogEvidence.Missing or LogEvidence.Worthless));
         if (identity.IsAdded || found.Log == LogEvidence.Worthless)
         {
-            _inspection.Log?.Dispose();
+            _recovering.Log?.Dispose();
             PartitionContext.Storage.Disposal.RemoveFolder(
                 PartitionContext.Folder, identity.IsAdded ? Removal.Unassigned : Removal.Unusable);
         }
 
-        var isInterrupted = (verdict == RecoveryVerdict.Unsure && _inspection.WasInterrupted)
+        var isInterrupted = (verdict == RecoveryVerdict.Unsure && _recovering.WasInterrupted)
             || (log is not null && actor.Stored.Facts?.Flushing == Flushing.Interrupted);
-        var start = new ReplicaStart(new ReplicaId(PartitionContext.Node.Value, identity.Incarnation), identity.State!)
+        var start = new ReplicaStart(new ReplicaId(PartitionContext.Node.Value, identity.Incarnation), identity.State)
         {
-            MayLackUnflushed = verdict == RecoveryVerdict.Unsure && log is not null && _inspection.AcknowledgedUnflushed,
+            MayLackUnflushed = verdict == RecoveryVerdict.Unsure && log is not null && _recovering.AcknowledgedUnflushed,
             IsBlank = identity.Origin == Origin.Blank,
-            IsSuperseded = _inspection.IsSuperseded(identity, assignment),
+            IsSuperseded = _recovering.IsSuperseded(identity, assignment),
         };
 
         // A member without a log gets the root from its leader. A sole voter has no other way to its records in the object store.
@@ -182,7 +183,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
             actor.Stored.Facts?.CleanedByAll ?? 0);
         if (!actor.HasPeers)
         {
-            Lead(assignment, start, log ?? _inspection.Create());
+            Lead(assignment, start, log ?? _recovering.Create());
         }
         else if (verdict == RecoveryVerdict.Unsure)
         {
@@ -202,7 +203,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     /// <summary>The replica's own vote is the majority, so it leads as soon as its term is durable.</summary>
     private void Lead(ReplicaAssignment assignment, ReplicaStart start, PartitionLog log)
     {
-        _inspection.Deferred?.Run();    // the log was opened for an activation that had to wait
+        _recovering.Deferred?.Run();    // the log was opened for an activation that had to wait
         if (assignment is { Passivated: null, IsFirstEpoch: false, IsSoleSurvivor: false })
         {
             PartitionContext.Storage.Restore.OnSingleReplicaStarted(PartitionContext.Name, log.Offsets.End);
@@ -226,7 +227,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     /// <param name="log">Null if it has yet to be created.</param>
     private void Join(ReplicaAssignment assignment, ReplicaStart start, PartitionLog? log, bool isStored)
     {
-        var (boot, deferred) = (PartitionContext.Storage.Files.Boot, log is null ? null : _inspection.Deferred);
+        var (boot, deferred) = (PartitionContext.Storage.Files.Boot, log is null ? null : _recovering.Deferred);
         start = start with { Campaigns = CampaignsAtOnce };
         if (isStored && summary is null && stored!.Boot == boot && actor.Stored.Unflushed == UnflushedLog.None
             && !log!.Recovery.HadFailedFlush)
@@ -246,7 +247,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
                 actor.Stored.FlushLater(deferred);
             }
 
-            Run(assignment, start, log ?? _inspection.Create());
+            Run(assignment, start, log ?? _recovering.Create());
         });
     }
 
