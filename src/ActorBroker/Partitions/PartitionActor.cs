@@ -107,9 +107,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     {
         Logger.Warning("{0}: is older than the last compaction, as after a restore: copying it again", PartitionContext.Name);
         Abandon();
-        var recovering = Enter(Stored.Recover());
-        recovering.HasOutdatedLog = true;
-        recovering.Restart(assignment with { Suspended = null }, wasCompacting);
+        Enter(Stored.Recover(hasOutdatedLog: true)).Restart(assignment with { Suspended = null }, wasCompacting);
     }
 
     /// <summary>A log that cannot be closed cleanly is only abandoned, because recovery repairs it.</summary>

@@ -45,7 +45,7 @@ internal sealed class ReplicaJournal(PartitionActor actor)
         : stored;
 
     /// <summary>Returns to what is stored.</summary>
-    public RecoveringState Recover()
+    public RecoveringState Recover(bool hasOutdatedLog = false)
     {
         var summary = _stored is PassivatedState passivated ? ReplicaSummary.Decode(passivated.Bytes) : null;
         var stored = summary is not null ? ReplicaState.Of(PartitionContext.TopicId, summary.Incarnation, summary.Hard)
@@ -55,7 +55,7 @@ internal sealed class ReplicaJournal(PartitionActor actor)
         Facts = summary is null
             ? stored?.Facts
             : new ReplicaFacts(summary.LogFacts, summary.Log.Remote?.Encode(), Flushing.BeforeAck, CleanedByAll: summary.TombstonesMax);
-        return new RecoveringState(actor, stored, summary);
+        return new RecoveringState(actor, stored, summary, hasOutdatedLog);
     }
 
     /// <summary>Makes hard state durable and then continues. Messages are stashed meanwhile.</summary>

@@ -50,6 +50,15 @@ public sealed class RecoveryTableTests
         Cases.Where(found => found.Log >= LogEvidence.Shortened && TrustIn(found) > 0),
         found => Assert.Equal(LossRecord.Acknowledged, found.Loss));
 
+    [Fact]
+    public void Only_an_outdated_log_is_discarded() => Assert.All(
+        Cases, found => Assert.Equal(found.Log == LogEvidence.Outdated, RecoveryTable.Decide(found) == RecoveryVerdict.Discard));
+
+    [Fact]
+    public void Only_a_sole_voter_whose_log_cannot_be_opened_fails() => Assert.All(Cases, found => Assert.Equal(
+        found is { Voters: Voters.One, Log: LogEvidence.Worthless or LogEvidence.Unusable },
+        RecoveryTable.Decide(found) == RecoveryVerdict.Fail));
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

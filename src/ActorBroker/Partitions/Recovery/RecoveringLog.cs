@@ -5,7 +5,6 @@ using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.Tiering;
-using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
@@ -19,8 +18,11 @@ namespace ActorBroker.Partitions.Recovery;
 /// only once.</remarks>
 /// <param name="stored">The recovered hard state; null if there is none.</param>
 /// <param name="summary">Set if that state is of a passivated replica.</param>
-internal sealed class RecoveringLog(PartitionActor actor, ReplicaState? stored, ReplicaSummary? summary)
+/// <param name="isOutdated">See <see cref="LogEvidence.Outdated"/>.</param>
+internal sealed class RecoveringLog(PartitionActor actor, ReplicaState? stored, ReplicaSummary? summary, bool isOutdated)
 {
+    public bool IsOutdated { get; private set; } = isOutdated;
+
     public PartitionLog? Log { get; private set; }
 
     /// <summary>The fsyncs that an activation has put off.</summary>
@@ -51,6 +53,11 @@ internal sealed class RecoveringLog(PartitionActor actor, ReplicaState? stored, 
 
     public LogEvidence Inspect(ReplicaIdentity identity, ReplicaAssignment assigned, bool hasFiles)
     {
+        if (IsOutdated)
+        {
+            return LogEvidence.Outdated;
+        }
+
         if (identity.IsAdded)
         {
             return LogEvidence.Absent;
@@ -91,6 +98,15 @@ internal sealed class RecoveringLog(PartitionActor actor, ReplicaState? stored, 
     /// A replica that this process has passivated has caught up, even if the metadata does not show that yet.</summary>
     public bool IsSuperseded(ReplicaIdentity identity, ReplicaAssignment assigned) => actor.HasPeers && Log is not null
         && assigned is { HasLostLog: true, Suspended: null } && identity is { IsStored: true, State.Power.MayLackTail: false };
+
+    /// <summary>Removes the directory of an outdated log.</summary>
+    public void Discard()
+    {
+        Check.That(IsOutdated);
+        Check.That(Log is null);
+        IsOutdated = false;
+        Context.Storage.Disposal.RemoveFolder(Context.Folder, Removal.Outdated, Context.TopicId);
+    }
 
     /// <summary>Begins an empty log.</summary>
     public PartitionLog Create()

@@ -57,6 +57,9 @@ internal enum LogEvidence
 
     /// <summary>It cannot be opened, or contradicts the Raft state.</summary>
     Unusable,
+
+    /// <summary>The leader has found it older than the last compaction, so it may have records whose tombstones are gone.</summary>
+    Outdated,
 }
 
 internal enum Voters
@@ -97,4 +100,11 @@ internal enum RecoveryVerdict
     AwaitMetadata,
 
     AwaitOperator,
+
+    /// <summary>It fails with the log's error. A failed replica tries again, and so notices when the operator has restored its
+    /// files.</summary>
+    Fail,
+
+    /// <summary>Its directory is removed, and the decision is repeated without it.</summary>
+    Discard,
 }

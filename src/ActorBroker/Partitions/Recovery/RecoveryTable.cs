@@ -6,9 +6,10 @@ internal static class RecoveryTable
     /// <summary>The first row that matches applies.</summary>
     public static RecoveryVerdict Decide(RecoveryCase found) => found switch
     {
+        (_, LogEvidence.Outdated, _, _) => RecoveryVerdict.Discard,
         (Origin.Added, _, _, _) => RecoveryVerdict.Complete,
         (Origin.AddedAgain, _, _, _) => RecoveryVerdict.Unsure,
-        (_, >= LogEvidence.Worthless, Voters.One, _) => RecoveryVerdict.AwaitOperator,
+        (_, >= LogEvidence.Worthless, Voters.One, _) => RecoveryVerdict.Fail,
         (_, LogEvidence.Unusable, _, _) => RecoveryVerdict.Rebuild,
         (_, LogEvidence.Worthless, Voters.More, _) => RecoveryVerdict.Rebuild,
         (_, _, Voters.One, LossRecord.Majority) => RecoveryVerdict.AwaitOperator,

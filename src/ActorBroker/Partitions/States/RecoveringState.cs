@@ -20,9 +20,11 @@ namespace ActorBroker.Partitions.States;
 /// assignment.</remarks>
 /// <param name="stored">The recovered hard state; null if there is none.</param>
 /// <param name="summary">Set if that state is of a passivated replica.</param>
-internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored, ReplicaSummary? summary = null) : IPartitionState
+/// <param name="hasOutdatedLog">See <see cref="LogEvidence.Outdated"/>.</param>
+internal sealed class RecoveringState(
+    PartitionActor actor, ReplicaState? stored, ReplicaSummary? summary = null, bool hasOutdatedLog = false) : IPartitionState
 {
-    private readonly RecoveringLog _recovering = new(actor, stored, summary);
+    private readonly RecoveringLog _recovering = new(actor, stored, summary, hasOutdatedLog);
     private ReplicaAssignment? _afterCleaner;
     private ReplicaLost? _loss;
     private string? _logged;
@@ -30,9 +32,6 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     /// <summary>The replica was the only voter and led a moment ago, so there is no other leader to wait for.</summary>
     public bool CampaignsAtOnce { get; init; }
-
-    /// <summary>The directory is to be removed as soon as the cleaner has left it.</summary>
-    public bool HasOutdatedLog { get; set; }
 
     private PartitionContext PartitionContext => actor.PartitionContext;
 
@@ -78,14 +77,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     private void Start(ReplicaAssignment assignment)
     {
-        if (HasOutdatedLog)
-        {
-            HasOutdatedLog = false;
-            PartitionContext.Storage.Disposal.RemoveFolder(PartitionContext.Folder, Removal.Outdated, PartitionContext.TopicId);
-        }
-
         actor.HasPeers = assignment.HasPeers;
-        if (actor.HasPeers && stored is { Boot: not null }
+        if (actor.HasPeers && stored is { Boot: not null } && !_recovering.IsOutdated
             && LogFolders.HasFailedFlush(PartitionContext.Storage.Files, PartitionContext.Folder))
         {
             // Opening the log erases the record of the failed flush. Without its boot ID, every further attempt assumes a power failure.
@@ -106,9 +99,17 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         var found = new RecoveryCase(
             identity.Origin, _recovering.Inspect(identity, assignment, hasFiles), VotersOf(identity), LossRecordOf(assignment));
         var verdict = RecoveryTable.Decide(found);
-        if (found is { Voters: Voters.One, Log: >= LogEvidence.Worthless })
+        if (verdict == RecoveryVerdict.Discard)
         {
-            throw _recovering.Failure!;    // a failed replica tries again, and so notices when the operator has restored its files
+            _recovering.Discard();
+            Start(assignment);
+            return;
+        }
+
+        if (verdict == RecoveryVerdict.Fail)
+        {
+            Check.That(_recovering.Failure is not null);
+            throw _recovering.Failure;
         }
 
         Explain(found, assignment);
