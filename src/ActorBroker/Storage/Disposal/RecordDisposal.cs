@@ -76,43 +76,34 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
         var fate = id is null ? null : _decisions?.FateOf(id.Value);
         var trashPath = fate == TopicFate.Trashed && _decisions!.TrashIdOf(id!.Value) is { } entry
             && Trash.LogOf(entry, PartitionOf(folder)) is var target && !files.FolderExists(target) ? target : null;
-        var doubt = (reason, fate) switch
-        {
-            // A rollback can bring a deleted topic back, and its deletion can then return after clients have written to it.
-            (_, TopicFate.Deleted or TopicFate.Trashed) when IsSuspended && trashPath is null && space.Shortage is null =>
-                "its topic was deleted while deletions were suspended",
-            (_, TopicFate.Deleted or TopicFate.Trashed) => null,
-            (Removal.Unknown, _) or (_, TopicFate.Unknown) => "the metadata knows neither of this partition nor of its deletion",
-            (_, TopicFate.Exists) when IsSuspended => "metadata that has gone back in time has taken the replica from this node",
-            _ => null,
-        };
-        var precaution = reason switch
-        {
-            Removal.Outdated => "it is older than the last compaction",
-            Removal.Unusable => "recovery has found no usable record in it",
+        var isRebuilding = fate == TopicFate.Exists && _decisions!.IsRebuilding(id!.Value, PartitionOf(folder));
+        var removed = new RemovedFolder(
+            reason, fate, trashPath is not null, isRebuilding, IsSuspended, IsShortOfSpace: space.Shortage is not null, KeepsTails);
+        var (verdict, why) = DisposalTable.ForFolder(removed);
 
-            // The ISR that allowed the rebuild may be stale, and this log may then be the last copy.
-            Removal.Unassigned when fate == TopicFate.Exists && _decisions!.IsRebuilding(id!.Value, PartitionOf(folder)) =>
-                "its replica is rebuilt",
-            _ => null,
-        };
-        if (doubt is not null)
+        // The segments are opened only if their size matters, so that an unreadable one prevents no other removal.
+        if (verdict == DisposalVerdict.KeepAsTail && SegmentFiles.SizeOf(files, folder) == 0)
         {
-            Move(folder, Begin(SetAsideKind.Records, folder, $"{Path.GetFileName(folder)} of topic ID {id}, because {doubt}"));
+            (verdict, why) = DisposalTable.ForFolder(removed with { IsEmpty = true });
         }
-        else if (precaution is not null && KeepsTails && SegmentFiles.SizeOf(files, folder) > 0)
+
+        switch (verdict)
         {
-            Move(folder, Begin(SetAsideKind.Tail, folder, $"{Path.GetFileName(folder)}, because {precaution}"));
-        }
-        else if (trashPath is not null)
-        {
-            WithRoom(
-                () => Trash.Prepare(trashPath, isUnflushed), () => Move(folder, trashPath),
-                instead: () => LogFolders.Delete(files, folder));
-        }
-        else
-        {
-            LogFolders.Delete(files, folder);
+            case DisposalVerdict.KeepWithAlarm:
+                Move(folder, Begin(SetAsideKind.Records, folder, $"{Path.GetFileName(folder)} of topic ID {id}, because {why}"));
+                break;
+            case DisposalVerdict.KeepAsTail:
+                Move(folder, Begin(SetAsideKind.Tail, folder, $"{Path.GetFileName(folder)}, because {why}"));
+                break;
+            case DisposalVerdict.MoveToTrash:
+                Check.That(trashPath is not null);
+                WithRoom(
+                    () => Trash.Prepare(trashPath, isUnflushed), () => Move(folder, trashPath),
+                    instead: () => LogFolders.Delete(files, folder));
+                break;
+            case DisposalVerdict.Delete:
+                LogFolders.Delete(files, folder);
+                break;
         }
     }
 
@@ -266,10 +257,11 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
 
     private void KeepTail(PartitionLog log, Offset from, Removal reason)
     {
-        if (from >= log.Offsets.End || reason == Removal.UncommittedTail) return;
-        var isAlarm = reason == Removal.CommittedTail || IsSuspended;
+        if (from >= log.Offsets.End) return;
+        var verdict = DisposalTable.ForTail(reason, IsSuspended, KeepsTails);
+        var isAlarm = verdict == DisposalVerdict.KeepWithAlarm;
         if (reason == Removal.UntrackedTail && !isAlarm) WarnOfUntrackedTail(log, from);
-        if (isAlarm || KeepsTails)
+        if (verdict != DisposalVerdict.Delete)
         {
             var what = $"offsets {from} to {log.Offsets.End.Value - 1} of {Path.GetFileName(log.Folder)}, because the leader lacks them";
             var target = Begin(isAlarm ? SetAsideKind.Records : SetAsideKind.Tail, log.Folder, what, from.Value, log.Offsets.End.Value);

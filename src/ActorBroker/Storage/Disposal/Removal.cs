@@ -12,7 +12,7 @@ internal enum TopicFate
     Deleted,
 }
 
-/// <summary>Why records are removed. <see cref="RecordDisposal"/> decides from it what happens to them.</summary>
+/// <summary>Why records are removed. The <see cref="DisposalTable"/> decides from it what happens to them.</summary>
 internal enum Removal
 {
     /// <summary>The metadata does not assign the directory's replica to this node, or replaces it with a new one.</summary>
