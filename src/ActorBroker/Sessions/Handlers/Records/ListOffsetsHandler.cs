@@ -3,6 +3,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using Result = ActorBroker.Kafka.Messages.ListOffsetsResponse.ListOffsetsPartitionResponse;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -40,73 +41,34 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
         _ => null,
     };
 
-    private sealed class Operation(PendingRequest request) : ScatterGatherOperation(request)
+    private sealed class Operation(PendingRequest request)
+        : PerPartitionOperation<Result>(request, static (result, error) => result.ErrorCode = error)
     {
-        private readonly List<ListOffsetsResponse.ListOffsetsPartitionResponse> _responses = [];
-        private readonly ListOffsetsResponse _response = new();
-
-        protected override IResponse Response => _response;
-
-        public void Start(ListOffsetsRequest body)
+        public void Start(ListOffsetsRequest body) => Respond(new ListOffsetsResponse
         {
-            foreach (var topic in body.Topics)
+            Topics = body.Topics.ConvertAll(topic => new ListOffsetsResponse.ListOffsetsTopicResponse
             {
-                var topicResponse = new ListOffsetsResponse.ListOffsetsTopicResponse { Name = topic.Name };
-                _response.Topics.Add(topicResponse);
-                foreach (var partition in topic.Partitions)
-                {
-                    var response = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = partition.PartitionIndex };
-                    topicResponse.Partitions.Add(response);
-                    _responses.Add(response);
-                    RequestOffset(new TopicPartition(topic.Name, partition.PartitionIndex), partition, response, body);
-                }
-            }
+                Name = topic.Name,
+                Partitions = topic.Partitions.ConvertAll(wanted => Find(new(topic.Name, wanted.PartitionIndex), wanted, body)),
+            }),
+        });
 
-            RespondWhenAllReplied();
+        protected override void Fill(Result result, IReply reply)
+        {
+            if (reply is not OffsetFound found) return;
+            (result.Offset, result.Timestamp, result.LeaderEpoch) = (found.Offset.Value, found.Timestamp, found.Epoch.Value);
         }
 
-        protected override void ApplyReply(int subRequest, IReply reply)
+        private Result Find(TopicPartition name, ListOffsetsRequest.ListOffsetsPartition wanted, ListOffsetsRequest body)
         {
-            var response = _responses[subRequest];
-            if (reply is OffsetFound found)
+            var result = new Result { PartitionIndex = name.Partition };
+            if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route) return NotServed(result, name);
+            if (LookupFor(wanted.Timestamp) is not { } lookup) return Invalid(result, $"{name}: unsupported timestamp {wanted.Timestamp}");
+            return Send(result, route.Actor, id => new FindOffset(id, lookup, wanted.Timestamp, new LeaderEpoch(wanted.CurrentLeaderEpoch))
             {
-                response.Offset = found.Offset.Value;
-                response.Timestamp = found.Timestamp;
-                response.LeaderEpoch = found.Epoch.Value;
-            }
-            else if (reply is FetchRefused refused)
-            {
-                response.ErrorCode = (short)refused.Error.ToErrorCode();
-            }
-        }
-
-        protected override void ApplyTimeout(int subRequest) => _responses[subRequest].ErrorCode = (short)ErrorCode.RequestTimedOut;
-
-        private void RequestOffset(
-            TopicPartition name, ListOffsetsRequest.ListOffsetsPartition wanted, ListOffsetsResponse.ListOffsetsPartitionResponse response,
-            ListOffsetsRequest body)
-        {
-            if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route)
-            {
-                response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
-                return;
-            }
-
-            if (LookupFor(wanted.Timestamp) is not { } lookup)
-            {
-                response.ErrorCode = (short)ErrorCode.InvalidRequest;
-                Request.LogRejection($"{name}: unsupported timestamp {wanted.Timestamp}");
-                return;
-            }
-
-            var subRequest = _responses.Count - 1;
-            SendSubRequest(
-                subRequest, route.Actor,
-                new FindOffset(Request.SubRequestId(subRequest), lookup, wanted.Timestamp, new LeaderEpoch(wanted.CurrentLeaderEpoch))
-                {
-                    IsCommittedOnly = body.IsolationLevel == 1,
-                    ConfirmsLeader = body.ConfirmsLeader,
-                });
+                IsCommittedOnly = body.IsolationLevel == 1,
+                ConfirmsLeader = body.ConfirmsLeader,
+            });
         }
     }
 }

@@ -3,6 +3,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using Result = ActorBroker.Kafka.Messages.OffsetForLeaderEpochResponse.EpochEndOffset;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -11,54 +12,29 @@ internal sealed class OffsetForLeaderEpochHandler() : RequestHandler<OffsetForLe
 {
     protected override void Handle(PendingRequest request, OffsetForLeaderEpochRequest body) => new Operation(request).Start(body);
 
-    private sealed class Operation(PendingRequest request) : ScatterGatherOperation(request)
+    private sealed class Operation(PendingRequest request)
+        : PerPartitionOperation<Result>(request, static (result, error) => result.ErrorCode = error)
     {
-        private readonly List<OffsetForLeaderEpochResponse.EpochEndOffset> _responses = [];
-        private readonly OffsetForLeaderEpochResponse _response = new();
-
-        protected override IResponse Response => _response;
-
-        public void Start(OffsetForLeaderEpochRequest body)
+        public void Start(OffsetForLeaderEpochRequest body) => Respond(new OffsetForLeaderEpochResponse
         {
-            foreach (var topic in body.Topics)
+            Topics = body.Topics.ConvertAll(topic => new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult
             {
-                var topicResponse = new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult { Topic = topic.Topic };
-                _response.Topics.Add(topicResponse);
-                foreach (var partition in topic.Partitions)
-                {
-                    var response = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
-                    topicResponse.Partitions.Add(response);
-                    _responses.Add(response);
-                    var name = new TopicPartition(topic.Topic, partition.Partition);
-                    if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route)
-                    {
-                        response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
-                        continue;
-                    }
+                Topic = topic.Topic,
+                Partitions = topic.Partitions.ConvertAll(wanted => Find(new(topic.Topic, wanted.Partition), wanted)),
+            }),
+        });
 
-                    var subRequest = _responses.Count - 1;
-                    SendSubRequest(subRequest, route.Actor, new FindEpochEnd(
-                        Request.SubRequestId(subRequest), new LeaderEpoch(partition.LeaderEpoch),
-                        new LeaderEpoch(partition.CurrentLeaderEpoch)));
-                }
-            }
-
-            RespondWhenAllReplied();
+        protected override void Fill(Result result, IReply reply)
+        {
+            if (reply is EpochEndFound found) (result.LeaderEpoch, result.EndOffset) = (found.End.Epoch.Value, found.End.EndOffset.Value);
         }
 
-        protected override void ApplyReply(int subRequest, IReply reply)
+        private Result Find(TopicPartition name, OffsetForLeaderEpochRequest.OffsetForLeaderPartition wanted)
         {
-            if (reply is EpochEndFound found)
-            {
-                _responses[subRequest].LeaderEpoch = found.End.Epoch.Value;
-                _responses[subRequest].EndOffset = found.End.EndOffset.Value;
-            }
-            else if (reply is FetchRefused refused)
-            {
-                _responses[subRequest].ErrorCode = (short)refused.Error.ToErrorCode();
-            }
+            var result = new Result { Partition = name.Partition };
+            if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route) return NotServed(result, name);
+            var (epoch, current) = (new LeaderEpoch(wanted.LeaderEpoch), new LeaderEpoch(wanted.CurrentLeaderEpoch));
+            return Send(result, route.Actor, id => new FindEpochEnd(id, epoch, current));
         }
-
-        protected override void ApplyTimeout(int subRequest) => _responses[subRequest].ErrorCode = (short)ErrorCode.RequestTimedOut;
     }
 }

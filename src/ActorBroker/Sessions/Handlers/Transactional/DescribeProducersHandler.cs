@@ -4,6 +4,7 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Workarounds;
+using Result = ActorBroker.Kafka.Messages.DescribeProducersResponse.PartitionResponse;
 
 namespace ActorBroker.Sessions.Handlers.Transactional;
 
@@ -12,60 +13,38 @@ internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProduc
 {
     protected override void Handle(PendingRequest request, DescribeProducersRequest body) => new Operation(request).Start(body);
 
-    private sealed class Operation(PendingRequest request) : ScatterGatherOperation(request)
+    private sealed class Operation(PendingRequest request)
+        : PerPartitionOperation<Result>(request, static (result, error) => result.ErrorCode = error)
     {
-        private readonly List<DescribeProducersResponse.PartitionResponse> _responses = [];
-        private readonly DescribeProducersResponse _response = new();
-
-        protected override IResponse Response => _response;
-
-        public void Start(DescribeProducersRequest body)
+        public void Start(DescribeProducersRequest body) => Respond(new DescribeProducersResponse
         {
-            foreach (var topic in body.Topics)
+            Topics = body.Topics.ConvertAll(topic => new DescribeProducersResponse.TopicResponse
             {
-                var topicResponse = new DescribeProducersResponse.TopicResponse { Name = topic.Name };
-                _response.Topics.Add(topicResponse);
-                foreach (var index in topic.PartitionIndexes)
-                {
-                    var response = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
-                    topicResponse.Partitions.Add(response);
-                    _responses.Add(response);
-                    var name = new TopicPartition(topic.Name, index);
-                    if (Request.Node.Partitions.Find(name) is { ServesReaders: true } route)
-                    {
-                        SendSubRequest(_responses.Count - 1, route.Actor, new ListProducers(Request.SubRequestId(_responses.Count - 1)));
-                    }
-                    else
-                    {
-                        response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
-                    }
-                }
-            }
+                Name = topic.Name,
+                Partitions = topic.PartitionIndexes.ConvertAll(index => Describe(new(topic.Name, index))),
+            }),
+        });
 
-            RespondWhenAllReplied();
+        protected override void Fill(Result result, IReply reply)
+        {
+            if (reply is not ProducersListed listed) return;
+            var needsWriteTime = ClientWorkarounds.NeedsProducerWriteTime(Request.ClientSoftware);
+            result.ActiveProducers = [.. listed.Producers.Select(producer => new DescribeProducersResponse.ProducerState
+            {
+                ProducerId = producer.ProducerId,
+                ProducerEpoch = producer.Epoch,
+                LastSequence = producer.LastSequence,
+                LastTimestamp = needsWriteTime ? producer.LastWriteMs : producer.LastTimestamp,
+                CoordinatorEpoch = producer.HasMarker ? 0 : -1,    // tools pass it on to WriteTxnMarkers, which accepts any
+                CurrentTxnStartOffset = producer.TransactionStart.Value,
+            })];
         }
 
-        protected override void ApplyReply(int subRequest, IReply reply)
+        private Result Describe(TopicPartition name)
         {
-            if (reply is FetchRefused refused)
-            {
-                _responses[subRequest].ErrorCode = (short)refused.Error.ToErrorCode();
-            }
-            else if (reply is ProducersListed listed)
-            {
-                var needsWriteTime = ClientWorkarounds.NeedsProducerWriteTime(Request.ClientSoftware);
-                _responses[subRequest].ActiveProducers = [.. listed.Producers.Select(producer => new DescribeProducersResponse.ProducerState
-                {
-                    ProducerId = producer.ProducerId,
-                    ProducerEpoch = producer.Epoch,
-                    LastSequence = producer.LastSequence,
-                    LastTimestamp = needsWriteTime ? producer.LastWriteMs : producer.LastTimestamp,
-                    CoordinatorEpoch = producer.HasMarker ? 0 : -1,    // tools pass it on to WriteTxnMarkers, which accepts any
-                    CurrentTxnStartOffset = producer.TransactionStart.Value,
-                })];
-            }
+            var result = new Result { PartitionIndex = name.Partition };
+            if (Request.Node.Partitions.Find(name) is not { ServesReaders: true } route) return NotServed(result, name);
+            return Send(result, route.Actor, id => new ListProducers(id));
         }
-
-        protected override void ApplyTimeout(int subRequest) => _responses[subRequest].ErrorCode = (short)ErrorCode.RequestTimedOut;
     }
 }

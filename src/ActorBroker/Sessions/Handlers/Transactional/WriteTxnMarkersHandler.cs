@@ -6,6 +6,7 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Topics;
+using Result = ActorBroker.Kafka.Messages.WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult;
 
 namespace ActorBroker.Sessions.Handlers.Transactional;
 
@@ -14,79 +15,39 @@ internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersR
 {
     protected override void Handle(PendingRequest request, WriteTxnMarkersRequest body) => new Operation(request).Start(body);
 
-    private sealed class Operation(PendingRequest request) : ScatterGatherOperation(request)
+    private sealed class Operation(PendingRequest request)
+        : PerPartitionOperation<Result>(request, static (result, error) => result.ErrorCode = error)
     {
-        private readonly List<WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult> _responses = [];
-        private readonly WriteTxnMarkersResponse _response = new();
-
-        protected override IResponse Response => _response;
-
-        public void Start(WriteTxnMarkersRequest body)
+        public void Start(WriteTxnMarkersRequest body) => Respond(new WriteTxnMarkersResponse
         {
-            foreach (var marker in body.Markers)
+            Markers = body.Markers.ConvertAll(marker => new WriteTxnMarkersResponse.WritableTxnMarkerResult
             {
-                var markerResponse = new WriteTxnMarkersResponse.WritableTxnMarkerResult { ProducerId = marker.ProducerId };
-                _response.Markers.Add(markerResponse);
-                foreach (var topic in marker.Topics)
+                ProducerId = marker.ProducerId,
+                Topics = marker.Topics.ConvertAll(topic => new WriteTxnMarkersResponse.WritableTxnMarkerTopicResult
                 {
-                    var topicResponse = new WriteTxnMarkersResponse.WritableTxnMarkerTopicResult { Name = topic.Name };
-                    markerResponse.Topics.Add(topicResponse);
-                    foreach (var index in topic.PartitionIndexes)
-                    {
-                        var response = new WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult { PartitionIndex = index };
-                        topicResponse.Partitions.Add(response);
-                        _responses.Add(response);
-                        End(marker, new TopicPartition(topic.Name, index), response);
-                    }
-                }
-            }
+                    Name = topic.Name,
+                    Partitions = topic.PartitionIndexes.ConvertAll(index => End(marker, new(topic.Name, index))),
+                }),
+            }),
+        });
 
-            RespondWhenAllReplied();
-        }
-
-        protected override void ApplyReply(int subRequest, IReply reply)
+        private Result End(WriteTxnMarkersRequest.WritableTxnMarker marker, TopicPartition name)
         {
-            if (reply is AppendRefused refused)
-            {
-                _responses[subRequest].ErrorCode = (short)refused.Error.ToErrorCode();
-            }
-        }
-
-        protected override void ApplyTimeout(int subRequest) => _responses[subRequest].ErrorCode = (short)ErrorCode.RequestTimedOut;
-
-        private void End(
-            WriteTxnMarkersRequest.WritableTxnMarker marker, TopicPartition partition,
-            WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult response)
-        {
+            var result = new Result { PartitionIndex = name.Partition };
             if (marker.ProducerId < 0 || marker.ProducerEpoch < 0)
             {
-                response.ErrorCode = (short)ErrorCode.InvalidRequest;
-                Request.LogRejection($"{partition}: no producer has id {marker.ProducerId} and epoch {marker.ProducerEpoch}");
-                return;
+                return Invalid(result, $"{name}: no producer has id {marker.ProducerId} and epoch {marker.ProducerEpoch}");
             }
 
-            if (Request.Node.Partitions.FindLeader(partition) is not { IsOffline: false } route)
-            {
-                response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, partition);
-                return;
-            }
+            if (Request.Node.Partitions.FindLeader(name) is not { IsOffline: false } route) return NotServed(result, name);
 
             var now = Request.Node.Clock.GetUtcNow().ToUnixTimeMilliseconds();
             var type = marker.TransactionResult ? ControlType.Commit : ControlType.Abort;
             var bytes = ControlRecord.EndMarker(type, marker.ProducerId, marker.ProducerEpoch, marker.CoordinatorEpoch, now);
-            var subRequest = _responses.Count - 1;
-            if (partition.Topic == TopicNames.ConsumerOffsets)
-            {
-                SendSubRequest(subRequest, Request.Node.Groups,
-                    new EndGroupTransaction(
-                        Request.SubRequestId(subRequest), partition.Partition, marker.ProducerId, marker.TransactionResult, bytes));
-            }
-            else
-            {
-                SendSubRequest(
-                    subRequest, route.Actor,
-                    new EndTransaction(Request.SubRequestId(subRequest), marker.ProducerId, bytes, LeaderEpoch.None));
-            }
+            return name.Topic == TopicNames.ConsumerOffsets
+                ? Send(result, Request.Node.Groups,
+                    id => new EndGroupTransaction(id, name.Partition, marker.ProducerId, marker.TransactionResult, bytes))
+                : Send(result, route.Actor, id => new EndTransaction(id, marker.ProducerId, bytes, LeaderEpoch.None));
         }
     }
 }
