@@ -5,6 +5,5 @@ public sealed record BackoffSettings(TimeSpan Min, TimeSpan Max)
 {
     /// <summary>The next pause.</summary>
     /// <param name="previous">Zero when there was none.</param>
-    public TimeSpan After(TimeSpan previous) =>
-        previous <= TimeSpan.Zero ? Min : previous >= Max / 2 ? Max : previous * 2;
+    public TimeSpan After(TimeSpan previous) => new ExponentialBackoff(Min, Max).After(previous);
 }

@@ -6,14 +6,14 @@ internal sealed class StoreRetries(TimeProvider clock, Action<string> warn)
 {
     /// <summary>The waits add up to about half a minute.</summary>
     public const int AttemptsMax = 8;
-    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly ExponentialBackoff Delays = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(16));
 
     /// <summary>Checked before each retry. A write must not be repeated after the lock that it relies on has expired.</summary>
     public Func<bool> IsAllowed { get; set; } = () => true;
 
     public async Task<T> RunAsync<T>(Func<Task<T>> request, CancellationToken ct)
     {
-        for (var (attempt, delay) = (1, FirstDelay); ; attempt++, delay *= 2)
+        for (var (attempt, delay) = (1, Delays.Min); ; attempt++, delay = Delays.After(delay))
         {
             try
             {

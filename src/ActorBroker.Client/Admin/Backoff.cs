@@ -4,7 +4,7 @@ namespace ActorBroker.Client;
 /// <param name="budget">The total time for all attempts, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
 internal sealed class Backoff(TimeProvider clock, TimeSpan budget)
 {
-    private static readonly BackoffSettings Pauses = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
+    private static readonly ExponentialBackoff Pauses = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
     private readonly long _started = clock.GetTimestamp();
     private TimeSpan _next = Pauses.Min;
 

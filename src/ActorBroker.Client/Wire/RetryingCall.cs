@@ -6,7 +6,6 @@ namespace ActorBroker.Client.Wire;
 internal abstract class RetryingCall(TimeProvider clock, BackoffSettings backoff, FirstContact firstContact)
 {
     private readonly long _startedAt = clock.GetTimestamp();
-    private readonly RetrySchedule _retries = new(backoff, firstContact);
 
     protected TimeSpan Elapsed => clock.GetElapsedTime(_startedAt);
 
@@ -45,7 +44,7 @@ internal abstract class RetryingCall(TimeProvider clock, BackoffSettings backoff
 
     private async Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> operation, CancellationToken ct)
     {
-        while (true)
+        for (var pause = backoff.Min; ; pause = backoff.After(pause))
         {
             ct.ThrowIfCancellationRequested();
             try
@@ -55,7 +54,7 @@ internal abstract class RetryingCall(TimeProvider clock, BackoffSettings backoff
             catch (BrokerException error) when (ShouldRetry(error))
             {
                 OnRetriableError(error);
-                if (_retries.Next(Elapsed, areAllUnreachable: error is BrokerUnavailableException) is not { } pause) throw;
+                if (error is BrokerUnavailableException && firstContact.IsGivenUp(Elapsed + pause)) throw;
                 await Task.Delay(pause, clock, ct).ConfigureAwait(false);
             }
         }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using ActorBroker.Client;
 
 namespace ActorBroker.Connect.Http;
 
@@ -20,7 +19,7 @@ internal sealed class RetryingHttpClient : IDisposable
     private readonly Dictionary<string, string> _headers;
     private readonly string? _authorities;
     private readonly TimeSpan _timeout;
-    private readonly BackoffSettings _pauses;
+    private readonly ExponentialBackoff _pauses;
     private HttpClient? _client;
 
     /// <param name="setting">The name of the setting that holds the URL.</param>
@@ -97,8 +96,7 @@ internal sealed class RetryingHttpClient : IDisposable
         }
     }
 
-    public Task PauseAsync(int attempt, CancellationToken ct) =>
-        Task.Delay(Enumerable.Range(0, attempt).Aggregate(_pauses.Min, (pause, _) => _pauses.After(pause)), _clock, ct);
+    public Task PauseAsync(int attempt, CancellationToken ct) => Task.Delay(_pauses.Doubled(attempt), _clock, ct);
 
     public string Describe(HttpResponse response)
     {

@@ -8,7 +8,6 @@ using ActorBroker.Partitions.Reads;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
-using ActorBroker.Scheduling;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Actor;

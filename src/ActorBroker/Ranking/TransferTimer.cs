@@ -1,5 +1,3 @@
-using ActorBroker.Scheduling;
-
 namespace ActorBroker.Ranking;
 
 /// <summary>Decides when a replica starts a <see cref="PlannedTransfer"/>.</summary>

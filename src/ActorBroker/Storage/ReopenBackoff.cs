@@ -1,5 +1,4 @@
 using ActorBroker.Log;
-using ActorBroker.Scheduling;
 
 namespace ActorBroker.Storage;
 

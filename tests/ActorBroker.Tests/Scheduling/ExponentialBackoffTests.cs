@@ -1,5 +1,3 @@
-using ActorBroker.Scheduling;
-
 namespace ActorBroker.Tests.Scheduling;
 
 public sealed class ExponentialBackoffTests
@@ -16,5 +14,6 @@ public sealed class ExponentialBackoffTests
         var delay = backoff.Doubled(doublings);
 
         Assert.Equal((seconds, nextSeconds), (delay.TotalSeconds, backoff.After(delay).TotalSeconds));
+        Assert.Equal(backoff.Min, backoff.After(TimeSpan.Zero));
     }
 }

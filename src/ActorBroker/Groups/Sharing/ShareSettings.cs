@@ -1,6 +1,5 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages.Configuration;
-using ActorBroker.Scheduling;
 
 namespace ActorBroker.Groups.Sharing;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Ranking;
-using ActorBroker.Scheduling;
 
 namespace ActorBroker.Membership.SlowDisks;
 

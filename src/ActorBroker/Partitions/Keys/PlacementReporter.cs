@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Partitions.Keys.Index;
 using ActorBroker.Partitions.Replicas;
-using ActorBroker.Scheduling;
 using ActorBroker.Topics;
 using Akka.Actor;
 

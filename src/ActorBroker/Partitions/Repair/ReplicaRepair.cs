@@ -1,7 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Replication;
-using ActorBroker.Scheduling;
 using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Event;

@@ -1,5 +1,4 @@
 using ActorBroker.Limits;
-using ActorBroker.Scheduling;
 using Akka.Actor;
 using Akka.Event;
 
